@@ -33,16 +33,18 @@ Log home_log() {
 
 // A home and a branch, each with a store of its own.
 struct Two {
-    Two(Store& here, Store& there) : home(here, kHome), branch(there, kBranch) {}
+    explicit Two(World& world)
+        : home(world, {}, kHome), branch(world, {.directory = "there"}, kBranch) {}
 
-    Task<void> open() {
-        EXPECT_TRUE((co_await home.open()).has_value());
-        EXPECT_TRUE((co_await branch.open()).has_value());
+    // If they are running, they crash first.
+    Task<void> start_anew() {
+        co_await home.start_anew();
+        co_await branch.start_anew();
     }
 
     void take(decltype(Entry::what) what) {
         log.add({.what = std::move(what)});
-        log.play(branch);
+        log.play(*branch);
     }
     void follow(const Log& from, std::uint64_t after, std::uint64_t until) {
         Followed followed{.source = kHome, .after = after, .until = until, .entries = {}};
@@ -61,7 +63,7 @@ struct Two {
             pieces.back().rows.push_back(std::move(row));
             co_return Result<void>();
         };
-        const auto copied = co_await home.copy(take_row);
+        const auto copied = co_await home->copy(take_row);
         EXPECT_TRUE(copied.has_value());
         pieces.back().record = encode(copied->record);
         pieces.back().past_from = copied->past_from;
@@ -82,86 +84,76 @@ struct Two {
         }
     }
 
-    StoreMachine home;
-    StoreMachine branch;
+    TestMachine home;
+    TestMachine branch;
     Log log;
     std::uint64_t attempts = 0;
 };
 
-storage::Checksum sum_of_branch(Store& store, const Two& two) {
-    const GroupState& state = two.branch.now().state;
-    const auto snapshot = store.engine().snapshot();
-    storage::Summer summer;
-    const auto step = storage::checksum(store.engine(), storage::slots(state.space(), state.slots),
-                                        two.branch.now().seen, *snapshot, 1'000'000, summer);
-    return step ? summer.finish() : storage::Checksum();
+// The branch follows the home, and has no copy yet.
+void on_two(const std::function<Task<void>(Two&)>& story) {
+    on_one_node([&](World& world) -> Task<void> {
+        Two two(world);
+        co_await two.start_anew();
+        two.take(Configure{branch_state()});
+        co_await story(two);
+    });
 }
 
-void expect_same(Store& here, Store& there, const Two& two) {
-    const Record& home = two.home.now();
-    const Record& branch = two.branch.now();
+storage::Checksum checksum_in(TestMachine& machine) {
+    return sum_of(machine.store(), machine->now().seen, machine->now().state.space());
+}
+
+void expect_same(Two& two) {
+    const Record& home = two.home->now();
+    const Record& branch = two.branch->now();
     EXPECT_TRUE(branch.is_whole());
     EXPECT_EQ(branch.followed.index, home.mark.at.index);
     EXPECT_EQ(branch.seen, home.seen);
     EXPECT_EQ(branch.counts, home.counts);
     EXPECT_EQ(branch.remembered, home.remembered);
-    EXPECT_EQ(sum_of_branch(there, two), sum_of(here, home.seen));
+    EXPECT_EQ(checksum_in(two.branch), checksum_in(two.home));
 }
 
 // The home may have been on an old disk meanwhile, and may use that position again.
 TEST(Branch, DropsItsPositionInAnEarlierReignOfItsHome) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
-        home_log().play(two.home);
-        two.take(Configure{branch_state()});
+    on_two([](Two& two) -> Task<void> {
+        home_log().play(*two.home);
         co_await two.copy();
-        EXPECT_EQ(two.branch.now().followed.source, kHome);
-        GroupState state = two.branch.now().state;
+        EXPECT_EQ(two.branch->now().followed.source, kHome);
+        GroupState state = two.branch->now().state;
         for (const storage::GroupId next : {storage::GroupId{9}, kHome}) {
             ++state.epoch;
             state.follows = next;
             two.take(Configure{state});
         }
-        EXPECT_EQ(two.branch.now().followed.source, kBranch);
-        EXPECT_TRUE(two.branch.now().is_whole());
+        EXPECT_EQ(two.branch->now().followed.source, kBranch);
+        EXPECT_TRUE(two.branch->now().is_whole());
     });
 }
 
 TEST(Branch, HasWhatItsHomeHasAfterACopyAndTheRestOfTheLog) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
+    on_two([](Two& two) -> Task<void> {
         const Log log = home_log();
-        log.play(two.home, 20);
-        two.take(Configure{branch_state()});
-        EXPECT_FALSE(two.branch.now().is_whole());
+        log.play(*two.home, 20);
+        EXPECT_FALSE(two.branch->now().is_whole());
         co_await two.copy();
-        expect_same(*here, *there, two);
-        log.play(two.home);
+        expect_same(two);
+        log.play(*two.home);
         two.follow(log, 20, 25);
         two.follow(log, 25, log.last());
-        expect_same(*here, *there, two);
+        expect_same(two);
     });
 }
 
 // The former home, and any branch that had all of its log, continue in the new home's log.
 TEST(Branch, GoesOnWhereANewHomeBegins) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
+    on_two([](Two& two) -> Task<void> {
         Log log = home_log();
         GroupState sealed = state_of(0, 100);
         sealed.sealed = true;
         log.configure(sealed);
-        log.play(two.home);
-        two.take(Configure{branch_state()});
+        log.play(*two.home);
         co_await two.copy();
         const auto goes_elsewhere = [](GroupState state) {
             state.follows = {9};
@@ -169,219 +161,169 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
             state.sealed = false;
             return state;
         };
-        const GroupState elsewhere = goes_elsewhere(two.branch.now().state);
+        const GroupState elsewhere = goes_elsewhere(two.branch->now().state);
         two.take(Configure{elsewhere});
         const auto began_with = [](std::uint64_t stamp) {
             Joined joined{.source = {9}, .since = 4};
             joined.reigns.add({.epoch = 2, .inherited = {stamp}});
             return joined;
         };
-        const std::uint64_t newest = two.branch.now().seen.newest().word;
+        const std::uint64_t newest = two.branch->now().seen.newest().word;
         two.take(began_with(newest + 1));
         two.take(began_with(newest - 1));
-        EXPECT_EQ(two.branch.now().followed, (Record::Cursor{kHome, log.last()}));
+        EXPECT_EQ(two.branch->now().followed, (Record::Cursor{kHome, log.last()}));
         two.take(began_with(newest));
-        EXPECT_EQ(two.branch.now().followed, (Record::Cursor{{9}, 4}));
-        EXPECT_EQ(decode_record(encode(two.branch.now())).value(), two.branch.now());
+        EXPECT_EQ(two.branch->now().followed, (Record::Cursor{{9}, 4}));
+        EXPECT_EQ(decode_record(encode(two.branch->now())).value(), two.branch->now());
         log.add({.what = Configure{goes_elsewhere(sealed)}});
         log.add({.what = began_with(newest)});
-        log.play(two.home);
-        EXPECT_EQ(two.home.now().followed, (Record::Cursor{{9}, 4}));
+        log.play(*two.home);
+        EXPECT_EQ(two.home->now().followed, (Record::Cursor{{9}, 4}));
 
         GroupState home = elsewhere;
         home.follows = {};
         home.epoch += 1;
         two.take(Configure{home});
-        EXPECT_EQ(two.branch.now().state.home_since, two.log.last());
+        EXPECT_EQ(two.branch->now().state.home_since, two.log.last());
         two.take(Configure{home});
-        EXPECT_EQ(two.branch.now().state.home_since, two.log.last() - 1) << "as it was";
-        EXPECT_EQ(two.branch.now().tip(), (Tip{home.epoch, {newest}}));
+        EXPECT_EQ(two.branch->now().state.home_since, two.log.last() - 1) << "as it was";
+        EXPECT_EQ(two.branch->now().tip(), (Tip{home.epoch, {newest}}));
     });
 }
 
-// Sets `skipped` if a branch accepts entries after a gap.
-Task<void> leave_a_gap(World& world, bool& skipped) {
-    const auto here = co_await open_store(world);
-    const auto there = co_await open_store(world, {.directory = "there"});
-    Two two(*here, *there);
-    co_await two.open();
-    const Log log = home_log();
-    log.play(two.home, 20);
-    two.take(Configure{branch_state()});
-    co_await two.copy();
-    two.follow(log, 21, 25);
-    skipped = two.branch.now().followed.index != 20;
-    two.follow(log, 20, 25);
-    two.follow(log, 20, 25);  // A repetition is dropped whole.
-    two.follow(log, 24, log.last());
-    EXPECT_EQ(two.branch.now().followed.index, 25);
+// Returns whether a branch accepts entries after a gap.
+bool leave_a_gap() {
+    bool skipped = false;
+    on_two([&](Two& two) -> Task<void> {
+        const Log log = home_log();
+        log.play(*two.home, 20);
+        co_await two.copy();
+        two.follow(log, 21, 25);
+        skipped = two.branch->now().followed.index != 20;
+        two.follow(log, 20, 25);
+        two.follow(log, 20, 25);  // A repetition is dropped whole.
+        two.follow(log, 24, log.last());
+        EXPECT_EQ(two.branch->now().followed.index, 25);
+    });
+    return skipped;
 }
 
 TEST(Branch, TakesNoGapForAContinuation) {
-    on_one_node([](World& world) -> Task<void> {
-        bool skipped = true;
-        co_await leave_a_gap(world, skipped);
-        EXPECT_FALSE(skipped);
-    });
+    EXPECT_FALSE(leave_a_gap());
 }
 
 #if DISTKV_MUTANTS
 TEST(BranchMutants, AGapTakenForAContinuationIsNoticed) {
     const base::PlantedBug bug("partition_follows_over_gaps");
-    on_one_node([](World& world) -> Task<void> {
-        bool skipped = false;
-        co_await leave_a_gap(world, skipped);
-        EXPECT_TRUE(skipped);
-    });
+    EXPECT_TRUE(leave_a_gap());
 }
 #endif
 
 TEST(Branch, KeepsWhatItHasUntilTheWholeCopyIsThere) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
+    on_two([](Two& two) -> Task<void> {
         const Log log = home_log();
-        log.play(two.home, 15);
-        two.take(Configure{branch_state()});
+        log.play(*two.home, 15);
         co_await two.copy(2);
-        EXPECT_FALSE(two.branch.now().is_whole());
-        EXPECT_EQ((co_await two.branch.copy({})).error().code, base::Errc::kRetry);
+        EXPECT_FALSE(two.branch->now().is_whole());
+        EXPECT_EQ((co_await two.branch->copy({})).error().code, base::Errc::kRetry);
         co_await two.copy();
-        expect_same(*here, *there, two);
-        const storage::Checksum before = sum_of_branch(*there, two);
-        log.play(two.home);
+        expect_same(two);
+        const storage::Checksum before = checksum_in(two.branch);
+        log.play(*two.home);
         co_await two.copy(2);
-        EXPECT_TRUE(two.branch.now().is_whole());
-        EXPECT_EQ(two.branch.now().followed.index, 15);
-        EXPECT_EQ(sum_of_branch(*there, two), before);
+        EXPECT_TRUE(two.branch->now().is_whole());
+        EXPECT_EQ(two.branch->now().followed.index, 15);
+        EXPECT_EQ(checksum_in(two.branch), before);
         co_await two.copy();
-        expect_same(*here, *there, two);
-        const Record after = two.branch.now();
+        expect_same(two);
+        const Record after = two.branch->now();
         two.take(Copied{.source = kHome, .index = 15, .number = 0, .rows = {}, .record = {}});
-        EXPECT_EQ(two.branch.now().followed, after.followed);  // That piece came late.
-        EXPECT_EQ(two.branch.now().copying, Record::Copying());
-        EXPECT_FALSE(two.branch.check({.rows = {{false, "\xff\xff", "of no slot here"}}}));
-        EXPECT_FALSE(two.branch.check({.record = "nonsense"}));
+        EXPECT_EQ(two.branch->now().followed, after.followed);  // That piece came late.
+        EXPECT_EQ(two.branch->now().copying, Record::Copying());
+        EXPECT_FALSE(two.branch->check({.rows = {{false, "\xff\xff", "of no slot here"}}}));
+        EXPECT_FALSE(two.branch->check({.record = "nonsense"}));
     });
 }
 
 TEST(Branch, ACopyThatTheLogHasOvertakenLeavesNothing) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
+    on_two([](Two& two) -> Task<void> {
         const Log log = home_log();
-        log.play(two.home, 15);
-        two.take(Configure{branch_state()});
+        log.play(*two.home, 15);
         co_await two.copy();
-        const std::size_t rows = rows_of(*there);
-        log.play(two.home, 16);
+        const std::size_t rows = rows_of(two.branch.store());
+        log.play(*two.home, 16);
         co_await two.copy(2);
-        EXPECT_GT(rows_of(*there), rows);
+        EXPECT_GT(rows_of(two.branch.store()), rows);
         two.follow(log, 15, 16);
-        EXPECT_EQ(two.branch.now().copying, Record::Copying());
-        EXPECT_EQ(sum_of_branch(*there, two), sum_of(*here, two.home.now().seen));
-        EXPECT_LE(rows_of(*there), rows + 3);  // The rows of one write.
+        EXPECT_EQ(two.branch->now().copying, Record::Copying());
+        EXPECT_EQ(checksum_in(two.branch), checksum_in(two.home));
+        EXPECT_LE(rows_of(two.branch.store()), rows + 3);  // The rows of one write.
     });
 }
 
 TEST(Branch, AnotherReplicaGoesOnWithACopyThatHasBegun) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        const auto third = co_await open_store(world, {.directory = "third"});
-        Two two(*here, *there);
-        co_await two.open();
+    on_two([](Two& two) -> Task<void> {
         const Log log = home_log();
-        log.play(two.home);
-        two.take(Configure{branch_state()});
+        log.play(*two.home);
         std::vector<Copied> pieces = co_await two.pieces();
         two.take(pieces[0]);
         two.take(pieces[1]);
         Pieces saved;
-        const auto mark = co_await two.branch.save(saved);
+        const auto mark = co_await two.branch->save(saved);
         EXPECT_TRUE(mark.has_value());
-        StoreMachine other(*third, kBranch);
-        EXPECT_TRUE((co_await other.open()).has_value());
-        EXPECT_TRUE((co_await other.load(saved, *mark)).has_value());
+        TestMachine other(two.home.world, {.directory = "third"}, kBranch);
+        co_await other.start_anew();
+        EXPECT_TRUE((co_await other->load(saved, *mark)).has_value());
         for (std::size_t i = 2; i < pieces.size(); ++i) {
             two.take(pieces[i]);
         }
-        two.log.play(other);
-        expect_same(*here, *there, two);
-        EXPECT_EQ(other.now(), two.branch.now());
-        EXPECT_EQ(rows_of(*third), rows_of(*there));
+        two.log.play(*other);
+        expect_same(two);
+        EXPECT_EQ(other->now(), two.branch->now());
+        EXPECT_EQ(rows_of(other.store()), rows_of(two.branch.store()));
     });
 }
 
 // The old rows and the rows of the copy must never be mixed up.
 TEST(Branch, IsCopiedOverACrashAtAnyMoment) {
     for (std::uint64_t flushed_after = 0; flushed_after < 12; ++flushed_after) {
-        on_one_node([&](World& world) -> Task<void> {
+        on_two([&](Two& two) -> Task<void> {
             const Log log = home_log();
-            Log own;
-            {
-                const auto here = co_await open_store(world);
-                const auto there = co_await open_store(world, {.directory = "there"});
-                Two two(*here, *there);
-                co_await two.open();
-                log.play(two.home, 15);
-                two.take(Configure{branch_state()});
-                co_await two.copy();
-                log.play(two.home);
-                std::vector<Copied> pieces = co_await two.pieces();
-                for (std::size_t i = 0; i < pieces.size(); ++i) {
-                    two.take(pieces[i]);
-                    if (i == flushed_after) {
-                        EXPECT_TRUE((co_await there->engine().flush()).has_value());
-                    }
+            log.play(*two.home, 15);
+            co_await two.copy();
+            log.play(*two.home);
+            std::vector<Copied> pieces = co_await two.pieces();
+            for (std::size_t i = 0; i < pieces.size(); ++i) {
+                two.take(pieces[i]);
+                if (i == flushed_after) {
+                    EXPECT_TRUE((co_await two.branch.store().engine().flush()).has_value());
                 }
-                own = two.log;
             }
-            const auto here = co_await open_store(world);
-            const auto there = co_await open_store(world, {.directory = "there"});
-            Two two(*here, *there);
-            co_await two.open();
-            two.log = own;
-            two.log.play(two.branch);
-            log.play(two.home);
-            expect_same(*here, *there, two);
+            co_await two.start_anew();
+            two.log.play(*two.branch);
+            log.play(*two.home);
+            expect_same(two);
         });
     }
 }
 
 TEST(Branch, GoesOnAfterACrashWhereItsRecordStands) {
-    on_one_node([](World& world) -> Task<void> {
+    on_two([](Two& two) -> Task<void> {
         const Log log = home_log();
-        Log own;
-        {
-            const auto here = co_await open_store(world);
-            const auto there = co_await open_store(world, {.directory = "there"});
-            Two two(*here, *there);
-            co_await two.open();
-            log.play(two.home, 20);
-            two.take(Configure{branch_state()});
-            co_await two.copy();
-            EXPECT_TRUE((co_await two.branch.flush()).has_value());
-            two.follow(log, 20, 25);
-            EXPECT_TRUE((co_await there->engine().flush()).has_value());  // Without the record.
-            two.follow(log, 25, 28);
-            own = two.log;
-        }
-        const auto here = co_await open_store(world);
-        const auto there = co_await open_store(world, {.directory = "there"});
-        Two two(*here, *there);
-        co_await two.open();
-        EXPECT_EQ(two.branch.now().followed.index, 20);
-        two.log = own;
-        two.log.play(two.branch);
-        EXPECT_EQ(two.branch.now().followed.index, 28);
+        log.play(*two.home, 20);
+        co_await two.copy();
+        EXPECT_TRUE((co_await two.branch->flush()).has_value());
+        two.follow(log, 20, 25);
+        EXPECT_TRUE(
+            (co_await two.branch.store().engine().flush()).has_value());  // Without the record.
+        two.follow(log, 25, 28);
+        co_await two.start_anew();
+        EXPECT_EQ(two.branch->now().followed.index, 20);
+        two.log.play(*two.branch);
+        EXPECT_EQ(two.branch->now().followed.index, 28);
         two.follow(log, 28, log.last());
-        log.play(two.home);
-        expect_same(*here, *there, two);
+        log.play(*two.home);
+        expect_same(two);
     });
 }
 

@@ -1,8 +1,10 @@
 // Helpers for tests of machines: a store on a node's disk, and entries as a leader would make them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -110,20 +112,60 @@ inline world::Task<std::unique_ptr<Store>> open_store(
     co_return std::make_unique<Store>(world, *std::move(engine), tier_bytes);
 }
 
-// Returns the checksum of all keys in these slots.
+// A machine with a store of its own.
+class TestMachine {
+public:
+    explicit TestMachine(world::World& its_world, memory_engine::MemoryEngineOptions options = {},
+                         storage::GroupId group = {7})
+        : world(its_world), options_(std::move(options)), group_(group) {}
+
+    // Opens both, and returns the mark that was found. If they are open, they crash first.
+    world::Task<multiraft::Mark> start_anew() {
+        machine_.reset();
+        store_.reset();
+        store_ = co_await open_store(world, options_);
+        machine_.emplace(*store_, group_);
+        co_return (co_await machine_->open()).value();
+    }
+
+    StoreMachine& operator*() { return *machine_; }
+    StoreMachine* operator->() { return &*machine_; }
+    Store& store() { return *store_; }
+
+    world::World& world;
+
+private:
+    memory_engine::MemoryEngineOptions options_;
+    storage::GroupId group_;
+    std::unique_ptr<Store> store_;
+    std::optional<StoreMachine> machine_;
+};
+
+inline void on_a_machine(const std::function<world::Task<void>(TestMachine&)>& story,
+                         const memory_engine::MemoryEngineOptions& options = {}) {
+    on_one_node([&](world::World& world) -> world::Task<void> {
+        TestMachine machine(world, options);
+        EXPECT_EQ(co_await machine.start_anew(), multiraft::Mark());
+        co_await story(machine);
+    });
+}
+
+// Returns the checksum of all keys in the space.
 inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
-                                std::uint64_t from = 0, std::uint64_t until = model::kSlots) {
+                                model::SpaceId space = {1}) {
     const auto snapshot = store.engine().snapshot();
     storage::Summer summer;
-    const auto step = storage::checksum(store.engine(), storage::slots({1}, {{from}, {until}}),
-                                        seen, *snapshot, 1'000'000, summer);
+    const auto step =
+        storage::checksum(store.engine(), storage::slots(space, {{0}, {model::kSlots}}), seen,
+                          *snapshot, 1'000'000, summer);
     EXPECT_TRUE(step.has_value() && !step->next);
     return step ? summer.finish() : storage::Checksum();
 }
 
-// Counts all rows of the engine: the store's own records, and those of keys.
-inline std::size_t rows_of(Store& store) {
-    const auto cursor = store.engine().cursor({"", base::Bytes(8, '\xff')}, nullptr);
+// Counts rows of the engine. By default these are all: the store's own records, and those of keys.
+inline std::size_t rows_of(Store& store,
+                           const storage::Range& range = {"", base::Bytes(8, '\xff')}) {
+    const auto cursor = store.engine().cursor(range, nullptr);
     EXPECT_TRUE(cursor.has_value());
     std::size_t rows = 0;
     for (auto place = *(*cursor)->seek(""); place == storage::Cursor::Place::kAtKey;

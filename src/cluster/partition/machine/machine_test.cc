@@ -2,41 +2,24 @@
 #include "partition/machine/machine.h"
 
 #include <deque>
-#include <memory>
 #include <string>
 
 #include <gtest/gtest.h>
 
-#include "memory_engine/memory_engine.h"
-#include "partition/machine/pieces_test.h"
+#include "partition/machine/machine_story_test.h"
 
 namespace distkv::partition {
 namespace {
 
+using namespace test;
 using base::Bytes;
 using base::Result;
-using memory_engine::MemoryEngine;
 using multiraft::Mark;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 constexpr storage::GroupId kMachineGroup{7};
-constexpr std::size_t kTierBytes = 64 << 10;
-
-Task<Result<std::unique_ptr<Store>>> open_small_store(World& world, std::uint32_t stall_ppm = 0) {
-    co_return std::make_unique<Store>(
-        world, CO_TRY(co_await MemoryEngine::open(world, {.stall_ppm = stall_ppm})), kTierBytes);
-}
-
-GroupState state() {
-    return {.keyspace = {1},
-            .policy_version = 1,
-            .lineage = 1,
-            .epoch = 1,
-            .slots = {{0}, {100}},
-            .sealed = false};
-}
 
 void apply(StoreMachine& machine, std::uint64_t index, decltype(Entry::what) what) {
     const Entry entry{.what = std::move(what)};
@@ -58,13 +41,7 @@ Changes set(std::uint64_t index, Bytes key) {
 }
 
 std::size_t rows(Store& store) {
-    const auto cursor = store.engine().cursor(storage::slots({1}, state().slots), nullptr);
-    std::size_t n = 0;
-    for (auto place = *(*cursor)->seek({}); place == storage::Cursor::Place::kAtKey;
-         place = *(*cursor)->next()) {
-        ++n;
-    }
-    return n;
+    return rows_of(store, storage::slots({1}, {{0}, {100}}));
 }
 
 // A saved state. It can be read to its end, or can block its reader after some pieces.
@@ -96,10 +73,10 @@ private:
 constexpr std::uint64_t kKeys = 30'000;
 
 // Writes kKeys keys, one per entry, and saves the state to `pieces`.
-Task<Mark> fill(World& world, Store& store, SlowPieces& pieces) {
+Task<Mark> fill(Store& store, SlowPieces& pieces) {
     StoreMachine machine(store, {3});
     EXPECT_TRUE((co_await machine.open()).has_value());
-    apply(machine, 1, Configure{state()});
+    apply(machine, 1, Configure{state_of(0, 100)});
     for (std::uint64_t i = 2; i <= kKeys; ++i) {
         apply(machine, i, set(i, std::to_string(i)));
     }
@@ -107,90 +84,86 @@ Task<Mark> fill(World& world, Store& store, SlowPieces& pieces) {
     EXPECT_TRUE(mark.has_value());
     EXPECT_TRUE((co_await machine.destroy()).has_value());
     EXPECT_EQ(rows(store), 0U);
-    static_cast<void>(world);
     co_return *mark;
 }
 
 TEST(StoreMachine, IsDestroyedWholeThoughNobodyHasOpenedIt) {
-    test::on_one_node([](World& world) -> Task<void> {
-        const auto store = co_await open_small_store(world);
+    on_one_node([](World& world) -> Task<void> {
+        const auto store = co_await open_store(world);
         {
-            StoreMachine machine(**store, kMachineGroup);
+            StoreMachine machine(*store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
-            apply(machine, 1, Configure{state()});
+            apply(machine, 1, Configure{state_of(0, 100)});
             apply(machine, 2, set(2, "k"));
-            EXPECT_EQ(rows(**store), 1U);
+            EXPECT_EQ(rows(*store), 1U);
         }
         // A host destroys the remains of an earlier or lost replica in this way.
-        StoreMachine machine(**store, kMachineGroup);
+        StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
-        EXPECT_EQ(rows(**store), 0U);
+        EXPECT_EQ(rows(*store), 0U);
     });
 }
 
 TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
-    test::on_one_node([](World& world) -> Task<void> {
-        auto engine = co_await MemoryEngine::open(world, {});
-        Store store(world, *std::move(engine), kTierBytes);
-        StoreMachine machine(store, kMachineGroup);
-        EXPECT_TRUE((co_await machine.open()).has_value());
+    on_a_machine([](TestMachine& machine) -> Task<void> {
         const Entry entry{.header = {.feature_level = model::kFeatureLevelKnown + 1},
-                          .what = Configure{state()}};
+                          .what = Configure{state_of(0, 100)}};
         const raft::Entry item{1, 1, raft::EntryKind::kNormal, raft::Body(encode(entry))};
-        const auto refused = machine.apply({&item, 1}, {.at = {1, 1}, .membership = {}});
+        const auto refused = machine->apply({&item, 1}, {.at = {1, 1}, .membership = {}});
         EXPECT_EQ(refused.error().code, base::Errc::kInvalid);
         EXPECT_TRUE(refused.error().detail.contains("too old for this cluster"));
-        EXPECT_FALSE(machine.now().state.is_decided());
+        EXPECT_FALSE(machine->now().state.is_decided());
+        co_return;
     });
 }
 
 TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
-    test::on_one_node([](World& world) -> Task<void> {
-        const auto store = co_await open_small_store(world);
+    on_one_node([](World& world) -> Task<void> {
+        const auto store = co_await open_store(world);
         {
-            StoreMachine machine(**store, kMachineGroup);
+            StoreMachine machine(*store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
-            GroupState narrow = state();
+            GroupState narrow = state_of(0, 100);
             narrow.slots = {{50}, {100}};
             apply(machine, 1, Configure{narrow});
             EXPECT_TRUE((co_await machine.flush()).has_value());
-            apply(machine, 2, Configure{state()});
+            apply(machine, 2, Configure{state_of(0, 100)});
             apply(machine, 3, set(3, "k"));
         }
-        StoreMachine machine(**store, kMachineGroup);
+        StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
-        EXPECT_EQ(rows(**store), 0U);
+        EXPECT_EQ(rows(*store), 0U);
     });
 }
 
 // One replica restarts and still waits for the disk, while others run.
 TEST(StoreMachine, OthersDoNotFlushWhatWasNotOpened) {
-    test::on_one_node([](World& world) -> Task<void> {
-        const auto store = co_await open_small_store(world);
+    on_one_node([](World& world) -> Task<void> {
+        const auto store = co_await open_store(world);
         {
-            StoreMachine machine(**store, kMachineGroup);
+            StoreMachine machine(*store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
-            apply(machine, 1, Configure{state()});
+            apply(machine, 1, Configure{state_of(0, 100)});
             EXPECT_TRUE((co_await machine.flush()).has_value());
         }
-        StoreMachine machine(**store, kMachineGroup);
-        EXPECT_TRUE((co_await (*store)->flush()).has_value());
+        StoreMachine machine(*store, kMachineGroup);
+        EXPECT_TRUE((co_await store->flush()).has_value());
         EXPECT_EQ((co_await machine.open())->at, (raft::Position{1, 1}));
-        EXPECT_EQ(machine.now().state, state());
+        EXPECT_EQ(machine.now().state, state_of(0, 100));
         EXPECT_TRUE((co_await machine.destroy()).has_value());
-        EXPECT_TRUE((co_await (*store)->flush()).has_value());
-        const auto record = (*store)->engine().get(storage::partition_key(kMachineGroup), nullptr);
+        EXPECT_TRUE((co_await store->flush()).has_value());
+        const auto record = store->engine().get(storage::partition_key(kMachineGroup), nullptr);
         EXPECT_EQ(record->presence, storage::Presence::kAbsent);
     });
 }
 
 TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
-    test::on_one_node([](World& world) -> Task<void> {
-        const auto store = co_await open_small_store(world);
+    on_one_node([](World& world) -> Task<void> {
+        const auto store = co_await open_store(world);
         SlowPieces pieces(world);
-        const Mark mark = co_await fill(world, **store, pieces);
+        const Mark mark = co_await fill(*store, pieces);
         pieces.stops_at = std::size_t{3} << 20;
-        StoreMachine machine(**store, kMachineGroup);
+        StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.open()).has_value());
         world::Scope loading(world.scheduler());
         const auto load = [](StoreMachine& its, SlowPieces& from, const Mark& at) -> Task<void> {
@@ -198,27 +171,27 @@ TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
         };
         loading.spawn("load", load(machine, pieces, mark));
         co_await world.sleep_for(10s);
-        EXPECT_GT(rows(**store), 0U);
+        EXPECT_GT(rows(*store), 0U);
         // Other machines flush meanwhile. The record must still name the owner of the rows.
-        EXPECT_TRUE((co_await (*store)->flush()).has_value());
-        const auto record = (*store)->engine().get(storage::partition_key(kMachineGroup), nullptr);
-        EXPECT_EQ(decode_record(record->value)->state, state());
+        EXPECT_TRUE((co_await store->flush()).has_value());
+        const auto record = store->engine().get(storage::partition_key(kMachineGroup), nullptr);
+        EXPECT_EQ(decode_record(record->value)->state, state_of(0, 100));
         loading.cancel();
         co_await world.sleep_for(1ms);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
-        EXPECT_EQ(rows(**store), 0U);
+        EXPECT_EQ(rows(*store), 0U);
     });
 }
 
 TEST(StoreMachine, WaitsOutAStallOfTheEngine) {
-    test::on_one_node([](World& world) -> Task<void> {
-        const auto store = co_await open_small_store(world, 900'000);
+    on_one_node([](World& world) -> Task<void> {
+        const auto store = co_await open_store(world, {.stall_ppm = 900'000});
         std::deque<StoreMachine> machines;
         for (std::uint64_t group = 1; group <= 20; ++group) {
-            machines.emplace_back(**store, storage::GroupId{group});
+            machines.emplace_back(*store, storage::GroupId{group});
             EXPECT_TRUE((co_await machines.back().open()).has_value());
         }
-        const auto flushed = co_await (*store)->flush();
+        const auto flushed = co_await store->flush();
         EXPECT_TRUE(flushed.has_value()) << flushed.error().detail;
         for (const StoreMachine& machine : machines) {
             EXPECT_FALSE(machine.wants_record());

@@ -10,53 +10,45 @@ using namespace test;
 using base::Errc;
 using multiraft::Mark;
 using world::Task;
-using world::World;
 
 // The engine flushes rows by itself when there are many, but not the record. After a crash, later
-// rows are then mixed into the replayed state. Sets `shown` if an audit gets to see that state.
-Task<void> mix_with_later_rows(World& world, bool& shown) {
-    Log log = twenty_keys();
-    log.audit();
-    const std::uint64_t audit = log.last();
-    log.set(1, "key-that-came-later", "value");
-    {
-        const auto store = co_await open_store(world);
-        StoreMachine machine(*store, {7});
-        EXPECT_TRUE((co_await machine.open()).has_value());
-        log.play(machine, 1);  // With the record.
-        log.play(machine, audit);
-        EXPECT_NE(machine.audited().snapshot, nullptr);
-        log.play(machine);
-        EXPECT_TRUE((co_await store->engine().flush()).has_value());
-    }
-    const auto store = co_await open_store(world);
-    StoreMachine machine(*store, {7});
-    EXPECT_LT((co_await machine.open())->at.index, audit);
-    machine.may_have_seen({log.last(), 1});
-    log.play(machine, audit);
-    EXPECT_FALSE(machine.is_exact());
-    shown = machine.audited().snapshot != nullptr;
-    Pieces pieces;
-    EXPECT_EQ((co_await machine.save(pieces)).error().code, Errc::kRetry);
-    log.play(machine);
-    EXPECT_TRUE(machine.is_exact());
-    EXPECT_TRUE((co_await machine.save(pieces)).has_value());
+// rows are then mixed into the replayed state. Returns whether an audit sees that state.
+bool mix_with_later_rows() {
+    bool shown = false;
+    on_a_machine([&](TestMachine& machine) -> Task<void> {
+        Log log = twenty_keys();
+        log.audit();
+        const std::uint64_t audit = log.last();
+        log.set(1, "key-that-came-later", "value");
+        log.play(*machine, 1);  // With the record.
+        log.play(*machine, audit);
+        EXPECT_NE(machine->audited().snapshot, nullptr);
+        log.play(*machine);
+        EXPECT_TRUE((co_await machine.store().engine().flush()).has_value());
+        EXPECT_LT((co_await machine.start_anew()).at.index, audit);
+        machine->may_have_seen({log.last(), 1});
+        log.play(*machine, audit);
+        EXPECT_FALSE(machine->is_exact());
+        shown = machine->audited().snapshot != nullptr;
+        Pieces pieces;
+        EXPECT_EQ((co_await machine->save(pieces)).error().code, Errc::kRetry);
+        log.play(*machine);
+        EXPECT_TRUE(machine->is_exact());
+        EXPECT_TRUE((co_await machine->save(pieces)).has_value());
+    });
+    return shown;
 }
 
 TEST(StoreMachine, AStateThatIsMixedWithLaterOnesIsNotShownToAnybody) {
-    on_one_node([](World& world) -> Task<void> {
-        bool shown = true;
-        co_await mix_with_later_rows(world, shown);
-        EXPECT_FALSE(shown);
-    });
+    EXPECT_FALSE(mix_with_later_rows());
 }
 
 // The leader has crashed, and the only other living member needs its state.
 TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
-    on_one_node([](World& world) -> Task<void> {
+    on_a_machine([](TestMachine& member) -> Task<void> {
         const Log log = twenty_keys();
         Pieces pieces;
-        const auto there = co_await open_store(world, {.directory = "elsewhere"});
+        const auto there = co_await open_store(member.world, {.directory = "elsewhere"});
         {
             StoreMachine before(*there, {7});
             EXPECT_TRUE((co_await before.open()).has_value());
@@ -68,50 +60,37 @@ TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
         leader.may_have_seen({log.last(), 1});
         EXPECT_FALSE((co_await leader.save(pieces)).has_value());
         EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "a second member asks at once";
-        co_await world.sleep_for(std::chrono::seconds(3));
+        co_await member.world.sleep_for(std::chrono::seconds(3));
         EXPECT_EQ((co_await leader.save(pieces)).value(), mark);
-        {
-            const auto store = co_await open_store(world);
-            StoreMachine member(*store, {7});
-            EXPECT_TRUE((co_await member.open()).has_value());
-            EXPECT_TRUE((co_await member.load(pieces, mark)).has_value());
-        }
-        const auto store = co_await open_store(world);
-        StoreMachine member(*store, {7});
-        EXPECT_EQ((co_await member.open()).value(), mark);
-        log.play(member, log.last() - 1);
-        EXPECT_FALSE(member.is_exact());
-        log.play(member);
+        EXPECT_TRUE((co_await member->load(pieces, mark)).has_value());
+        EXPECT_EQ(co_await member.start_anew(), mark);
+        log.play(*member, log.last() - 1);
+        EXPECT_FALSE(member->is_exact());
+        log.play(*member);
         log.play(leader);
-        EXPECT_TRUE(member.is_exact());
-        EXPECT_EQ(member.now(), leader.now());
-        EXPECT_EQ(sum_of(*store, member.now().seen), sum_of(*there, leader.now().seen));
+        EXPECT_TRUE(member->is_exact());
+        EXPECT_EQ(member->now(), leader.now());
+        EXPECT_EQ(sum_of(member.store(), member->now().seen), sum_of(*there, leader.now().seen));
     });
 }
 
 TEST(StoreMachine, IsExactInALaterTermThoughItsLogHasBecomeShorter) {
-    on_one_node([](World& world) -> Task<void> {
+    on_a_machine([](TestMachine& machine) -> Task<void> {
         const Log log = twenty_keys();
-        const auto store = co_await open_store(world);
-        StoreMachine machine(*store, {7});
-        EXPECT_TRUE((co_await machine.open()).has_value());
-        machine.may_have_seen({1000, 1});
-        log.play(machine);
-        EXPECT_FALSE(machine.is_exact());
+        machine->may_have_seen({1000, 1});
+        log.play(*machine);
+        EXPECT_FALSE(machine->is_exact());
         const raft::Entry first{.index = log.last() + 1, .term = 2, .kind = raft::EntryKind::kNoop};
-        EXPECT_TRUE(machine.apply({&first, 1}, {.at = {first.index, 2}}).has_value());
-        EXPECT_TRUE(machine.is_exact());
+        EXPECT_TRUE(machine->apply({&first, 1}, {.at = {first.index, 2}}).has_value());
+        EXPECT_TRUE(machine->is_exact());
+        co_return;
     });
 }
 
 #if DISTKV_MUTANTS
 TEST(StoreMachineMutants, AMixedStateIsNoticed) {
     const base::PlantedBug bug("partition_audits_what_is_not_there");
-    on_one_node([](World& world) -> Task<void> {
-        bool shown = false;
-        co_await mix_with_later_rows(world, shown);
-        EXPECT_TRUE(shown);
-    });
+    EXPECT_TRUE(mix_with_later_rows());
 }
 #endif
 
