@@ -1,64 +1,167 @@
 #include "partition/state/remembered.h"
 
-#include <chrono>
-
 #include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "base/rng.h"
 
 namespace distkv::partition {
 namespace {
 
+using base::Bytes;
 using base::Errc;
+using model::ProposalId;
 using namespace std::chrono_literals;
 
-constexpr time::Hlc kNow = time::Hlc::at(time::WallTime(std::chrono::hours(500'000)));
-
-model::ProposalId request(std::uint64_t sequence, std::uint64_t coordinator = 1) {
-    return {.coordinator = coordinator, .incarnation = 1, .sequence = sequence};
+time::Hlc at(time::Duration since_1970) {
+    return time::Hlc::at(time::WallTime(since_1970));
 }
 
-// Encodes and decodes the answers, as a restart or a snapshot does.
-base::Result<Remembered> stored(const Remembered& all) {
+Bytes encoded(const Remembered& remembered) {
     base::Encoder out;
-    all.encode(out);
-    base::Decoder in(out.view());
-    return Remembered::decode(in);
+    remembered.encode(out);
+    return std::move(out).take();
 }
 
-TEST(Remembered, WhatComesBehindWhatHasGoneCanStillBeStored) {
+base::Result<Remembered> decoded(base::ByteView bytes, RememberedLimits limits = {}) {
+    base::Decoder in(bytes);
+    auto found = Remembered::decode(in, limits);
+    if (found) {
+        EXPECT_EQ(in.rest(), "");
+    }
+    return found;
+}
+
+// "unknown", "new", or the answer.
+std::string told(const Remembered& remembered, const ProposalId& id) {
+    const auto found = remembered.find(id);
+    if (!found) {
+        EXPECT_EQ(found.error().code, Errc::kUnknown);
+        return "unknown";
+    }
+    return found->value_or("new");
+}
+
+TEST(Remembered, GivesTheFirstAnswerAgain) {
     Remembered all;
-    all.add(request(55), 0, kNow, "a");
-    all.add(request(70), 61, kNow, "b");  // 55 goes.
-    // Request 50 was evaluated before 70 was applied, and comes after it in the log.
-    all.add(request(50), 45, kNow, "late");
-    const auto again = stored(all);
-    ASSERT_TRUE(again.has_value()) << again.error().detail;
-    EXPECT_EQ(*again, all);
-    EXPECT_EQ(again->find(request(50)).error().code, Errc::kUnknown);
-    EXPECT_EQ(again->find(request(70))->value(), "b");
+    EXPECT_EQ(told(all, {1, 1, 7}), "new");
+    all.add({1, 1, 7}, 0, at(1s), "seven");
+    EXPECT_EQ(told(all, {1, 1, 7}), "seven");
+    EXPECT_EQ(told(all, {1, 1, 6}), "new") << "it may still be on its way";
+    EXPECT_EQ(told(all, {1, 2, 7}), "new") << "another life";
+    EXPECT_EQ(told(all, {2, 1, 7}), "new") << "another coordinator";
+    all.add({1, 1, 7}, 0, at(2s), "again");
+    EXPECT_EQ(told(all, {1, 1, 7}), "seven");
+    EXPECT_EQ(all.answers(), 1U);
+}
+
+TEST(Remembered, WhatHasNoNameLeavesNothing) {
+    Remembered all;
+    all.add({1, 1, 0}, 0, at(1s), "x");
+    EXPECT_EQ(told(all, {1, 1, 0}), "new");
+    EXPECT_EQ(all, Remembered());
+}
+
+TEST(Remembered, KeepsSoManyAnswersAndSaysOfOlderOnesThatItDoesNotKnow) {
+    Remembered all({.answers_max = 3});
+    for (std::uint64_t n = 10; n <= 14; ++n) {
+        all.add({1, 1, n}, 0, at(1s), std::to_string(n));
+    }
+    EXPECT_EQ(all.answers(), 3U);
+    EXPECT_EQ(told(all, {1, 1, 9}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 11}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 12}), "12");
+    EXPECT_EQ(told(all, {1, 1, 14}), "14");
+    EXPECT_EQ(told(all, {1, 1, 15}), "new");
+}
+
+TEST(Remembered, KeepsSoManyBytes) {
+    Remembered all({.bytes_max = 10});
+    all.add({1, 1, 1}, 0, at(1s), "12345");
+    all.add({1, 1, 2}, 0, at(1s), "12345");
+    EXPECT_EQ(all.answers(), 2U);
+    all.add({1, 1, 2}, 0, at(1s), "12345");  // Repeated: it counts once.
+    EXPECT_EQ(all.answers(), 2U);
+    all.add({1, 1, 3}, 0, at(1s), "1");
+    EXPECT_EQ(told(all, {1, 1, 1}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 2}), "12345");
+    all.add({1, 1, 4}, 0, at(1s), "12345678901");
+    EXPECT_EQ(all.answers(), 0U);
+    EXPECT_EQ(told(all, {1, 1, 4}), "unknown") << "an answer that is too long by itself";
+}
+
+TEST(Remembered, DropsWhatItsCoordinatorNeedsNoMore) {
+    Remembered all;
+    all.add({1, 1, 5}, 5, at(1s), "five");
+    all.add({1, 1, 6}, 5, at(1s), "six");
+    all.add({1, 2, 5}, 5, at(1s), "other");
+    all.add({1, 1, 9}, 7, at(1s), "nine");
+    EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 6}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 7}), "new");
+    EXPECT_EQ(told(all, {1, 1, 9}), "nine");
+    EXPECT_EQ(told(all, {1, 2, 5}), "other");
+}
+
+// Request 5 is evaluated while 6 is still remembered, and applied after 6 was forgotten.
+TEST(Remembered, ARequestThatWasOvertakenIsNotKeptBelowWhatHasGone) {
+    Remembered all;
+    all.add({1, 1, 6}, 0, at(1s), "six");
+    all.add({1, 1, 8}, 8, at(1s), "eight");
+    all.add({1, 1, 5}, 4, at(1s), "five");
+    EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 8}), "eight");
+    EXPECT_EQ(decoded(encoded(all)).value(), all);
 }
 
 TEST(Remembered, TheSameWhereBytesAreShort) {
     Remembered all({.bytes_max = 100});
     for (std::uint64_t sequence = 10; sequence < 20; ++sequence) {
-        all.add(request(sequence), 0, kNow, base::Bytes(40, 'x'));
+        all.add({1, 1, sequence}, 0, at(1s), Bytes(40, 'x'));
     }
-    all.add(request(5), 0, kNow, "late");
-    const auto again = stored(all);
-    ASSERT_TRUE(again.has_value()) << again.error().detail;
-    EXPECT_EQ(*again, all);
+    all.add({1, 1, 5}, 0, at(1s), "late");
+    EXPECT_EQ(decoded(encoded(all)).value(), all);
 }
 
-TEST(Remembered, WhoComesBackAfterBeingForgottenRepeatsNothing) {
+TEST(Remembered, ForgetsWhoWasSilentForLongWhenSomebodyNewComes) {
     Remembered all;
-    all.add(request(100), 0, kNow, "first");
-    const time::Hlc later = kNow.ahead_by(11min);
-    all.add(request(200, 2), 0, later, "other");
-    EXPECT_EQ(all.find(request(100)).error().code, Errc::kUnknown);
-    all.add(request(300), 0, later, "again");
-    const auto found = all.find(request(100));
-    ASSERT_FALSE(found.has_value());
-    EXPECT_EQ(found.error().code, Errc::kUnknown);
-    EXPECT_EQ(all.find(request(300))->value(), "again");
+    all.add({1, 1, 5}, 0, at(0s), "five");
+    all.add({2, 1, 8}, 0, at(300s), "eight");
+    all.add({3, 1, 900}, 0, at(600s), "");
+    EXPECT_EQ(told(all, {1, 1, 5}), "five") << "ten minutes, not more";
+    all.add({4, 1, 901}, 0, at(601s), "");
+    EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 6}), "new");
+    EXPECT_EQ(told(all, {9, 1, 5}), "unknown") << "it may be the one that was forgotten";
+    EXPECT_EQ(told(all, {2, 1, 7}), "new") << "this one was not";
+    all.add({1, 1, 902}, 0, at(601s), "again");
+    EXPECT_EQ(told(all, {1, 1, 5}), "unknown") << "it has come back, and repeats nothing";
+    EXPECT_EQ(told(all, {1, 1, 902}), "again");
+}
+
+TEST(Remembered, ForgetsWhoSpokeFirstWhenThereAreTooMany) {
+    Remembered all({.coordinators_max = 2});
+    all.add({3, 1, 10}, 0, at(1s), "a");
+    all.add({1, 1, 20}, 0, at(2s), "b");
+    all.add({2, 1, 30}, 0, at(3s), "c");
+    EXPECT_EQ(told(all, {3, 1, 10}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 20}), "b");
+    EXPECT_EQ(told(all, {2, 1, 30}), "c");
+}
+
+Remembered one_that_came_back() {
+    Remembered all({.coordinators_max = 1});
+    all.add({1, 1, 5}, 0, at(1s), "five");
+    all.add({2, 1, 6}, 0, at(2s), "six");
+    all.add({1, 1, 9}, 0, at(3s), "nine");
+    return all;
+}
+
+TEST(Remembered, WhoComesBackAfterItWasForgottenRepeatsNothing) {
+    const Remembered all = one_that_came_back();
+    EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 9}), "nine");
+    EXPECT_EQ(decoded(encoded(all)).value(), all);
 }
 
 // A record must fit into one piece of a saved state.
@@ -66,19 +169,121 @@ TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
     Remembered all;
     for (std::uint64_t coordinator = 1; coordinator <= 200; ++coordinator) {
         for (std::uint64_t sequence = 1; sequence <= 60; ++sequence) {
-            all.add(request(sequence, coordinator), 0, time::Hlc{kNow.word + coordinator},
+            all.add({coordinator, 1, sequence}, 0, time::Hlc{at(1s).word + coordinator},
                     base::Bytes(4000, 'x'));
         }
     }
-    base::Encoder out;
-    all.encode(out);
-    EXPECT_LT(out.view().size(), std::size_t{5} << 20);
-    EXPECT_GT(out.view().size(), std::size_t{3} << 20);
-    EXPECT_EQ(*stored(all), all);
-    EXPECT_EQ(all.find(request(60, 1)).error().code, Errc::kUnknown);
-    EXPECT_EQ(all.find(request(61, 1))->has_value(), false);
-    EXPECT_TRUE(all.find(request(1, 200))->has_value());
+    EXPECT_LT(encoded(all).size(), std::size_t{5} << 20);
+    EXPECT_GT(encoded(all).size(), std::size_t{3} << 20);
+    EXPECT_EQ(decoded(encoded(all)).value(), all);
+    EXPECT_EQ(told(all, {1, 1, 60}), "unknown");
+    EXPECT_EQ(told(all, {1, 1, 61}), "new");
+    EXPECT_EQ(told(all, {200, 1, 1}), Bytes(4000, 'x'));
 }
+
+TEST(Remembered, GoldenBytes) {
+    EXPECT_EQ(encoded({}), Bytes("\x01\0\0", 3));
+    Remembered all({.answers_max = 2, .coordinators_max = 2});
+    all.add({9, 1, 4}, 0, time::Hlc{0x100}, "");
+    all.add({1, 2, 6}, 0, time::Hlc{0x200}, "a");
+    all.add({1, 2, 7}, 0, time::Hlc{0x201}, "bc");
+    all.add({1, 2, 300}, 0, time::Hlc{0x203}, "");
+    all.add({2, 1, 5}, 0, time::Hlc{0x202}, "d");
+    const Bytes golden(
+        "\x01\x02"
+        "\x01\x02\x06\x03\x02\0\0\0\0\0\0"
+        "\x02\x07\x02"
+        "bc\xac\x02\0"
+        "\x02\x01\0\x02\x02\0\0\0\0\0\0"
+        "\x01\x05\x01"
+        "d\x04",
+        2 + 11 + 3 + 5 + 11 + 3 + 2);
+    EXPECT_EQ(encoded(all), golden);
+    EXPECT_EQ(decoded(golden).value(), all);
+    for (std::size_t size = 0; size < golden.size(); ++size) {
+        EXPECT_FALSE(decoded(base::ByteView(golden).substr(0, size)).has_value()) << size;
+    }
+}
+
+TEST(Remembered, DisorderIsCorrupt) {
+    const auto why = [](const Bytes& bytes) {
+        const auto found = decoded(bytes);
+        return found ? "" : found.error().detail;
+    };
+    const Bytes life("\0\0\0\0\0\0\0\0\0\0", 10);  // All fields are zero.
+    EXPECT_EQ(why("\x01\x02\x01\x01" + life + "\x01\x02" + life + Bytes(1, '\0')), "");
+    EXPECT_EQ(why("\x01\x02\x01\x02" + life + "\x01\x02" + life + Bytes(1, '\0')),
+              "remembered coordinator 1: it is out of order");
+    const Bytes stamp(8, '\0');
+    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x01\x03\0\0", 4)),
+              "remembered coordinator 0: it has an answer that was dropped");
+    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x02\x05\0\x04\0\0", 6)),
+              "remembered coordinator 0: request 1: it is out of order");
+    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x01\x04\0\0", 4)), "");
+    EXPECT_TRUE(why("\x02").contains("version 2"));
+}
+
+// Two replicas must remember the same: one applies everything, and the other is restored from its
+// bytes again and again. An applied request must be found or unknown, and never count as new.
+void replicas_agree(std::uint64_t seed) {
+    base::Rng rng(seed);
+    const RememberedLimits limits{
+        .answers_max = 1 + rng.below(6),
+        .bytes_max = 1 + rng.below(60),
+        .coordinators_max = 1 + rng.below(4),
+        .forgotten_after = time::Duration(rng.between(1, 40) * 1'000'000)};
+    Remembered one(limits);
+    Remembered other(limits);
+    std::vector<ProposalId> applied;
+    std::uint64_t clock = 1;
+    for (int step = 0; step < 300; ++step) {
+        clock += rng.below(4);
+        const ProposalId id{1 + rng.below(5), 1 + rng.below(2),
+                            clock > 20 ? clock - rng.below(20) : clock};
+        const auto known = one.find(id);
+        const bool overtaken = rng.below(10) == 0;  // Evaluated before it was known.
+        if ((!known || known->has_value()) && !overtaken) {
+            continue;
+        }
+        const time::Hlc when = at(std::chrono::milliseconds(clock));
+        const std::uint64_t needs_from = clock > 30 ? clock - rng.below(30) : 0;
+        const Bytes answer(rng.below(20), 'a');
+        one.add(id, needs_from, when, answer);
+        other.add(id, needs_from, when, answer);
+        applied.push_back(id);
+        ASSERT_EQ(one, other) << "seed " << seed << ", step " << step;
+        if (rng.below(8) == 0) {
+            auto again = decoded(encoded(one), limits);
+            ASSERT_TRUE(again.has_value()) << "seed " << seed << ": " << again.error().detail;
+            other = *std::move(again);
+            ASSERT_EQ(one, other) << "seed " << seed << ", step " << step;
+        }
+        for (const ProposalId& earlier : applied) {
+            ASSERT_NE(told(one, earlier), "new") << "seed " << seed << ", step " << step;
+        }
+    }
+}
+
+TEST(Remembered, ReplicasAgreeAndNothingAppliedIsNew) {
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+        replicas_agree(seed);
+        ASSERT_FALSE(testing::Test::HasFatalFailure());
+    }
+}
+
+#if DISTKV_MUTANTS
+TEST(RememberedMutants, ACoordinatorThatComesBackRepeatsARequest) {
+    const base::PlantedBug bug("partition_forgets_forgotten");
+    EXPECT_EQ(told(one_that_came_back(), {1, 1, 5}), "new");
+}
+
+TEST(RememberedMutants, NothingIsRemembered) {
+    const base::PlantedBug bug("partition_forgets_proposals");
+    Remembered all;
+    all.add({1, 1, 7}, 0, at(1s), "seven");
+    EXPECT_EQ(told(all, {1, 1, 7}), "new");
+}
+#endif
 
 }  // namespace
 }  // namespace distkv::partition
