@@ -73,26 +73,23 @@ TEST(Partitions, ARepetitionGetsTheFirstAnswer) {
 
 TEST(Partitions, NothingOfARequestHappensWhenAWatchedKeyHasChanged) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, request_of({{.key = "{a}1", .action = Set{.value = "x"}}}, 1),
-                     replies);
+        const Reply first =
+            co_await serve_op(leader, {.key = "{a}1", .action = Set{.value = "x"}}, 1);
         Request watching = request_of({{.key = "{a}1", .action = Set{.value = "y"}},
                                        {.key = "{a}2", .action = Set{.value = "y"}}},
                                       2);
         watching.watched = {{"{a}1", {}}};
-        co_await ask(leader, watching, replies);
-        EXPECT_TRUE(replies.at(1)->watched_changed);
-        co_await ask(
-            leader,
-            request_of({{.key = "{a}1", .action = Get{}}, {.key = "{a}2", .action = Get{}}}),
-            replies);
-        EXPECT_EQ(std::get<MaybeBytes>(replies.at(2)->answers.at(0).answer), "x");
-        EXPECT_EQ(std::get<MaybeBytes>(replies.at(2)->answers.at(1).answer), std::nullopt);
+        const Reply stale = co_await served(leader, watching);
+        EXPECT_TRUE(stale.watched_changed);
+        const Reply both = co_await served(leader, request_of({{.key = "{a}1", .action = Get{}},
+                                                               {.key = "{a}2", .action = Get{}}}));
+        EXPECT_EQ(first_answer<MaybeBytes>(both), "x");
+        EXPECT_EQ(std::get<MaybeBytes>(both.answers.at(1).answer), std::nullopt);
         watching.id.sequence = 3;
-        watching.watched = {{"{a}1", replies.at(0)->answers.at(0).version}, {"{a}2", {}}};
-        co_await ask(leader, watching, replies);
-        EXPECT_FALSE(replies.at(3)->watched_changed);
-        EXPECT_EQ(replies.at(3)->answers.size(), 2U);
+        watching.watched = {{"{a}1", first.answers.at(0).version}, {"{a}2", {}}};
+        const Reply fresh = co_await served(leader, watching);
+        EXPECT_FALSE(fresh.watched_changed);
+        EXPECT_EQ(fresh.answers.size(), 2U);
     });
 }
 
@@ -105,35 +102,31 @@ struct Meanwhile {
     int clears = 0;
 };
 Task<void> watch_missing(Leader& leader, Meanwhile meanwhile, bool& changed) {
-    std::vector<Result<Reply>> replies;
-    co_await ask(leader, request_of({{.key = "other", .action = Set{.value = "v"}}}, 1), replies);
-    co_await ask(leader, request_of({{.key = "k", .action = model::Look{}}}), replies);
-    const model::Version watched = model::absent_since(replies.at(1)->at);
+    co_await serve_op(leader, {.key = "other", .action = Set{.value = "v"}}, 1);
+    const Reply look = co_await serve_op(leader, {.key = "k", .action = model::Look{}});
+    const model::Version watched = model::absent_since(look.at);
     std::uint64_t sequence = 2;
     for (model::Op& op : meanwhile.ops) {
-        co_await ask(leader, request_of({std::move(op)}, sequence++), replies);
-        EXPECT_TRUE(replies.back().has_value());
+        co_await serve_op(leader, std::move(op), sequence++);
     }
     co_await leader.world.sleep_for(meanwhile.pause);
     if (meanwhile.reaps) {
-        co_await ask(leader, request_of({{.key = "k", .action = model::Reap{}}}, sequence++),
-                     replies);
-        EXPECT_EQ(std::get<std::int64_t>(replies.back()->answers.at(0).answer), 1);
+        const Reply reaped =
+            co_await serve_op(leader, {.key = "k", .action = model::Reap{}}, sequence++);
+        EXPECT_EQ(first_answer<std::int64_t>(reaped), 1);
     }
     for (int n = 0; n < meanwhile.clears; ++n) {
         Request clearing = request_of({}, sequence++);
         clearing.clears = model::SlotId{0};
-        co_await ask(leader, clearing, replies);
-        EXPECT_TRUE(replies.back().has_value());
+        co_await served(leader, clearing);
     }
     Request reading = request_of({{.key = "k", .action = Get{}}});
     reading.watched = {{"k", watched}};
-    co_await ask(leader, reading, replies);
+    const Reply read = co_await served(leader, reading);
     Request writing = request_of({{.key = "k", .action = Set{.value = "mine"}}}, sequence);
     writing.watched = reading.watched;
-    co_await ask(leader, writing, replies);
-    changed = replies.back()->watched_changed;
-    EXPECT_EQ(replies.at(replies.size() - 2)->watched_changed, changed);
+    changed = (co_await served(leader, writing)).watched_changed;
+    EXPECT_EQ(read.watched_changed, changed);
 }
 
 bool missing_has_changed(const Meanwhile& meanwhile) {
@@ -169,17 +162,15 @@ TEST(Partitions, ClearingChangesOnlyKeysThatWereThere) {
 // The key had expired before the WATCH, so removing its remains is not a change.
 TEST(Partitions, ReapingIsNoChangeOfAMissingKey) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        std::vector<Result<Reply>> replies;
         const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 1000}};
-        co_await ask(leader, request_of({{.key = "k", .action = set}}, 1), replies);
+        co_await serve_op(leader, {.key = "k", .action = set}, 1);
         co_await leader.world.sleep_for(2s);
-        co_await ask(leader, request_of({{.key = "k", .action = model::Look{}}}), replies);
-        co_await ask(leader, request_of({{.key = "k", .action = model::Reap{}}}, 2), replies);
-        EXPECT_EQ(std::get<std::int64_t>(replies.at(2)->answers.at(0).answer), 1);
+        const Reply look = co_await serve_op(leader, {.key = "k", .action = model::Look{}});
+        const Reply reaped = co_await serve_op(leader, {.key = "k", .action = model::Reap{}}, 2);
+        EXPECT_EQ(first_answer<std::int64_t>(reaped), 1);
         Request writing = request_of({{.key = "k", .action = set}}, 3);
-        writing.watched = {{"k", model::absent_since(replies.at(1)->at)}};
-        co_await ask(leader, writing, replies);
-        EXPECT_FALSE(replies.at(3)->watched_changed);
+        writing.watched = {{"k", model::absent_since(look.at)}};
+        EXPECT_FALSE((co_await served(leader, writing)).watched_changed);
     });
 }
 
@@ -189,22 +180,18 @@ TEST(Partitions, ALaterLeaderTakesAMissingKeyToHaveChangedUnlessNothingHas) {
         time::Hlc early;
         time::Hlc late;
         co_await lead(world, [&](Leader& leader) -> Task<void> {
-            std::vector<Result<Reply>> replies;
             for (std::uint64_t n = 1; n <= 2; ++n) {
                 const Set set{.value = "v"};
-                co_await ask(leader, request_of({{.key = "k2", .action = set}}, n), replies);
-                co_await ask(leader, request_of({{.key = "k", .action = model::Look{}}}), replies);
+                co_await serve_op(leader, {.key = "k2", .action = set}, n);
+                const Reply look = co_await serve_op(leader, {.key = "k", .action = model::Look{}});
+                (n == 1 ? early : late) = look.at;
             }
-            early = replies.at(1)->at;
-            late = replies.at(3)->at;
         });
         co_await lead(world, [&](Leader& leader) -> Task<void> {
             for (const auto& [since, changed] : {std::pair(early, true), std::pair(late, false)}) {
-                std::vector<Result<Reply>> replies;
                 Request reading = request_of({{.key = "k", .action = Get{}}});
                 reading.watched = {{"k", model::absent_since(since)}};
-                co_await ask(leader, reading, replies);
-                EXPECT_EQ(replies.at(0)->watched_changed, changed);
+                EXPECT_EQ((co_await served(leader, reading)).watched_changed, changed);
             }
         });
     });
@@ -216,9 +203,8 @@ TEST(Partitions, ALaterLeaderTakesAMissingKeyToHaveChangedUnlessNothingHas) {
 using Sums = std::vector<std::optional<std::int64_t>>;
 Task<void> increment_through_a_new_leader(World& world, Sums& sums) {
     const auto increment = [&sums](Leader& leader, std::uint64_t sequence) -> Task<void> {
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, request_of({{.key = "n", .action = Increment{1}}}, sequence), replies);
-        const Result<Reply>& reply = replies.front();
+        const auto reply = co_await run(
+            leader.partitions, request_of({{.key = "n", .action = Increment{1}}}, sequence));
         EXPECT_TRUE(reply || reply.error().code == Errc::kRetry) << reply.error().detail;
         sums.push_back(reply ? std::optional(std::get<std::int64_t>(reply->answers.at(0).answer))
                              : std::nullopt);
@@ -255,20 +241,16 @@ TEST(Partitions, ARequestMayNeedManyKeysThatAreNotInMemory) {
         constexpr int kKeys = 1100;
         co_await lead(world, [](Leader& leader) -> Task<void> {
             for (int i = 0; i < kKeys; ++i) {
-                std::vector<Result<Reply>> replies;
                 const Set set{.value = base::Bytes(std::size_t{64} << 10, 'v')};
-                co_await ask(leader, request_of({{.key = "k" + std::to_string(i), .action = set}}),
-                             replies);
+                co_await serve_op(leader, {.key = "k" + std::to_string(i), .action = set});
             }
         });
         const auto remove_all = [](Leader& leader) -> Task<void> {
-            std::vector<Result<Reply>> replies;
             std::vector<model::Op> ops;
             for (int i = 0; i < kKeys; ++i) {
                 ops.push_back({.key = "k" + std::to_string(i), .action = model::Remove{}});
             }
-            co_await ask(leader, request_of(std::move(ops)), replies);
-            EXPECT_TRUE(replies.front().has_value()) << replies.front().error().detail;
+            co_await served(leader, request_of(std::move(ops)));
         };
         co_await lead(world, remove_all, {.would_block_ppm = 1'000'000}, std::size_t{100} << 20);
     });
@@ -298,18 +280,21 @@ TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
 
 // ---- A later leader relies on a ceiling or an entry above each read that found a key expired.
 
-// A read finds a key expired, long after the ceiling was last raised. Sets `is_above` if the
+// A read finds a key expired, long after the ceiling was last raised. Returns whether the
 // ceiling then covers the moment of the read.
-Task<void> look_after_silence(Leader& leader, bool& is_above) {
-    std::vector<Result<Reply>> replies;
-    const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 3000}};
-    co_await ask(leader, request_of({{.key = "k", .action = set}}, 1), replies);
-    co_await leader.world.sleep_for(5s);
-    const time::Hlc before = time::Hlc::at(leader.world.wall_now());
-    EXPECT_LT(leader.core().ceiling(), before) << "else this shows nothing";
-    co_await ask(leader, request_of({{.key = "k", .action = Get{}}}), replies);
-    EXPECT_EQ(std::get<MaybeBytes>(replies.at(1)->answers.at(0).answer), std::nullopt);
-    is_above = leader.core().ceiling() >= before;
+bool look_after_silence() {
+    bool is_above = false;
+    on_a_leader([&](Leader& leader) -> Task<void> {
+        const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 3000}};
+        co_await serve_op(leader, {.key = "k", .action = set}, 1);
+        co_await leader.world.sleep_for(5s);
+        const time::Hlc before = time::Hlc::at(leader.world.wall_now());
+        EXPECT_LT(leader.core().ceiling(), before) << "else this shows nothing";
+        const Reply read = co_await serve_op(leader, {.key = "k", .action = Get{}});
+        EXPECT_EQ(first_answer<MaybeBytes>(read), std::nullopt);
+        is_above = leader.core().ceiling() >= before;
+    });
+    return is_above;
 }
 
 // The first leader raises the ceiling far ahead. The second finds a key expired in a request that
@@ -320,17 +305,15 @@ Task<void> find_gone_in(World& world, std::vector<model::Op> ops, bool& is_there
         EXPECT_TRUE((co_await leader.host.ceiling_reaches(kGroup, far)).has_value());
     });
     co_await lead(world, [&ops](Leader& leader) -> Task<void> {
-        std::vector<Result<Reply>> replies;
         const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 1000}};
-        co_await ask(leader, request_of({{.key = "k", .action = set}}, 1), replies);
+        co_await serve_op(leader, {.key = "k", .action = set}, 1);
         co_await leader.world.sleep_for(2s);
-        co_await ask(leader, request_of(std::move(ops), 2), replies);
-        EXPECT_EQ(replies.at(1)->answers.at(0).version, model::Version()) << "it is there";
+        const Reply found = co_await served(leader, request_of(std::move(ops), 2));
+        EXPECT_EQ(found.answers.at(0).version, model::Version()) << "it is there";
     });
     co_await lead(world, [&is_there](Leader& leader) -> Task<void> {
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, request_of({{.key = "k", .action = Get{}}}), replies);
-        is_there = std::get<MaybeBytes>(replies.at(0)->answers.at(0).answer).has_value();
+        const Reply read = co_await serve_op(leader, {.key = "k", .action = Get{}});
+        is_there = first_answer<MaybeBytes>(read).has_value();
     });
 }
 
@@ -348,11 +331,7 @@ TEST(Partitions, WhatAWriteFindsGoneIsGoneForEveryLaterLeader) {
 }
 
 TEST(Partitions, WhatIsFoundGoneIsGoneForEveryLaterLeader) {
-    on_a_leader([](Leader& leader) -> Task<void> {
-        bool is_above = false;
-        co_await look_after_silence(leader, is_above);
-        EXPECT_TRUE(is_above);
-    });
+    EXPECT_TRUE(look_after_silence());
 }
 
 // The group does not know yet where its rows belong. A branch may ask for a copy that early.
@@ -375,10 +354,9 @@ TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
 TEST(Partitions, AWriteAsksForNoCeiling) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const time::Hlc before = leader.core().ceiling();
-        std::vector<Result<Reply>> replies;
         const Set set{.value = "v"};
-        co_await ask(leader, request_of({{.key = "k", .action = set}}, 1), replies);
-        EXPECT_GT(replies.at(0)->at, before);
+        const Reply written = co_await serve_op(leader, {.key = "k", .action = set}, 1);
+        EXPECT_GT(written.at, before);
         EXPECT_EQ(leader.core().ceiling(), before);
     });
 }
@@ -405,10 +383,9 @@ Task<void> set_until_soon(Leader& leader, std::uint64_t sequence, bool& is_there
     const std::int64_t until =
         (leader.world.wall_now() + 5s).time_since_epoch() / std::chrono::milliseconds(1);
     const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kUntil, until}};
-    std::vector<Result<Reply>> replies;
-    co_await ask(leader, request_of({{.key = "k", .action = set}}, sequence), replies);
-    co_await ask(leader, request_of({{.key = "k", .action = Get{}}}), replies);
-    is_there = std::get<MaybeBytes>(replies.at(1)->answers.at(0).answer).has_value();
+    co_await serve_op(leader, {.key = "k", .action = set}, sequence);
+    const Reply read = co_await serve_op(leader, {.key = "k", .action = Get{}});
+    is_there = first_answer<MaybeBytes>(read).has_value();
 }
 
 // The previous leader has raised the ceiling ten seconds ahead.
@@ -464,11 +441,7 @@ TEST(PartitionsMutants, ACommandDoesNotSeeWhatIsOnTheWay) {
 
 TEST(PartitionsMutants, AKeyIsFoundGoneAboveTheCeiling) {
     const base::PlantedBug bug("partition_expires_beyond_ceiling");
-    on_a_leader([](Leader& leader) -> Task<void> {
-        bool is_above = true;
-        co_await look_after_silence(leader, is_above);
-        EXPECT_FALSE(is_above);
-    });
+    EXPECT_FALSE(look_after_silence());
 }
 
 TEST(PartitionsMutants, AKeyThatAWriteFoundGoneComesBack) {

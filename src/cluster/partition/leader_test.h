@@ -118,8 +118,9 @@ inline Task<void> lead(World& world, std::function<Task<void>(Leader&)> story,
     co_await start(world, when_it_leads, std::move(engine), tier_bytes);
 }
 
-inline void on_a_leader(const std::function<Task<void>(Leader&)>& story) {
-    on_one_node([&story](World& world) -> Task<void> { co_await lead(world, story); });
+inline void on_a_leader(const std::function<Task<void>(Leader&)>& story,
+                        const memory_engine::MemoryEngineOptions& engine = {}) {
+    on_one_node([&](World& world) { return lead(world, story, engine); });
 }
 
 inline Request request_of(std::vector<model::Op> ops, std::uint64_t sequence = 0) {
@@ -135,6 +136,21 @@ inline Task<Result<Reply>> run(Partitions& partitions, const Request& request) {
                             : partitions.reads.read(kGroup, request);
 }
 
+// Runs a request that must succeed.
+inline Task<Reply> served(Leader& leader, Request request) {
+    co_return (co_await run(leader.partitions, request)).value();
+}
+
+inline Task<Reply> serve_op(Leader& leader, model::Op op, std::uint64_t sequence = 0) {
+    return served(leader, request_of({std::move(op)}, sequence));
+}
+
+// Returns the answer to the first operation.
+template <class T>
+T first_answer(const Reply& reply) {
+    return std::get<T>(reply.answers.at(0).answer);
+}
+
 // Parses a command as a person would type it.
 inline model::Op op_of(const std::string& line) {
     std::vector<base::ByteView> words;
@@ -145,6 +161,7 @@ inline model::Op op_of(const std::string& line) {
     return commands::call_of(words, row.flags, row.keys, wire::RespVersion::k2);
 }
 
+// For requests that run side by side, or may fail.
 inline Task<void> ask(Leader& leader, Request request, std::vector<Result<Reply>>& replies) {
     replies.push_back(co_await run(leader.partitions, request));
 }

@@ -13,14 +13,13 @@ using base::Bytes;
 TEST(Partitions, ARequestThatOnlyReadsHeedsWhatItWatches) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const Request set = request_of({{.key = "k", .action = model::Set{.value = "v"}}});
-        const auto first = co_await run(leader.partitions, set);
-        EXPECT_TRUE(first.has_value());
+        const Reply first = co_await served(leader, set);
         Request read = request_of({{.key = "k", .action = model::Get{}}});
-        read.watched.push_back({.key = "k", .version = first->answers.at(0).version});
+        read.watched.push_back({.key = "k", .version = first.answers.at(0).version});
         const auto same = co_await run(leader.partitions, read);
         EXPECT_FALSE(same->watched_changed);
         EXPECT_EQ(same->answers.size(), 1U);
-        EXPECT_TRUE((co_await run(leader.partitions, set)).has_value());
+        co_await served(leader, set);
         const auto changed = co_await run(leader.partitions, read);
         EXPECT_TRUE(changed->watched_changed);
         EXPECT_TRUE(changed->answers.empty());
@@ -36,18 +35,18 @@ TEST(Partitions, AnAttemptThatComesAfterItsRepetitionDoesNothing) {
         repeated.is_repeated = true;
         const Reply answered = (co_await run(leader.partitions, repeated)).value();
         const Request set = request_of({{.key = "k", .action = model::Set{.value = "v"}}});
-        EXPECT_TRUE((co_await run(leader.partitions, set)).has_value());
+        co_await served(leader, set);
         EXPECT_EQ((co_await run(leader.partitions, late)).value().answers, answered.answers);
         const Request get = request_of({{.key = "k", .action = model::Get{}}});
         const Reply read = (co_await run(leader.partitions, get)).value();
-        EXPECT_EQ(std::get<model::MaybeBytes>(read.answers.at(0).answer), "v");
+        EXPECT_EQ(first_answer<model::MaybeBytes>(read), "v");
     });
 }
 
 TEST(Partitions, NobodyIsToldMoreThanAReplyHolds) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const model::Op set{.key = "k", .action = model::Set{.value = Bytes(1 << 20, 'v')}};
-        EXPECT_TRUE((co_await run(leader.partitions, request_of({set}))).has_value());
+        co_await served(leader, request_of({set}));
         Request much = request_of({});
         much.ops.assign(40, {.key = "k", .action = model::Get{}});
         const auto read = co_await run(leader.partitions, much);

@@ -9,8 +9,7 @@ using namespace test;
 
 // Writes the key, and returns what a listener at stamp `after` hears.
 Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
-    const Request request = request_of({op_of("SADD " + key + " member")});
-    EXPECT_TRUE((co_await run(leader.partitions, request)).has_value());
+    co_await serve_op(leader, op_of("SADD " + key + " member"));
     const auto page = co_await leader.partitions.reads.listen(
         kGroup, {.keyspace = {1}, .policy_version = 1, .slot = {}, .after = after});
     std::string heard = page.value().has_gap ? "gap" : "";
@@ -25,8 +24,7 @@ Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
 std::string heard_at_a_new_leader() {
     std::string heard;
     on_a_leader([&](Leader& leader) -> Task<void> {
-        const auto before = co_await run(leader.partitions, request_of({op_of("SET a 1")}));
-        time::Hlc after = before.value().at;
+        time::Hlc after = (co_await serve_op(leader, op_of("SET a 1"))).at;
         heard = co_await heard_of(leader, "b", after);
         heard += "," + co_await heard_of(leader, "c", after);
     });

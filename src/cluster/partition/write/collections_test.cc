@@ -105,14 +105,12 @@ TEST(Collections, RandomPicksComeFromTheDisk) {
 
 // Each attempt makes new positions, so they would never be in memory.
 TEST(Collections, APushDoesNotLookForItsPositionsOnTheDisk) {
-    on_one_node([](World& world) -> Task<void> {
-        const auto story = [](Leader& leader) -> Task<void> {
-            EXPECT_EQ((co_await say(leader, "RPUSH l a c")).integer, 2);
-            EXPECT_EQ((co_await say(leader, "RPUSH l d e")).integer, 4);
-            EXPECT_EQ((co_await say(leader, "LINSERT l BEFORE c b")).integer, 5);
-        };
-        co_await lead(world, story, {.would_block_ppm = 1'000'000});
-    });
+    const auto story = [](Leader& leader) -> Task<void> {
+        EXPECT_EQ((co_await say(leader, "RPUSH l a c")).integer, 2);
+        EXPECT_EQ((co_await say(leader, "RPUSH l d e")).integer, 4);
+        EXPECT_EQ((co_await say(leader, "LINSERT l BEFORE c b")).integer, 5);
+    };
+    on_a_leader(story, {.would_block_ppm = 1'000'000});
 }
 
 TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {

@@ -44,9 +44,8 @@ Task<int> fill(Leader& leader, std::string prefix, int keys, std::string options
 Task<int> found(Leader& leader, std::string prefix, int keys) {
     int there = 0;
     for (int i = 0; i < keys; ++i) {
-        const auto reply =
-            co_await run(leader.partitions, request_of({{prefix + std::to_string(i), Get{}}}));
-        there += std::get<MaybeBytes>(reply.value().answers.at(0).answer) ? 1 : 0;
+        const Reply reply = co_await serve_op(leader, {prefix + std::to_string(i), Get{}});
+        there += first_answer<MaybeBytes>(reply) ? 1 : 0;
     }
     co_return there;
 }
@@ -60,7 +59,7 @@ void on_a_cache(Eviction by, const std::function<Task<void>(Leader&)>& story,
         scope.spawn("trim", leader.partitions.upkeep.trim());
         co_await story(leader);
     };
-    on_one_node([&](World& world) -> Task<void> { co_await lead(world, with_limit, engine); });
+    on_a_leader(with_limit, engine);
 }
 
 // Writes keys without expiry first. Other keys lose their expiry after they were sampled. Returns

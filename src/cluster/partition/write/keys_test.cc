@@ -12,11 +12,7 @@ using base::Bytes;
 using model::ScanPlace;
 
 Task<void> set(Leader& leader, Bytes key, model::Lifetime lifetime = {}) {
-    const auto done = co_await run(
-        leader.partitions,
-        request_of(
-            {{.key = std::move(key), .action = model::Set{.value = "v", .lifetime = lifetime}}}));
-    EXPECT_TRUE(done.has_value());
+    co_await serve_op(leader, {std::move(key), Set{.value = "v", .lifetime = lifetime}});
 }
 
 Task<model::ScanPage> page(Leader& leader, ScanPlace from, std::uint64_t keys_min) {
@@ -55,8 +51,7 @@ TEST(Keys, HaveLessAndLessTimeLeft) {
         for (const model::Level level : {model::Level::kStrong, model::Level::kEventual}) {
             Request request = request_of({{.key = "k", .action = model::GetTimeLeft{}}});
             request.context.level = level;
-            const auto reply = co_await run(leader.partitions, request);
-            const auto left = std::get<std::int64_t>(reply->answers.at(0).answer);
+            const auto left = first_answer<std::int64_t>(co_await served(leader, request));
             EXPECT_GT(left, 80'000);
             EXPECT_LE(left, 88'000);
         }
@@ -74,10 +69,9 @@ TEST(Keys, AreCountedAndShownInPages) {
         const auto seen = co_await walk(leader, 10, nothing);
         EXPECT_EQ(seen.size(), 300U);
         EXPECT_TRUE(std::ranges::all_of(seen, [](const auto& each) { return each.second == 1; }));
-        static_cast<void>(co_await run(leader.partitions,
-                                       request_of({{.key = "k1", .action = model::Remove{}},
-                                                   {.key = "k1", .action = model::Remove{}},
-                                                   {.key = "k2", .action = model::Remove{}}})));
+        co_await served(leader, request_of({{.key = "k1", .action = model::Remove{}},
+                                            {.key = "k1", .action = model::Remove{}},
+                                            {.key = "k2", .action = model::Remove{}}}));
         EXPECT_EQ((co_await page(leader, {}, 0)).keys_there, 298U);
     });
 }
@@ -85,11 +79,10 @@ TEST(Keys, AreCountedAndShownInPages) {
 // A session that has seen a page continues from the page's stamp.
 TEST(Keys, APageSaysWhatWasWrittenLast) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, request_of({{.key = "k", .action = model::Set{.value = "v"}}}, 1),
-                     replies);
-        EXPECT_EQ((co_await page(leader, {}, 10)).at, replies.at(0)->at);
-        EXPECT_EQ((co_await page(leader, {}, 0)).at, replies.at(0)->at);
+        const Reply written =
+            co_await serve_op(leader, {.key = "k", .action = model::Set{.value = "v"}}, 1);
+        EXPECT_EQ((co_await page(leader, {}, 10)).at, written.at);
+        EXPECT_EQ((co_await page(leader, {}, 0)).at, written.at);
     });
 }
 
@@ -99,9 +92,7 @@ TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
         Request write = request_of({{.key = "k", .action = model::Set{.value = "v"}}}, 1);
         write.context.level = model::Level::kSession;
         write.context.seen = time::Hlc::at(leader.world.wall_now() + 1s);
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, write, replies);
-        const time::Hlc written = replies.at(0)->at;
+        const time::Hlc written = (co_await served(leader, write)).at;
         EXPECT_GT(written, write.context.seen);
         const auto past = co_await leader.partitions.reads.versions(
             kGroup,
@@ -110,8 +101,7 @@ TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
         EXPECT_EQ(past->newest(), written);
         Request read = request_of({{.key = "k", .action = model::Get{}}});
         read.context.as_of = written;
-        co_await ask(leader, read, replies);
-        EXPECT_EQ(std::get<model::MaybeBytes>(replies.at(1)->answers.at(0).answer), "v");
+        EXPECT_EQ(first_answer<MaybeBytes>(co_await served(leader, read)), "v");
     });
 }
 
@@ -125,7 +115,7 @@ TEST(Keys, OfOneSlotAreCutBehindAKey) {
             for (int k = i; k < i + 1000; ++k) {
                 ops.push_back({.key = key(k), .action = model::Set{.value = "v"}});
             }
-            EXPECT_TRUE((co_await run(leader.partitions, request_of(ops))).has_value());
+            co_await served(leader, request_of(ops));
         }
         EXPECT_EQ((co_await walk(leader, 10, nothing)).size(), std::size_t{kKeys});
         // Each page's last key is removed before the next page is asked for.
@@ -140,9 +130,9 @@ TEST(Keys, OfOneSlotAreCutBehindAKey) {
             next = found.next;
             if (!found.keys.empty() && removed.size() < 3) {
                 removed.insert(found.keys.back().key);
-                static_cast<void>(co_await run(
-                    leader.partitions,
-                    request_of({{.key = found.keys.back().key, .action = model::Remove{}}})));
+                co_await served(
+                    leader,
+                    request_of({{.key = found.keys.back().key, .action = model::Remove{}}}));
             }
         }
         EXPECT_EQ(seen.size(), std::size_t{kKeys});
@@ -171,7 +161,7 @@ TEST(Keys, AreClearedTogetherAndOnce) {
         EXPECT_EQ(std::get<std::int64_t>(replies.at(1)->answers.at(0).answer), 5);
         EXPECT_EQ((co_await page(leader, {}, 10)).keys_there, 1U);
         // A retry of the clear removes nothing more.
-        EXPECT_TRUE((co_await run(leader.partitions, clear)).has_value());
+        co_await served(leader, clear);
         EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 1U);
     });
 }
@@ -205,9 +195,7 @@ TEST(Keys, StayGoneWhenASnapshotWasSentBeforeTheyWent) {
         co_await set(leader, "k");
         Pieces pieces;
         EXPECT_TRUE((co_await leader.store.find(kGroup)->save(pieces)).has_value());
-        EXPECT_TRUE((co_await run(leader.partitions,
-                                  request_of({{.key = "k", .action = model::Remove{}}}, 9)))
-                        .has_value());
+        co_await serve_op(leader, {.key = "k", .action = model::Remove{}}, 9);
         world::Scope scope(leader.world.scheduler());
         scope.spawn("trim", leader.partitions.upkeep.trim());
         for (int i = 0; i < 100; ++i) {

@@ -42,9 +42,7 @@ time::Duration stamped_ahead(time::Duration seen_ahead) {
         const time::WallTime now = leader.world.wall_now();
         Request request = request_of({{.key = "a", .action = Set{.value = "1"}}}, 1);
         request.context.seen = time::Hlc::at(now + seen_ahead);
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, std::move(request), replies);
-        ahead = replies.at(0)->at.physical() - now;
+        ahead = (co_await served(leader, std::move(request))).at.physical() - now;
     });
     return ahead;
 }
@@ -93,9 +91,9 @@ bool stamps_above_the_former_home() {
         state.follows = {};
         state.after = promised;
         EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());
-        std::vector<Result<Reply>> replies;
-        co_await ask(leader, request_of({{.key = "a", .action = Set{.value = "1"}}}, 1), replies);
-        above = replies.at(0)->at > promised;
+        const Reply written =
+            co_await serve_op(leader, {.key = "a", .action = Set{.value = "1"}}, 1);
+        above = written.at > promised;
     });
     return above;
 }
