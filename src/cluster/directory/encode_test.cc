@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/format.h"
 #include "directory/check.h"
 #include "directory/history_test.h"
 
@@ -10,12 +11,9 @@ namespace distkv::directory::test {
 namespace {
 
 std::string hex(base::ByteView bytes) {
-    static constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
     for (const char byte : bytes) {
-        const auto value = static_cast<std::uint8_t>(byte);
-        text += kDigits[value >> 4U];
-        text += kDigits[value & 15U];
+        text += fmt::format("{:02x}", static_cast<std::uint8_t>(byte));
     }
     return text;
 }
@@ -33,23 +31,20 @@ Contents full_contents() {
     Bootstrap bootstrap = bootstrap_of(1, 2);
     bootstrap.info = short_info();
     State state;
-    const auto apply = [&state](const Command& command) {
-        const auto answer = state.apply(command);
-        EXPECT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
-    };
-    apply(bootstrap);
-    apply(Join{incarnation_of(2), "home", short_info(), at(2)});
-    apply(Activate{NodeId{2}});
-    apply(Join{incarnation_of(3), "home", short_info(), at(3)});
-    apply(Remove{NodeId{3}});
-    apply(ReportMembers{GroupId{2}, 0, 1, {{ReplicaId{2}, Role::kVoter}}});
-    apply(Place{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
-    apply(ReportMembers{
-        GroupId{2}, 300, 2, {{ReplicaId{2}, Role::kVoter}, {ReplicaId{5}, Role::kLearner}}});
-    apply(PreferLeader{GroupId{2}, ReplicaId{5}});
-    apply(CreateKeyspace{"x", {1}, at(9), {{NodeId{2}}, {NodeId{1}}}});
-    apply(DropKeyspace{KeyspaceId{2}});
-    apply(set_policy(KeyspaceId{1}, *state.find(KeyspaceId{1}), &Policy::history_ms, 300));
+    done(state, bootstrap);
+    done(state, Join{incarnation_of(2), "home", short_info(), at(2)});
+    done(state, Activate{NodeId{2}});
+    done(state, Join{incarnation_of(3), "home", short_info(), at(3)});
+    done(state, Remove{NodeId{3}});
+    done(state, ReportMembers{GroupId{2}, 0, 1, {{ReplicaId{2}, Role::kVoter}}});
+    done(state, Place{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
+    done(state,
+         ReportMembers{
+             GroupId{2}, 300, 2, {{ReplicaId{2}, Role::kVoter}, {ReplicaId{5}, Role::kLearner}}});
+    done(state, PreferLeader{GroupId{2}, ReplicaId{5}});
+    done(state, CreateKeyspace{"x", {1}, at(9), {{NodeId{2}}, {NodeId{1}}}});
+    done(state, DropKeyspace{KeyspaceId{2}});
+    done(state, set_policy(KeyspaceId{1}, *state.find(KeyspaceId{1}), &Policy::history_ms, 300));
     return state.contents();
 }
 

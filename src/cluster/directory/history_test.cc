@@ -1,5 +1,7 @@
 #include "directory/history_test.h"
 
+#include <gtest/gtest.h>
+
 #include "base/check.h"
 #include "directory/check.h"
 
@@ -137,6 +139,10 @@ time::Hlc at(std::uint64_t number) {
     return {number << time::Hlc::kCounterBits};
 }
 
+Join join_of(std::uint64_t number, std::string region) {
+    return {incarnation_of(number), std::move(region), info_of(number), at(number)};
+}
+
 Bootstrap bootstrap_of(std::uint64_t partitions, std::uint64_t replication_factor) {
     return {.cluster = ClusterId{77},
             .name = "earth",
@@ -159,13 +165,36 @@ State cluster_of(std::uint64_t nodes, std::uint64_t partitions, std::uint64_t re
     };
     apply(bootstrap_of(partitions, replication_factor));
     for (std::uint64_t number = 2; number <= nodes; ++number) {
-        const Answer joined = apply(Join{.incarnation = incarnation_of(number),
-                                         .region = "home",
-                                         .info = info_of(number),
-                                         .said = at(number)});
-        apply(Activate{joined.node});
+        apply(Activate{apply(join_of(number)).node});
     }
     return state;
+}
+
+Answer done(State& state, const Command& command) {
+    const auto answer = state.apply(command);
+    EXPECT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
+    EXPECT_EQ(check(state.contents()), std::vector<std::string>{}) << name_of(command);
+    return answer.value_or(Answer{});
+}
+
+void unchanged(State& state, const Command& command) {
+    const Contents before = state.contents();
+    EXPECT_FALSE(done(state, command).changed) << name_of(command);
+    EXPECT_EQ(state.contents(), before) << name_of(command);
+}
+
+void done_once(State& state, const Command& command) {
+    EXPECT_TRUE(done(state, command).changed) << name_of(command);
+    unchanged(state, command);
+}
+
+void refused(State& state, const Command& command, base::Errc code, std::string_view text) {
+    const Contents before = state.contents();
+    const auto answer = state.apply(command);
+    ASSERT_FALSE(answer.has_value()) << name_of(command) << " should say: " << text;
+    EXPECT_EQ(answer.error().code, code) << to_string(answer.error());
+    EXPECT_TRUE(answer.error().detail.contains(text)) << to_string(answer.error());
+    EXPECT_EQ(state.contents(), before);
 }
 
 }  // namespace distkv::directory::test

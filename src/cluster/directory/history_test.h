@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "directory/state.h"
@@ -56,6 +57,7 @@ private:
 MemberInfo info_of(std::uint64_t number, std::uint64_t feature_level = 3);
 Incarnation incarnation_of(std::uint64_t number);
 time::Hlc at(std::uint64_t number);
+Join join_of(std::uint64_t number, std::string region = "home");
 
 // Founds a cluster with node 1 and a default keyspace.
 Bootstrap bootstrap_of(std::uint64_t partitions, std::uint64_t replication_factor);
@@ -63,5 +65,16 @@ Bootstrap bootstrap_of(std::uint64_t partitions, std::uint64_t replication_facto
 // Returns a cluster with that many active nodes, each in a rack of its own.
 State cluster_of(std::uint64_t nodes, std::uint64_t partitions = 1,
                  std::uint64_t replication_factor = 3);
+
+// ---- What tests expect of a command ---------------------------------------------------------
+
+// It succeeds, and leaves the directory consistent.
+Answer done(State& state, const Command& command);
+// It succeeds, and changes nothing.
+void unchanged(State& state, const Command& command);
+// It changes something, and nothing when it is repeated.
+void done_once(State& state, const Command& command);
+// It is refused with `text` in its error, and changes nothing.
+void refused(State& state, const Command& command, base::Errc code, std::string_view text);
 
 }  // namespace distkv::directory::test

@@ -2,12 +2,13 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "directory/check.h"
 #include "directory/history_test.h"
 #include "directory/state.h"
 
 namespace distkv::directory::test {
 namespace {
+
+using enum base::Errc;
 
 constexpr KeyspaceId kDefault{1};
 constexpr RegionId kHome{1};
@@ -25,29 +26,18 @@ struct ThreeBranches {
 ThreeBranches three_branches() {
     ThreeBranches all;
     State& state = all.state;
-    EXPECT_TRUE(state.apply(bootstrap_of(1, 1)).has_value());
+    done(state, bootstrap_of(1, 1));
     for (const std::uint64_t number : {2, 3}) {
-        const Join join{.incarnation = incarnation_of(number),
-                        .region = number == 2 ? "away" : "far",
-                        .info = info_of(number),
-                        .said = at(number)};
-        EXPECT_TRUE(state.apply(join).has_value());
-        EXPECT_TRUE(state.apply(Activate{NodeId{number}}).has_value());
+        done(state, join_of(number, number == 2 ? "away" : "far"));
+        done(state, Activate{NodeId{number}});
     }
-    EXPECT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway, kFar}}).has_value());
-    EXPECT_TRUE(state.apply(OpenBranches{kDefault, kAway, {{NodeId{2}}}}).has_value());
-    EXPECT_TRUE(state.apply(OpenBranches{kDefault, kFar, {{NodeId{3}}}}).has_value());
+    done(state, SetRegions{kDefault, 1, {kHome, kAway, kFar}});
+    done(state, OpenBranches{kDefault, kAway, {{NodeId{2}}}});
+    done(state, OpenBranches{kDefault, kFar, {{NodeId{3}}}});
     all.home = state.branches_in(kDefault).front();
     all.away = state.branches_in(kDefault, kAway).front();
     all.far = state.branches_in(kDefault, kFar).front();
     return all;
-}
-
-std::string refusal(State& state, const Command& command) {
-    const Contents before = state.contents();
-    const auto answer = state.apply(command);
-    EXPECT_EQ(state.contents(), before);
-    return answer ? "" : answer.error().detail;
 }
 
 TEST(DirectoryLevels, NoKeyspaceIsMadeBounded) {
@@ -55,27 +45,26 @@ TEST(DirectoryLevels, NoKeyspaceIsMadeBounded) {
     CreateKeyspace create{
         .name = "b", .policy = {.replication_factor = 1}, .placement = {{NodeId{1}}}};
     create.policy.level = model::Level::kBounded;
-    EXPECT_TRUE(refusal(state, create).contains("only a request can"));
+    refused(state, create, kInvalid, "only a request can");
 }
 
 TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     State state = three_branches().state;
-    Join join{
-        .incarnation = incarnation_of(4), .region = "vote", .info = info_of(4), .said = at(4)};
+    Join join = join_of(4, "vote");
     join.info.weight = 0;
     const NodeId node = state.apply(join).value().node;
     ASSERT_TRUE(state.apply(Activate{node}));
     EXPECT_TRUE(state.apply(SetDirectoryVoters{{NodeId{1}, node}}));
-    EXPECT_TRUE(refusal(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}})
-                    .starts_with("vote holds no data"));
+    refused(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}}, kInvalid,
+            "vote holds no data");
     CreateKeyspace anywhere{
         .name = "any", .policy = {.replication_factor = 2}, .placement = {{node}}};
-    EXPECT_TRUE(refusal(state, anywhere).contains("weight 0"));
+    refused(state, anywhere, kInvalid, "weight 0");
     anywhere.placement = {{NodeId{1}}};
     const GroupId group = state.branches_in(state.apply(anywhere).value().keyspace).front();
-    EXPECT_TRUE(refusal(state, Place{group, 1, node, {}}).contains("weight 0"));
-    EXPECT_TRUE(refusal(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)})
-                    .contains("drain it first"));
+    refused(state, Place{group, 1, node, {}}, kInvalid, "weight 0");
+    refused(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)}, kInvalid,
+            "drain it first");
 }
 
 TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
@@ -83,14 +72,12 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     EXPECT_EQ(state.home_wanted(home), std::nullopt);
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 2, {kAway, kHome, kFar}})->changed);
     EXPECT_EQ(state.home_wanted(home), away);
-    EXPECT_TRUE(refusal(state, PauseRegion{kDefault, kAway, true}).contains("has its home in"));
-    EXPECT_TRUE(refusal(state, PauseRegion{kDefault, kHome, true}).contains("has its home in"));
-    EXPECT_TRUE(refusal(state, SetRegions{kDefault, 3, {kAway, kFar}}).contains("move it first"));
+    refused(state, PauseRegion{kDefault, kAway, true}, kInvalid, "has its home in");
+    refused(state, PauseRegion{kDefault, kHome, true}, kInvalid, "has its home in");
+    refused(state, SetRegions{kDefault, 3, {kAway, kFar}}, kInvalid, "move it first");
 
     const MoveHome move{.group = home, .to = away, .epoch = 1, .after = at(5)};
-    EXPECT_TRUE(state.apply(move)->changed);
-    EXPECT_FALSE(state.apply(move)->changed);
-    EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
+    done_once(state, move);
     for (const State& each : {state, State::decode(state.encode()).value()}) {
         EXPECT_EQ(each.branch_of(kDefault, {0}), away);
         EXPECT_EQ(each.branch_of(kDefault, {0}, kHome), home);
@@ -107,27 +94,22 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
 TEST(DirectoryHomes, MayStayAfterAll) {
     auto [state, home, away, far] = three_branches();
     const MoveHome stay{.group = home, .to = home, .epoch = 1, .after = at(5)};
-    EXPECT_TRUE(state.apply(stay)->changed);
-    EXPECT_FALSE(state.apply(stay)->changed);
+    done_once(state, stay);
     EXPECT_EQ(state.find(home)->after, time::Hlc{});
     EXPECT_EQ(state.find(far)->epoch, 2);
     EXPECT_EQ(state.followers_of(home), (std::set{away, far}));
-    EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
 }
 
 TEST(DirectoryHomes, DoNotMoveByAnOldPlan) {
     auto [state, home, away, far] = three_branches();
-    const auto says = [&state](const Command& command, std::string_view text) {
-        const std::string why = refusal(state, command);
-        EXPECT_TRUE(why.contains(text)) << why;
-    };
-    says(MoveHome{.group = away, .to = far, .epoch = 1}, "not the home");
+    refused(state, MoveHome{.group = away, .to = far, .epoch = 1}, kInvalid, "not the home");
     ASSERT_TRUE(state.apply(MoveHome{.group = home, .to = away, .epoch = 1})->changed);
-    says(MoveHome{.group = home, .to = far, .epoch = 1}, "plan again");
-    says(MoveHome{.group = away, .to = far, .epoch = 1}, "is at epoch 2");
-    says(MoveHome{.group = away, .to = GroupId{99}, .epoch = 2}, "there is no partition 99");
-    ASSERT_TRUE(state.apply(PauseRegion{kDefault, kFar, true}).has_value());
-    says(SetRegions{kDefault, 2, {kFar, kAway, kHome}}, "resume it");
+    refused(state, MoveHome{.group = home, .to = far, .epoch = 1}, kInvalid, "plan again");
+    refused(state, MoveHome{.group = away, .to = far, .epoch = 1}, kInvalid, "is at epoch 2");
+    refused(state, MoveHome{.group = away, .to = GroupId{99}, .epoch = 2}, kNotFound,
+            "there is no partition 99");
+    done(state, PauseRegion{kDefault, kFar, true});
+    refused(state, SetRegions{kDefault, 2, {kFar, kAway, kHome}}, kInvalid, "resume it");
 }
 
 // A leader's confirmation is delayed, while its successor drops that standby and wants it again.
@@ -153,11 +135,9 @@ TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     auto [state, home, away, far] = three_branches();
     ASSERT_EQ(state.find(kDefault)->protection.acknowledge, Acknowledge::kSemiSync);
     const FailOver silent{.homes = {{home, 1}}, .at = at(5), .silent_ms = 2000};
-    EXPECT_TRUE(state.apply(silent)->changed);
-    EXPECT_FALSE(state.apply(silent)->changed);
-    EXPECT_TRUE(refusal(state, SetStandbys{home, 2, 0, {}, {away}}).contains("is deposed"));
-    EXPECT_TRUE(
-        refusal(state, MoveHome{.group = home, .to = home, .epoch = 1}).contains("at epoch 2"));
+    done_once(state, silent);
+    refused(state, SetStandbys{home, 2, 0, {}, {away}}, kInvalid, "is deposed");
+    refused(state, MoveHome{.group = home, .to = home, .epoch = 1}, kInvalid, "at epoch 2");
     const MoveHome lossy{.group = home,
                          .to = away,
                          .epoch = 2,
@@ -166,7 +146,7 @@ TEST(DirectoryHomes, AreDeposedAndSucceeded) {
                          .lossy = true,
                          .kept_until = at(3),
                          .cuts = true};
-    EXPECT_TRUE(refusal(state, lossy).contains("must not lose"));
+    refused(state, lossy, kInvalid, "must not lose");
     EXPECT_TRUE(
         state.apply(FailOver{.cause = FailoverCause::kForced, .homes = {{home, 2}}})->changed);
     EXPECT_TRUE(state.apply(lossy)->changed);

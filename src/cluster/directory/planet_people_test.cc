@@ -77,10 +77,7 @@ void Planet::people_step() {
 
 void Planet::join_one() {
     ++joined_;
-    propose(Join{.incarnation = incarnation_of(joined_),
-                 .region = "home",
-                 .info = info_of(joined_),
-                 .said = at(joined_)});
+    propose(join_of(joined_));
 }
 
 void Planet::plan_member(const State& copy) {

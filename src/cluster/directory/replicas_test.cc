@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "directory/branch.h"
-#include "directory/check.h"
 #include "directory/duty.h"
 #include "directory/history_test.h"
 
@@ -36,27 +35,11 @@ struct Three {
     [[nodiscard]] Roles voters() const {
         return {{one, Role::kVoter}, {two, Role::kVoter}, {three, Role::kVoter}};
     }
-    Answer must(const Command& command) {
-        const auto answer = state.apply(command);
-        EXPECT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
-        EXPECT_EQ(check(state.contents()), std::vector<std::string>{}) << name_of(command);
-        return answer.value_or(Answer{});
-    }
+    Answer must(const Command& command) { return done(state, command); }
     void refuses(const Command& command, Errc code, std::string_view text) {
-        const Contents before = state.contents();
-        const auto answer = state.apply(command);
-        ASSERT_FALSE(answer.has_value()) << name_of(command) << " should say: " << text;
-        EXPECT_EQ(answer.error().code, code) << to_string(answer.error());
-        EXPECT_TRUE(answer.error().detail.contains(text)) << to_string(answer.error());
-        EXPECT_EQ(state.contents(), before);
+        refused(state, command, code, text);
     }
-    void ignores(const Command& command) {
-        const Contents before = state.contents();
-        const auto answer = state.apply(command);
-        ASSERT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
-        EXPECT_FALSE(answer->changed) << name_of(command);
-        EXPECT_EQ(state.contents(), before);
-    }
+    void ignores(const Command& command) { unchanged(state, command); }
     [[nodiscard]] std::optional<Task> task(NodeId node, ReplicaId replica) const {
         for (const Duty& duty : duties_of(state, node)) {
             if (duty.group == kGroup && duty.replica == replica) {

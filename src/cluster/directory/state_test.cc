@@ -14,38 +14,6 @@ namespace {
 
 using base::Errc;
 
-Answer done(State& state, const Command& command) {
-    const auto answer = state.apply(command);
-    EXPECT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
-    EXPECT_EQ(check(state.contents()), std::vector<std::string>{}) << name_of(command);
-    return answer.value_or(Answer{});
-}
-
-// Expects that the command is refused with `text` in its error, and that it changes nothing.
-void refused(State& state, const Command& command, Errc code, std::string_view text) {
-    const Contents before = state.contents();
-    const auto answer = state.apply(command);
-    ASSERT_FALSE(answer.has_value()) << name_of(command) << " should say: " << text;
-    EXPECT_EQ(answer.error().code, code) << to_string(answer.error());
-    EXPECT_TRUE(answer.error().detail.contains(text)) << to_string(answer.error());
-    EXPECT_EQ(state.contents(), before);
-}
-
-void unchanged(State& state, const Command& command) {
-    const Contents before = state.contents();
-    const auto answer = state.apply(command);
-    ASSERT_TRUE(answer.has_value()) << name_of(command) << ": " << to_string(answer.error());
-    EXPECT_FALSE(answer->changed) << name_of(command);
-    EXPECT_EQ(state.contents(), before) << name_of(command);
-}
-
-Join join_of(std::uint64_t number) {
-    return {.incarnation = incarnation_of(number),
-            .region = "home",
-            .info = info_of(number),
-            .said = at(number)};
-}
-
 // ---- The cluster --------------------------------------------------------------------------------
 
 TEST(DirectoryState, NothingGoesBeforeBootstrap) {
