@@ -47,14 +47,17 @@ std::string text_of(const std::optional<raft::Change>& change) {
     return change->leave ? "leave" : text;
 }
 
-// A partition of the given replicas: "w" wanted, "g" gone, "l" gone and lost; roles as reported.
+// A partition whose replicas have the ids 21, 22 and so on. The texts have a letter for each.
 struct Case {
     std::string_view name;
-    std::map<std::uint64_t, std::string_view> replicas;
-    Ids reported;
-    Ids reported_learners;
+    std::string_view wanted;    // "w" wanted, "g" gone, "l" gone and lost.
+    std::string_view reported;  // "V" voter, "L" learner, "-" no member.
     std::uint64_t factor;
-    raft::Membership now;
+    struct {
+        Ids voters;
+        Ids learners = {};
+        Ids outgoing = {};
+    } now;
     Ids caught_up;
     std::string_view expected;
 };
@@ -66,15 +69,15 @@ State state_of(const Case& which) {
     branch.replicas.clear();
     branch.initial = {ReplicaId{99}};
     branch.reported_index = 5;
-    std::uint64_t node = 0;
-    for (const auto& [id, wanted] : which.replicas) {
-        const auto is_in = [id](const Ids& ids) { return std::ranges::find(ids, id) != ids.end(); };
-        Role role = is_in(which.reported_learners) ? Role::kLearner : Role::kNone;
-        role = is_in(which.reported) ? Role::kVoter : role;
-        branch.replicas[ReplicaId{id}] = {.node = NodeId{++node},
-                                          .wanted = wanted == "w" ? Wanted::kVoter : Wanted::kGone,
-                                          .role = role,
-                                          .lost = wanted == "l"};
+    for (std::uint64_t i = 0; i < which.wanted.size(); ++i) {
+        const char role = which.reported.at(i);
+        branch.replicas[ReplicaId{21 + i}] = {
+            .node = NodeId{1 + i},
+            .wanted = which.wanted[i] == 'w' ? Wanted::kVoter : Wanted::kGone,
+            .role = role == 'V'   ? Role::kVoter
+                    : role == 'L' ? Role::kLearner
+                                  : Role::kNone,
+            .lost = which.wanted[i] == 'l'};
     }
     auto state = State::decode(contents.encode());
     EXPECT_TRUE(state.has_value()) << which.name << ": " << to_string(state.error());
@@ -82,155 +85,61 @@ State state_of(const Case& which) {
 }
 
 const Case partition_cases[] = {
-    {"as wanted",
-     {{21, "w"}, {22, "w"}, {23, "w"}},
-     {21, 22, 23},
-     {},
-     3,
-     membership({21, 22, 23}, {}),
-     {},
-     "nothing"},
-    {"a learner first",
-     {{21, "w"}, {22, "w"}, {23, "g"}, {24, "w"}},
-     {21, 22, 23},
-     {},
-     3,
-     membership({21, 22, 23}, {}),
-     {},
-     "learner 24"},
-    {"not before it has caught up",
-     {{21, "w"}, {22, "w"}, {23, "g"}, {24, "w"}},
-     {21, 22, 23},
-     {24},
-     3,
-     membership({21, 22, 23}, {24}),
-     {},
-     "nothing"},
+    {"as wanted", "www", "VVV", 3, {{21, 22, 23}}, {}, "nothing"},
+    {"a learner first", "wwgw", "VVV-", 3, {{21, 22, 23}}, {}, "learner 24"},
+    {"not before it has caught up", "wwgw", "VVVL", 3, {{21, 22, 23}, {24}}, {}, "nothing"},
     {"not before the directory has heard",
-     {{21, "w"}, {22, "w"}, {23, "g"}, {24, "w"}},
-     {21, 22, 23},
-     {},
+     "wwgw",
+     "VVV-",
      3,
-     membership({21, 22, 23}, {24}),
+     {{21, 22, 23}, {24}},
      {24},
      "nothing"},
-    {"in and out together",
-     {{21, "w"}, {22, "w"}, {23, "g"}, {24, "w"}},
-     {21, 22, 23},
-     {24},
-     3,
-     membership({21, 22, 23}, {24}),
-     {24},
-     "promote 24, remove 23"},
+    {"in and out together", "wwgw", "VVVL", 3, {{21, 22, 23}, {24}}, {24}, "promote 24, remove 23"},
     {"joint, and will leave by itself",
-     {{21, "w"}, {22, "w"}, {23, "g"}, {24, "w"}},
-     {21, 22, 23},
-     {24},
+     "wwgw",
+     "VVVL",
      3,
-     membership({21, 22, 24}, {}, {21, 22, 23}),
+     {{21, 22, 24}, {}, {21, 22, 23}},
      {24},
      "nothing"},
-    {"one alone moves",
-     {{21, "g"}, {22, "w"}},
-     {21},
-     {22},
-     1,
-     membership({21}, {22}),
-     {22},
-     "promote 22, remove 21"},
+    {"one alone moves", "gw", "VL", 1, {{21}, {22}}, {22}, "promote 22, remove 21"},
     {"one alone moves, and should be three",
-     {{21, "g"}, {22, "w"}},
-     {21},
-     {22},
+     "gw",
+     "VL",
      3,
-     membership({21}, {22}),
+     {{21}, {22}},
      {22},
      "promote 22, remove 21"},
-    {"one grows",
-     {{21, "w"}, {22, "w"}},
-     {21},
-     {22},
-     3,
-     membership({21}, {22}),
-     {22},
-     "promote 22"},
-    {"surplus goes",
-     {{21, "w"}, {22, "g"}, {23, "w"}},
-     {21, 22, 23},
-     {},
-     2,
-     membership({21, 22, 23}, {}),
-     {},
-     "remove 22"},
-    {"no successor, no departure",
-     {{21, "w"}, {22, "w"}, {23, "g"}},
-     {21, 22, 23},
-     {},
-     3,
-     membership({21, 22, 23}, {}),
-     {},
-     "nothing"},
-    {"the lost go at once",
-     {{21, "w"}, {22, "w"}, {23, "l"}},
-     {21, 22, 23},
-     {},
-     3,
-     membership({21, 22, 23}, {}),
-     {},
-     "remove 23"},
+    {"one grows", "ww", "VL", 3, {{21}, {22}}, {22}, "promote 22"},
+    {"surplus goes", "wgw", "VVV", 2, {{21, 22, 23}}, {}, "remove 22"},
+    {"no successor, no departure", "wwg", "VVV", 3, {{21, 22, 23}}, {}, "nothing"},
+    {"the lost go at once", "wwl", "VVV", 3, {{21, 22, 23}}, {}, "remove 23"},
     {"the lost do not count",
-     {{21, "w"}, {22, "g"}, {23, "l"}, {24, "w"}},
-     {21, 22, 23},
-     {24},
+     "wglw",
+     "VVVL",
      2,
-     membership({21, 22, 23}, {24}),
+     {{21, 22, 23}, {24}},
      {24},
      "promote 24, remove 22, remove 23"},
-    {"a learner that is gone goes",
-     {{21, "w"}, {22, "g"}},
-     {21},
-     {22},
-     1,
-     membership({21}, {22}),
-     {22},
-     "remove 22"},
-    {"a learner that nobody knows goes",
-     {{21, "w"}},
-     {21},
-     {},
-     1,
-     membership({21}, {50}),
-     {},
-     "remove 50"},
-    {"a voter that nobody knows goes",
-     {{21, "w"}, {22, "w"}},
-     {21, 22},
-     {},
-     2,
-     membership({21, 22, 50}, {}),
-     {},
-     "remove 50"},
-    {"this copy is too old", {{21, "w"}}, {21}, {}, 1, membership({21}, {100}), {}, "nothing"},
-    {"the directory has not heard of all voters",
-     {{21, "w"}, {22, "w"}, {23, "g"}},
-     {21, 22},
-     {},
-     2,
-     membership({21, 22, 23}, {}),
-     {},
-     "nothing"},
-    {"the last voter stays", {{21, "g"}}, {21}, {}, 1, membership({21}, {}), {}, "nothing"},
+    {"a learner that is gone goes", "wg", "VL", 1, {{21}, {22}}, {22}, "remove 22"},
+    {"a learner that nobody knows goes", "w", "V", 1, {{21}, {50}}, {}, "remove 50"},
+    {"a voter that nobody knows goes", "ww", "VV", 2, {{21, 22, 50}}, {}, "remove 50"},
+    {"this copy is too old", "w", "V", 1, {{21}, {100}}, {}, "nothing"},
+    {"the directory has not heard of all voters", "wwg", "VV-", 2, {{21, 22, 23}}, {}, "nothing"},
+    {"the last voter stays", "g", "V", 1, {{21}}, {}, "nothing"},
 };
 
 TEST(NextChange, OfAPartition) {
     for (const Case& which : partition_cases) {
         const State state = state_of(which);
-        const auto change = next_change(state, kGroup, which.now, [&](ReplicaId id) {
+        const auto now = membership(which.now.voters, which.now.learners, which.now.outgoing);
+        const auto change = next_change(state, kGroup, now, [&](ReplicaId id) {
             return std::ranges::find(which.caught_up, id.value) != which.caught_up.end();
         });
         EXPECT_EQ(text_of(change), which.expected) << which.name;
         if (change) {
-            EXPECT_TRUE(raft::apply(*change, which.now).has_value()) << which.name;
+            EXPECT_TRUE(raft::apply(*change, now).has_value()) << which.name;
         }
     }
 }
@@ -276,19 +185,16 @@ TEST(NextChange, TheDirectoryFollowsItself) {
         EXPECT_EQ(found, wanted);
         EXPECT_EQ(now.everyone().size(), members);
     };
-    const auto apply = [&state](const Command& command) {
-        EXPECT_TRUE(state.apply(command).has_value()) << name_of(command);
-    };
     expect({1}, 6);
-    apply(SetDirectoryVoters{{NodeId{1}, NodeId{2}, NodeId{3}}});
+    done(state, SetDirectoryVoters{{NodeId{1}, NodeId{2}, NodeId{3}}});
     expect({1, 2, 3}, 6);
-    apply(SetDirectoryVoters{{NodeId{2}, NodeId{3}, NodeId{4}}});
+    done(state, SetDirectoryVoters{{NodeId{2}, NodeId{3}, NodeId{4}}});
     expect({2, 3, 4}, 6);
     EXPECT_TRUE(now.is_learner(state.find(NodeId{1})->directory_replica));
-    apply(Remove{NodeId{2}});
+    done(state, Remove{NodeId{2}});
     expect({3, 4}, 5);
     const ReplicaId old = state.find(NodeId{3})->directory_replica;
-    apply(ReplicaLost{kDirectoryGroup, old, NodeId{3}});
+    done(state, ReplicaLost{kDirectoryGroup, old, NodeId{3}});
     expect({3, 4}, 5);
     EXPECT_EQ(now.find(old), nullptr);
 }
