@@ -12,8 +12,6 @@ ChangeOverview describe_change(GroupId group, const Branch& branch, bool droppin
     ChangeOverview view{.group = group,
                         .keyspace = branch.keyspace,
                         .slots = branch.slots,
-                        .change = branch.change,
-                        .reported = branch.reported_change == branch.change,
                         .lost_majority = !dropping && has_lost_majority(branch)};
     for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && replica.role != Role::kVoter) {
@@ -31,7 +29,6 @@ void count(const State& state, const std::vector<const Branch*>& branches, Keysp
         return std::ranges::any_of(branches, [&](const Branch* each) { return is(*each); }) ? 1 : 0;
     };
     ++view.partitions;
-    view.founding += one_if_any([](const Branch& each) { return each.reported_change == 0; });
     view.changing += one_if_any(is_changing);
     view.short_of += one_if_any(
         [&](const Branch& each) { return wanted_voters(each) < state.replicas_wanted(each); });
@@ -49,22 +46,18 @@ void count(const Branch& branch, std::map<NodeId, NodeOverview>& nodes) {
         view.replicas += replica.is_wanted() ? 1 : 0;
         view.coming += replica.is_wanted() && replica.role != Role::kVoter ? 1 : 0;
         view.leaving += !replica.is_wanted() && !replica.destroyed ? 1 : 0;
-        view.preferred += branch.preferred_leader == id ? 1 : 0;
     }
 }
 
 }  // namespace
 
 Overview describe(const State& state, std::size_t changes_max) {
-    Overview view{.revision = state.revision(), .feature_level = state.cluster().feature_level};
+    Overview view;
     const Contents& contents = state.contents();
     std::map<NodeId, NodeOverview> nodes;
     for (const auto& [node, member] : contents.members) {
         if (!member.is_removed()) {
-            nodes[node] = {.node = node,
-                           .state = member.state,
-                           .rack = member.info.rack,
-                           .directory_voter = member.directory_voter};
+            nodes[node] = {.node = node, .state = member.state};
         }
     }
     std::map<KeyspaceId, KeyspaceOverview> keyspaces;

@@ -13,12 +13,9 @@ namespace distkv::directory {
 struct NodeOverview {
     NodeId node;
     MemberState state{};
-    std::string rack;
-    bool directory_voter = false;
-    std::size_t replicas = 0;   // Wanted replicas.
-    std::size_t coming = 0;     // Wanted replicas that are not voters yet.
-    std::size_t leaving = 0;    // Gone, and not destroyed yet.
-    std::size_t preferred = 0;  // Partitions that it should lead.
+    std::size_t replicas = 0;  // Wanted replicas.
+    std::size_t coming = 0;    // Wanted replicas that are not voters yet.
+    std::size_t leaving = 0;   // Gone, and not destroyed yet.
 };
 
 // A partition counts once, however many of its branches are in that state.
@@ -28,7 +25,6 @@ struct KeyspaceOverview {
     KeyspaceState state{};
     std::size_t partitions = 0;  // Partitions that exist.
     std::uint64_t replication_factor = 0;
-    std::size_t founding = 0;       // Partitions whose leader has never reported.
     std::size_t changing = 0;       // Partitions on the way to what is wanted, founding ones too.
     std::size_t short_of = 0;       // Partitions with fewer wanted voters than the factor.
     std::size_t lost_majority = 0;  // Partitions that need an operator.
@@ -38,16 +34,12 @@ struct ChangeOverview {
     GroupId group;
     KeyspaceId keyspace;
     model::SlotRange slots;
-    std::uint64_t change = 0;
-    bool reported = false;  // The leader has reported that it knows this change.
     bool lost_majority = false;
     std::vector<ReplicaId> coming;
     std::vector<ReplicaId> leaving;
 };
 
 struct Overview {
-    std::uint64_t revision = 0;
-    std::uint64_t feature_level = 0;
     std::vector<NodeOverview> nodes;  // Without tombstones.
     std::vector<KeyspaceOverview> keyspaces;
     std::vector<ChangeOverview> changes;  // The first `changes_max` of them.

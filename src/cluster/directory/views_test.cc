@@ -137,49 +137,37 @@ TEST(DirectoryVoters, NeverGiveOneOfThreeRegionsAMajority) {
 
 TEST(DirectoryOverview, CountsWhatPeopleAskFor) {
     State state = cluster_of(4, 2, 1);
-    const auto apply = [&state](const Command& command) {
-        const auto answer = state.apply(command);
-        EXPECT_TRUE(answer.has_value()) << to_string(answer.error());
-        return answer.value_or(Answer{});
-    };
     const GroupId group{2};
     const ReplicaId first = state.find(group)->initial.front();
-    apply(ReportMembers{group, 0, 1, {{first, Role::kVoter}}});
-    apply(ReportMembers{GroupId{3}, 0, 1, {{state.find(GroupId{3})->initial[0], Role::kVoter}}});
-    const ReplicaId second = apply(Place{group, 1, NodeId{2}, first}).replica;
-    apply(PreferLeader{group, second});
-    apply(Remove{NodeId{4}});
-    apply(CreateKeyspace{.name = "new",
-                         .policy = {.replication_factor = 3},
-                         .created = at(9),
-                         .placement = {{NodeId{1}, NodeId{3}}}});
-    apply(ReplicaLost{GroupId{4}, state.find(GroupId{4})->initial[1], NodeId{3}});
+    done(state, ReportMembers{group, 0, 1, {{first, Role::kVoter}}});
+    done(state,
+         ReportMembers{GroupId{3}, 0, 1, {{state.find(GroupId{3})->initial[0], Role::kVoter}}});
+    const ReplicaId second = done(state, Place{group, 1, NodeId{2}, first}).replica;
+    done(state, Remove{NodeId{4}});
+    done(state, CreateKeyspace{.name = "new",
+                               .policy = {.replication_factor = 3},
+                               .created = at(9),
+                               .placement = {{NodeId{1}, NodeId{3}}}});
+    done(state, ReplicaLost{GroupId{4}, state.find(GroupId{4})->initial[1], NodeId{3}});
 
     const Overview view = describe(state, 1);
-    EXPECT_EQ(view.revision, state.revision());
     ASSERT_EQ(view.nodes.size(), 3) << "no tombstones";
-    EXPECT_TRUE(view.nodes[0].directory_voter);
-    EXPECT_EQ(view.nodes[0].rack, "rack 1");
     EXPECT_EQ(view.nodes[0].replicas, 2);
     EXPECT_EQ(view.nodes[0].leaving, 1);
     EXPECT_EQ(view.nodes[1].replicas, 1);
     EXPECT_EQ(view.nodes[1].coming, 1);
-    EXPECT_EQ(view.nodes[1].preferred, 1);
     EXPECT_EQ(view.nodes[2].leaving, 1);
 
     ASSERT_EQ(view.keyspaces.size(), 2);
     EXPECT_EQ(view.keyspaces[0].name, "default");
     EXPECT_EQ(view.keyspaces[0].partitions, 2);
     EXPECT_EQ(view.keyspaces[0].changing, 1);
-    EXPECT_EQ(view.keyspaces[0].founding, 0);
-    EXPECT_EQ(view.keyspaces[1].founding, 1);
     EXPECT_EQ(view.keyspaces[1].short_of, 1);
     EXPECT_EQ(view.keyspaces[1].lost_majority, 1);
 
     EXPECT_EQ(view.changes_in_all, 2);
     ASSERT_EQ(view.changes.size(), 1);
     EXPECT_EQ(view.changes[0].group, group);
-    EXPECT_FALSE(view.changes[0].reported);
     EXPECT_EQ(view.changes[0].coming, std::vector{second});
     EXPECT_EQ(view.changes[0].leaving, std::vector{first});
     EXPECT_EQ(name_of(view.nodes[0].state), "active");
