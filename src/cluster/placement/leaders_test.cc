@@ -64,10 +64,7 @@ std::string leader_faults(const Cluster& cluster) {
 }
 
 Cluster three_nodes(std::uint64_t partitions) {
-    Cluster cluster;
-    for (std::uint64_t i = 1; i <= 3; ++i) {
-        cluster.members.push_back({.id = {i}});
-    }
+    Cluster cluster = cluster_of(3);
     cluster.keyspaces.push_back(placed(cluster, empty_keyspace(1, partitions, 3)));
     for (Partition& partition : cluster.keyspaces[0].partitions) {
         partition.leader = NodeId{1};

@@ -93,11 +93,10 @@ bool has_active(const Cluster& cluster) {
 TEST(PlannerChanges, AnyChangeIsRepairedAndThenNothingIsLeftToDo) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 5,
-                                               .weights = rng.below(2) == 0,
-                                               .partitions_max_log2 = 6,
-                                               .loads = rng.below(2) == 0});
-        apply_plan(cluster);
+        Cluster cluster = planned_cluster(rng, {.racks_max = 5,
+                                                .weights = rng.below(2) == 0,
+                                                .partitions_max_log2 = 6,
+                                                .loads = rng.below(2) == 0});
         for (int step = 0; step < 20; ++step) {
             change(cluster, rng);
             const std::vector<Move> moves = plan(cluster);
@@ -126,8 +125,7 @@ struct Movement {
 };
 
 Movement node_comes(base::Rng& rng, const Shape& shape) {
-    Cluster cluster = random_cluster(rng, shape);
-    apply_plan(cluster);
+    Cluster cluster = planned_cluster(rng, shape);
     const std::string rack = cluster.members[rng.below(cluster.members.size())].rack;
     const NodeId id = next_id(cluster);
     cluster.members.push_back({.id = id, .rack = rack, .weight = cluster.members[0].weight});
@@ -141,8 +139,7 @@ Movement node_comes(base::Rng& rng, const Shape& shape) {
 }
 
 Movement node_goes(base::Rng& rng, const Shape& shape) {
-    Cluster cluster = random_cluster(rng, shape);
-    apply_plan(cluster);
+    Cluster cluster = planned_cluster(rng, shape);
     Member& member = some_member(cluster, rng);
     member.state = rng.below(2) == 0 ? MemberState::kGone : MemberState::kDraining;
     Movement movement{.must = counts_of(cluster.keyspaces)[member.id]};
@@ -184,9 +181,8 @@ TEST(PlannerChanges, PlanningAnewAfterAFewMovesCostsNothing) {
     std::uint64_t in_pieces = 0;
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(
+        Cluster cluster = planned_cluster(
             rng, {.nodes_min = 4, .racks_max = 4, .even_racks = true, .partitions_max_log2 = 5});
-        apply_plan(cluster);
         cluster.members.push_back({.id = next_id(cluster), .rack = "rack 0"});
         cluster.members[0].state = MemberState::kDraining;
         std::vector<Move> moves = plan(cluster);

@@ -44,8 +44,7 @@ std::string imbalance(const Cluster& cluster) {
 TEST(PlannerProperty, NodesHaveTheirShares) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.weights = rng.below(2) == 0});
-        apply_plan(cluster);
+        const Cluster cluster = planned_cluster(rng, {.weights = rng.below(2) == 0});
         ASSERT_EQ(faults(cluster), "") << seed;
         ASSERT_EQ(imbalance(cluster), "") << seed;
     }
@@ -54,8 +53,7 @@ TEST(PlannerProperty, NodesHaveTheirShares) {
 TEST(PlannerProperty, RacksOfOneSizeCostNoBalance) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 6, .even_racks = true});
-        apply_plan(cluster);
+        const Cluster cluster = planned_cluster(rng, {.racks_max = 6, .even_racks = true});
         ASSERT_EQ(faults(cluster), "") << seed;
         ASSERT_EQ(imbalance(cluster), "") << seed;
     }
@@ -64,8 +62,8 @@ TEST(PlannerProperty, RacksOfOneSizeCostNoBalance) {
 TEST(PlannerProperty, PlannedIsStable) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 6, .weights = rng.below(2) == 0});
-        apply_plan(cluster);
+        const Cluster cluster =
+            planned_cluster(rng, {.racks_max = 6, .weights = rng.below(2) == 0});
         ASSERT_EQ(faults(cluster), "") << seed;
         ASSERT_EQ(plan(cluster).size(), 0U) << seed << " " << to_string(plan(cluster)[0]);
     }
@@ -91,8 +89,8 @@ TEST(PlannerProperty, RacksAreKeptApartWhereTheyHaveRoom) {
     std::uint64_t with_room = 0;
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
-        apply_plan(cluster);
+        const Cluster cluster =
+            planned_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
         for (const Keyspace& keyspace : cluster.keyspaces) {
             if (replicas_of(cluster, keyspace) > 1 && racks_have_room(cluster, keyspace)) {
                 ++with_room;
@@ -106,9 +104,8 @@ TEST(PlannerProperty, RacksAreKeptApartWhereTheyHaveRoom) {
 TEST(PlannerProperty, WithFewRacksEachHasAsManyAsTheOthers) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(
+        const Cluster cluster = planned_cluster(
             rng, {.nodes_min = 12, .racks_max = 4, .even_racks = true, .replicas_max = 7});
-        apply_plan(cluster);
         std::set<std::string> racks;
         for (const Member& member : cluster.members) {
             racks.insert(member.rack);
@@ -128,8 +125,8 @@ TEST(PlannerProperty, WithFewRacksEachHasAsManyAsTheOthers) {
 TEST(PlannerProperty, NobodyHasMoreThanItsBound) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
-        apply_plan(cluster);
+        const Cluster cluster =
+            planned_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
         for (const Keyspace& keyspace : cluster.keyspaces) {
             auto counts = counts_of({keyspace});
             for (const auto& [node, share] : fair_shares(cluster, keyspace)) {

@@ -7,15 +7,6 @@
 namespace distkv::placement::test {
 namespace {
 
-Cluster cluster_of(std::uint64_t nodes, std::uint64_t racks = 1) {
-    Cluster cluster;
-    for (std::uint64_t i = 1; i <= nodes; ++i) {
-        cluster.members.push_back(
-            {.id = {i}, .rack = racks == 1 ? "" : "rack " + std::to_string(i % racks)});
-    }
-    return cluster;
-}
-
 Cluster planned(std::uint64_t nodes, const Keyspace& keyspace, std::uint64_t racks = 1) {
     Cluster cluster = cluster_of(nodes, racks);
     cluster.keyspaces.push_back(placed(cluster, keyspace));

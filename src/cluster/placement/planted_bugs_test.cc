@@ -12,8 +12,8 @@ constexpr std::uint64_t kSeeds = 50;
 bool racks_share_replicas() {
     for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.nodes_min = 9, .racks_max = 6, .even_racks = true});
-        apply_plan(cluster);
+        const Cluster cluster =
+            planned_cluster(rng, {.nodes_min = 9, .racks_max = 6, .even_racks = true});
         std::set<std::string> racks;
         for (const Member& member : cluster.members) {
             racks.insert(member.rack);
@@ -31,8 +31,7 @@ bool racks_share_replicas() {
 bool old_nodes_exchange_replicas() {
     for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.nodes_min = 3, .keyspaces_max = 1});
-        apply_plan(cluster);
+        Cluster cluster = planned_cluster(rng, {.nodes_min = 3, .keyspaces_max = 1});
         cluster.members.push_back({.id = {1000}, .rack = "rack 0"});
         for (const Move& move : plan(cluster)) {
             if (move.to != NodeId{1000}) {
@@ -46,8 +45,7 @@ bool old_nodes_exchange_replicas() {
 bool draining_nodes_keep_replicas() {
     for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.nodes_min = 3});
-        apply_plan(cluster);
+        Cluster cluster = planned_cluster(rng, {.nodes_min = 3});
         cluster.members[0].state = MemberState::kDraining;
         apply_plan(cluster);
         if (!faults(cluster).empty()) {
@@ -59,10 +57,7 @@ bool draining_nodes_keep_replicas() {
 
 // Returns whether a new node misses its share of many keyspaces that have one replica each.
 bool leftovers_pile_up() {
-    Cluster cluster;
-    for (std::uint64_t i = 1; i <= 3; ++i) {
-        cluster.members.push_back({.id = {i}});
-    }
+    Cluster cluster = cluster_of(3);
     for (std::uint64_t i = 1; i <= 40; ++i) {
         cluster.keyspaces.push_back(empty_keyspace(i, 1, 1));
     }

@@ -35,6 +35,15 @@ inline Keyspace empty_keyspace(std::uint64_t id, std::uint64_t partitions, std::
     return keyspace;
 }
 
+inline Cluster cluster_of(std::uint64_t nodes, std::uint64_t racks = 1) {
+    Cluster cluster;
+    for (std::uint64_t i = 1; i <= nodes; ++i) {
+        cluster.members.push_back(
+            {.id = {i}, .rack = racks == 1 ? "" : "rack " + std::to_string(i % racks)});
+    }
+    return cluster;
+}
+
 // A few partitions are far larger than the others, and one in ten reports no load.
 inline void load_at_random(Keyspace& keyspace, base::Rng& rng) {
     for (Partition& partition : keyspace.partitions) {
@@ -79,6 +88,12 @@ inline std::vector<Move> apply_plan(Cluster& cluster) {
         apply(move, cluster);
     }
     return moves;
+}
+
+inline Cluster planned_cluster(base::Rng& rng, const Shape& shape) {
+    Cluster cluster = random_cluster(rng, shape);
+    apply_plan(cluster);
+    return cluster;
 }
 
 inline std::vector<const Member*> active_members(const Cluster& cluster) {
