@@ -34,7 +34,7 @@ bool Row::leaves(NodeIndex n) const {
     return std::ranges::find(leaving, n) != leaving.end();
 }
 
-Board::Board(const Cluster& cluster, std::uint32_t epsilon_percent) {
+Board::Board(const Cluster& cluster) {
     take_members(cluster);
     if (nodes_.empty()) {
         return;  // Nowhere to put anything.
@@ -45,7 +45,7 @@ Board::Board(const Cluster& cluster, std::uint32_t epsilon_percent) {
         take_keyspace(*keyspace);
     }
     gained_.assign(nodes_.size(), 0);
-    set_shares(epsilon_percent);
+    set_shares();
     for (NodeIndex n = 0; n < nodes_.size(); ++n) {
         behind_at_start_.push_back(-total_.ahead(n));
     }
@@ -116,8 +116,9 @@ void Board::take_partition(const Partition& partition) {
     }
 }
 
-void Board::set_shares(std::uint32_t epsilon_percent) {
-    ShareQuestion question{.epsilon_percent = epsilon_percent};
+void Board::set_shares() {
+    // With 50, two nodes of a rack can take over when the third is lost.
+    ShareQuestion question{.epsilon_percent = 50};
     for (const BoardNode& node : nodes_) {
         question.nodes.push_back({.rack = node.rack, .weight = node.weight});
     }

@@ -72,7 +72,7 @@ struct BoardNode {
 
 class Board {
 public:
-    Board(const Cluster& cluster, std::uint32_t epsilon_percent);
+    explicit Board(const Cluster& cluster);
 
     [[nodiscard]] const std::vector<BoardNode>& nodes() const { return nodes_; }
     [[nodiscard]] std::size_t racks() const { return racks_; }
@@ -101,7 +101,7 @@ private:
     void take_members(const Cluster& cluster);
     void take_keyspace(const Keyspace& keyspace);
     void take_partition(const Partition& partition);
-    void set_shares(std::uint32_t epsilon_percent);
+    void set_shares();
     [[nodiscard]] std::optional<NodeIndex> index_of(NodeId id) const;
 
     std::vector<BoardNode> nodes_;

@@ -19,6 +19,10 @@ constexpr std::size_t kNodesTried = 8;
 // An exchange must shift at least 1/kPartsMax of the large partition to be worth the copying.
 constexpr std::int64_t kPartsMax = 4;
 
+// A node's bytes may exceed its share by this percentage, and always by kByteSlackMin.
+constexpr std::int64_t kByteSlackPercent = 25;
+constexpr std::int64_t kByteSlackMin = std::int64_t{1} << 30U;
+
 struct Exchange {
     RowIndex large = 0;
     RowIndex small = 0;
@@ -29,7 +33,7 @@ struct Exchange {
 
 class Scales {
 public:
-    Scales(Board& board, const ByteOptions& options)
+    explicit Scales(Board& board)
         : board_(board), has_(board.nodes().size()), share_(board.nodes().size()) {
         std::int64_t all = 0;
         for (const Row& row : board.rows()) {
@@ -47,8 +51,7 @@ public:
             share_[n] = shares == 0 ? 0
                                     : static_cast<std::int64_t>(static_cast<Wide>(all) *
                                                                 board.total().share[n] / shares);
-            slack_.push_back(std::max(share_[n] / 100 * options.slack_percent,
-                                      static_cast<std::int64_t>(options.bytes_min)));
+            slack_.push_back(std::max(share_[n] / 100 * kByteSlackPercent, kByteSlackMin));
         }
     }
 
@@ -150,8 +153,8 @@ private:
 
 }  // namespace
 
-void even_out_bytes(Board& board, const ByteOptions& options) {
-    Scales scales(board, options);
+void even_out_bytes(Board& board) {
+    Scales scales(board);
     while (scales.exchange_once()) {
     }
 }

@@ -12,6 +12,13 @@
 namespace distkv::placement {
 namespace {
 
+// A node is overloaded if its request rate exceeds its share by this percentage,
+constexpr std::int64_t kRateSlackPercent = 25;
+// and also exceeds this rate. If the mean rate per node is lower, only counts matter.
+constexpr std::int64_t kOverloadRateMin = 1000;
+// How far counts may differ from shares when requests matter; always by at least one.
+constexpr std::uint32_t kCountSlackPercent = 50;
+
 // Moves leadership from draining nodes to the replicas furthest below their share.
 void leave_draining(LeaderBoard& board) {
     for (RowIndex at = 0; at < board.rows().size(); ++at) {
@@ -101,7 +108,7 @@ private:
 // Each node's request rate, and its limit.
 class Rates {
 public:
-    Rates(LeaderBoard& board, const LeaderOptions& options)
+    explicit Rates(LeaderBoard& board)
         : board_(board), rate_(board.nodes()), share_(board.nodes()), limit_(board.nodes()) {
         std::int64_t all = 0;
         Share shares = 0;
@@ -109,14 +116,14 @@ public:
             all += row.rate;
             shares += kReplica;
         }
-        const auto least = static_cast<std::int64_t>(options.rate_min);
-        matter_ = !rate_.empty() && all / static_cast<std::int64_t>(rate_.size()) >= least;
+        matter_ =
+            !rate_.empty() && all / static_cast<std::int64_t>(rate_.size()) >= kOverloadRateMin;
         for (NodeIndex n = 0; n < rate_.size(); ++n) {
             __extension__ using Wide = __int128;
             share_[n] = shares == 0 ? 0
                                     : static_cast<std::int64_t>(static_cast<Wide>(all) *
                                                                 board.total().share[n] / shares);
-            limit_[n] = std::max(least, share_[n] + share_[n] / 100 * options.rate_slack_percent);
+            limit_[n] = std::max(kOverloadRateMin, share_[n] + share_[n] / 100 * kRateSlackPercent);
         }
     }
 
@@ -209,12 +216,12 @@ std::vector<Transfer> transfers_of(const LeaderBoard& board, const Cluster& clus
 
 }  // namespace
 
-std::vector<Transfer> plan_leaders(const Cluster& cluster, const LeaderOptions& options) {
+std::vector<Transfer> plan_leaders(const Cluster& cluster) {
     LeaderBoard board(cluster);
     leave_draining(board);
-    Rates rates(board, options);
+    Rates rates(board);
     if (rates.matter()) {
-        board.loosen(options.count_slack_percent);
+        board.loosen(kCountSlackPercent);
     }
     for (std::size_t space = 0; space < board.spaces().size(); ++space) {
         CountBalancer(board, space).run();

@@ -39,16 +39,7 @@ struct Transfer {
 
 std::string to_string(const Transfer& transfer);  // "2/17: node 1 to node 4, load"
 
-struct LeaderOptions {
-    // A node is overloaded if its request rate exceeds its share by this percentage,
-    std::uint32_t rate_slack_percent = 25;
-    // and also exceeds this rate. If the mean rate per node is lower, only counts matter.
-    std::uint64_t rate_min = 1000;
-    // How far counts may differ from shares when requests matter; always by at least one.
-    std::uint32_t count_slack_percent = 50;
-};
-
-std::vector<Transfer> plan_leaders(const Cluster& cluster, const LeaderOptions& options = {});
+std::vector<Transfer> plan_leaders(const Cluster& cluster);
 
 // Updates `cluster` as if the transfer were done.
 void apply(const Transfer& transfer, Cluster& cluster);

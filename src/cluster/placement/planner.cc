@@ -162,24 +162,23 @@ std::string to_string(const Move& move) {
     return text + ", " + reason_of(move);
 }
 
-std::vector<Move> plan(const Cluster& cluster, const PlanOptions& options) {
-    Board board(cluster, options.epsilon_percent);
+std::vector<Move> plan(const Cluster& cluster) {
+    Board board(cluster);
     if (board.nodes().empty()) {
         return {};
     }
     fill(board);
     spread_over_racks(board);
     balance(board);
-    even_out_bytes(
-        board, {.slack_percent = options.byte_slack_percent, .bytes_min = options.byte_slack_min});
+    even_out_bytes(board);
     return moves_of(board);
 }
 
-Keyspace placed(const Cluster& cluster, Keyspace keyspace, const PlanOptions& options) {
+Keyspace placed(const Cluster& cluster, Keyspace keyspace) {
     Cluster with = cluster;
     with.keyspaces.push_back(std::move(keyspace));
     const model::KeyspaceId id = with.keyspaces.back().id;
-    for (const Move& move : plan(with, options)) {
+    for (const Move& move : plan(with)) {
         if (move.partition.keyspace == id) {
             apply(move, with);
         }

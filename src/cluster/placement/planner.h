@@ -57,19 +57,11 @@ struct Move {
 std::string reason_of(const Move& move);  // "node 4 joined"
 std::string to_string(const Move& move);  // "2/17: node 1 to node 4, node 4 joined"
 
-struct PlanOptions {
-    // With 50, two nodes of a rack can take over when the third is lost.
-    std::uint32_t epsilon_percent = 50;
-    // A node's bytes may exceed its share by this percentage, and always by byte_slack_min.
-    std::uint32_t byte_slack_percent = 25;
-    std::uint64_t byte_slack_min = std::uint64_t{1} << 30U;
-};
-
 // Returns the most urgent moves first: those of partitions with the fewest living replicas.
-std::vector<Move> plan(const Cluster& cluster, const PlanOptions& options = {});
+std::vector<Move> plan(const Cluster& cluster);
 
 // Places the replicas of a new keyspace, whose partitions have none yet. Existing replicas stay.
-Keyspace placed(const Cluster& cluster, Keyspace keyspace, const PlanOptions& options = {});
+Keyspace placed(const Cluster& cluster, Keyspace keyspace);
 
 // Updates `cluster` as if the move were done.
 void apply(const Move& move, Cluster& cluster);

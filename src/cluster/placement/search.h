@@ -2,8 +2,6 @@
 // moves nothing needlessly.
 #pragma once
 
-#include <cstdint>
-
 #include "placement/board.h"
 
 namespace distkv::placement {
@@ -19,12 +17,7 @@ void spread_over_racks(Board& board);
 // less than theirs, rounded down: first in each keyspace, then over all of them.
 void balance(Board& board);
 
-struct ByteOptions {
-    std::uint32_t slack_percent = 0;  // A node may exceed its share of bytes by this percentage,
-    std::uint64_t bytes_min = 0;      // and always by this many bytes.
-};
-
 // Exchanges large partitions of nodes that have too many bytes for small ones of others.
-void even_out_bytes(Board& board, const ByteOptions& options);
+void even_out_bytes(Board& board);
 
 }  // namespace distkv::placement
