@@ -178,8 +178,7 @@ TEST(Commands, Expiry) {
 }
 
 TEST(Commands, KeysGoWhenTheirTimeHasCome) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SET a 1 PX 5000", "OK"}, {"EXISTS a", "1"}});
         co_await stage.world.sleep_for(std::chrono::seconds(6));
         co_await speak(client, {{"EXISTS a", "0"}, {"GET a", "(nil)"}, {"DBSIZE", "0"}});
@@ -249,8 +248,7 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
          "ERR the stored data is corrupt: why"},
     };
     for (const auto& [code, write, read] : kTable) {
-        play([&](Stage& stage) -> Task<void> {
-            Client client = co_await stage.connect();
+        talk([&](Stage& stage, Client& client) -> Task<void> {
             stage.cluster.fails = base::Error{code, "why"};
             for (const std::string line :
                  {"SET a 1", "INCR a", "DEL a b c", "MSET a 1 b 2", "MSETNX a 1", "FLUSHDB"}) {
@@ -267,8 +265,7 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
 
 // If part of a write has happened, the error must not say that nothing happened.
 TEST(Commands, APartlyDoneWriteIsUnknown) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MSET a 1 b 2", "OK"}});
         stage.cluster.broken = {
             model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions)
@@ -285,8 +282,7 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
 }
 
 TEST(Commands, HelpNamesTheSubcommands) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         EXPECT_TRUE((co_await client.ask("XGROUP HELP")).contains("XGROUP CREATECONSUMER"));
         EXPECT_TRUE((co_await client.ask("xinfo help")).starts_with("[XINFO CONSUMERS"));
         EXPECT_TRUE((co_await client.ask("OBJECT HELP")).contains("OBJECT IDLETIME"));

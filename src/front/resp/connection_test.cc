@@ -85,8 +85,7 @@ TEST(Connections, Client) {
         {"CLIENT ID 7", "(error) ERR wrong number of arguments for 'client|id' command"},
         {"CLIENT|ID", "(error) ERR unknown command 'CLIENT|ID', with args beginning with: "},
     });
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         co_await speak(client, {{"CLIENT SETNAME me", "OK"}, {"SELECT other", "OK"}});
         const std::string info = co_await client.ask("CLIENT INFO");
         EXPECT_TRUE(info.starts_with("\"id=1 addr=node-1")) << info;
@@ -137,8 +136,7 @@ TEST(Connections, Commands) {
          "[\"discard\", \"exec\", \"multi\", \"unwatch\", \"watch\"]"},
         {"COMMAND LIST FILTERBY COLOUR red", "(error) ERR syntax error"},
     });
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         const std::string count = co_await client.ask("COMMAND COUNT");
         for (const std::string line : {"COMMAND", "COMMAND LIST", "COMMAND INFO"}) {
             co_await client.send(line + "\r\n");
@@ -150,8 +148,7 @@ TEST(Connections, Commands) {
 }
 
 TEST(Connections, TheNode) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         const std::string info = co_await client.ask("INFO");
         for (const char* line :
              {"# Server\r\n", "redis_version:7.2.0\r\n", "distkv_version:test\r\n",
@@ -182,8 +179,7 @@ TEST(Connections, TheNode) {
 
 TEST(Connections, TheCluster) {
     const std::string one(39, '0');
-    play([&](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([&](Stage& stage, Client& client) -> Task<void> {
         std::swap(stage.cluster.served[1].members[0], stage.cluster.served[1].members[1]);
         co_await speak(
             client,

@@ -73,6 +73,13 @@ void play(const Story& story, RespServer::Options options, Clients clients) {
     EXPECT_TRUE(sim::run_on_one_node(program)) << "the story has no end";
 }
 
+void talk(const std::function<Task<void>(Stage&, Client&)>& story) {
+    play([&](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await story(stage, client);
+    });
+}
+
 Task<void> speak(Client& client, Dialogue dialogue) {
     for (const auto& [line, answer] : dialogue) {
         EXPECT_EQ(co_await client.ask(line), answer) << line;

@@ -46,6 +46,9 @@ using Story = std::function<world::Task<void>(Stage& stage)>;
 // Runs the story to its end.
 void play(const Story& story, RespServer::Options options = {}, Clients clients = Clients::kAny);
 
+// The same, with a client that has connected.
+void talk(const std::function<world::Task<void>(Stage&, Client&)>& story);
+
 // Sends the dialogue's lines on one connection, and checks each reply.
 using Dialogue = std::vector<std::pair<std::string, std::string>>;
 void expect_dialogue(const Dialogue& dialogue);

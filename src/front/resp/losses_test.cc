@@ -9,8 +9,7 @@ namespace {
 using world::Task;
 
 TEST(Losses, AConnectionHearsItOnce) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SET a 1", "OK"}});
         const std::string token = co_await client.ask("SESSION");
         co_await speak(client, {{"MULTI", "OK"}, {"INCR a", "QUEUED"}});

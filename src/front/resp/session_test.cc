@@ -16,8 +16,7 @@ using namespace std::chrono_literals;
 // replies come in the order of the requests.
 bool replies_stand_in_order() {
     bool in_order = true;
-    play([&](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([&](Stage&, Client& client) -> Task<void> {
         base::Bytes pipeline;
         for (int i = 0; i < 300; ++i) {
             pipeline +=
@@ -46,9 +45,8 @@ TEST(RespSession, RepliesOutOfOrderAreNoticed) {
 #endif
 
 TEST(RespSession, ReadsOfAPipelineWaitForNobody) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.round = 10s;
-        Client client = co_await stage.connect();
         const auto begin = stage.world.mono_now();
         base::Bytes pipeline;
         for (int i = 0; i < 1000; ++i) {
@@ -65,8 +63,7 @@ TEST(RespSession, ReadsOfAPipelineWaitForNobody) {
 }
 
 TEST(RespSession, WritesOfAPipelineFlyTogether) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await client.send(
             "SET a 1\r\nINCR a\r\nSET b x\r\nINCR b\r\nGET a\r\nDEL a b\r\nGET a\r\n");
         EXPECT_EQ(co_await client.reply(), "OK");
@@ -82,8 +79,7 @@ TEST(RespSession, WritesOfAPipelineFlyTogether) {
 }
 
 TEST(RespSession, ReadsOfAPipelineDoNotWaitForWritesElsewhere) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await client.send(
             "SET a 1\r\nGET b\r\nGET {a}b\r\nSTRLEN c\r\nSET b 2\r\nGET d\r\nGET a\r\n");
         for (const char* const reply : {"OK", "(nil)", "(nil)", "0", "OK", "(nil)", "\"1\""}) {
@@ -95,9 +91,8 @@ TEST(RespSession, ReadsOfAPipelineDoNotWaitForWritesElsewhere) {
 }
 
 TEST(RespSession, WhatIsTooMuchTogetherIsDoneOneByOne) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.together_max = 1;
-        Client client = co_await stage.connect();
         co_await client.send("SET a 1\r\nINCR a\r\nGET a\r\n");
         EXPECT_EQ(co_await client.reply(), "OK");
         EXPECT_EQ(co_await client.reply(), "2");
@@ -106,8 +101,7 @@ TEST(RespSession, WhatIsTooMuchTogetherIsDoneOneByOne) {
 }
 
 TEST(RespSession, BytesMayComeInPieces) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         for (const char each : std::string("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2\r\n\r\n\r\n")) {
             co_await client.send(base::Bytes(1, each));
             co_await stage.world.sleep_for(1ms);
@@ -118,8 +112,7 @@ TEST(RespSession, BytesMayComeInPieces) {
 }
 
 TEST(RespSession, ALargeValueGoesBothWays) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         const std::string value(base::limits::kValueBytesMax, 'v');
         const std::string head = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$";
         co_await client.send(head + std::to_string(value.size()) + "\r\n" + value + "\r\n");
@@ -143,8 +136,7 @@ TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
         {"GET \"a\r\n", "-ERR Protocol error: unbalanced quotes in request\r\n"},
     };
     for (const auto& [sent, answered] : kTable) {
-        play([&](Stage& stage) -> Task<void> {
-            Client client = co_await stage.connect();
+        talk([&](Stage& stage, Client& client) -> Task<void> {
             co_await client.send(sent);
             EXPECT_EQ(co_await client.rest(), answered) << sent;
             Client other = co_await stage.connect();
@@ -154,8 +146,7 @@ TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
 }
 
 TEST(RespSession, ACommandTakesSoManyKeys) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         base::Bytes line = "DEL";
         for (std::size_t i = 0; i < base::limits::kCommandElementsMax + 1; ++i) {
             line += " a";
@@ -167,8 +158,7 @@ TEST(RespSession, ACommandTakesSoManyKeys) {
 
 // A client that sends and does not read is blocked. It holds only one reply's worth of memory.
 TEST(RespSession, WhoDoesNotReadIsNotListenedTo) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SETRANGE a 99999 x", "100000"}});
         base::Bytes pipeline;
         for (int i = 0; i < 2000; ++i) {
@@ -208,9 +198,8 @@ TEST(RespServer, ConnectionsAreBounded) {
 }
 
 TEST(RespServer, WhatIsUnderWayIsAnsweredWhenItStops) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& idle) -> Task<void> {
         stage.cluster.round = 2s;
-        Client idle = co_await stage.connect();
         Client busy = co_await stage.connect();
         co_await speak(idle, {{"PING", "PONG"}});
         co_await busy.send("SET a 1\r\n");

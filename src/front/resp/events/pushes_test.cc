@@ -12,8 +12,7 @@ using namespace std::chrono_literals;
 using Two = std::function<Task<void>(Stage& stage, Client& listener, Client& writer)>;
 
 void with_two_clients(const Two& story) {
-    play([&](Stage& stage) -> Task<void> {
-        Client listener = co_await stage.connect();
+    talk([&](Stage& stage, Client& listener) -> Task<void> {
         Client writer = co_await stage.connect();
         co_await story(stage, listener, writer);
     });

@@ -89,8 +89,7 @@ TEST(Waiters, CanBeUnblocked) {
 }
 
 TEST(Waiters, AllReadersOfAStreamGetWhatCameAfterTheyBegan) {
-    play([](Stage& stage) -> Task<void> {
-        Client writer = co_await stage.connect();
+    talk([](Stage& stage, Client& writer) -> Task<void> {
         co_await speak(writer, {{"XADD s 1-1 f old", R"("1-1")"}});
         Client one = co_await blocked_in(stage, "XREAD BLOCK 0 STREAMS s $");
         Client two = co_await blocked_in(stage, "XREAD BLOCK 0 STREAMS s $");
@@ -193,8 +192,7 @@ TEST(Waiters, WaitOnWhileTheKeyHasAnotherType) {
 // The first waiter is woken, and fails. Returns what the second one gets.
 std::string what_the_next_waiter_gets(const std::string& push) {
     std::string reply;
-    play([&](Stage& stage) -> Task<void> {
-        Client writer = co_await stage.connect();
+    talk([&](Stage& stage, Client& writer) -> Task<void> {
         co_await speak(writer, {{"SET {q}text 1", "OK"}});
         Client first = co_await blocked_in(stage, "BLMOVE {q} {q}text LEFT LEFT 0");
         Client second = co_await blocked_in(stage, "BLPOP {q} 5");

@@ -51,9 +51,8 @@ TEST(Consistency, IsSaidForAConnection) {
 }
 
 TEST(Consistency, IsSaidForOneCommand) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.replicas_lag = true;
-        Client client = co_await stage.connect();
         for (const bool at_once : {true, false}) {
             stage.cluster.answers_at_once = at_once;
             co_await speak(
@@ -95,9 +94,8 @@ TEST(Prefixes, TheInnerCommandPassesTheGate) {
 }
 
 TEST(Consistency, ACertificateSaysWhatAnAnswerIsWorth) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.age_us = 41'500;
-        Client client = co_await stage.connect();
         EXPECT_EQ(co_await client.ask("SET a 1"), "OK");
         std::string told = co_await client.ask("WITH session CERTIFICATE GET a");
         EXPECT_TRUE(
@@ -117,8 +115,7 @@ TEST(Consistency, ACertificateSaysWhatAnAnswerIsWorth) {
 }
 
 TEST(Consistency, ASessionGoesOnElsewhere) {
-    play([](Stage& stage) -> Task<void> {
-        Client first = co_await stage.connect();
+    talk([](Stage& stage, Client& first) -> Task<void> {
         const std::string nothing = co_await first.ask("SESSION");
         for (const std::string_view each :
              {"SET a 1", "MSETNX b 1", "FLUSHDB", "INCR a", "SCAN 0", "KEYS *", "DBSIZE"}) {
@@ -154,8 +151,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
 
 // Otherwise it would issue a token that all other nodes refuse, or refuse a valid one.
 TEST(Consistency, ANodeThatDoesNotKnowItsClusterYetHandlesNoTokens) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         const std::string token = co_await client.ask("SESSION");
         stage.cluster.own_id = {};
         EXPECT_TRUE((co_await client.ask("SESSION")).starts_with("(error) TRYAGAIN"));
@@ -165,8 +161,7 @@ TEST(Consistency, ANodeThatDoesNotKnowItsClusterYetHandlesNoTokens) {
 
 // The nearby replica receives none of the client's writes.
 TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         const std::uint64_t& nearby = stage.service.counters().answered_at_once;
         const auto reads_nearby = [&](std::string key) -> Task<bool> {
             const std::uint64_t before = nearby;
@@ -190,8 +185,7 @@ TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
 
 // So a session that moves to another region need not wait for writes that it has not seen.
 TEST(Consistency, AReadBindsASessionToWhatItHasShown) {
-    play([](Stage& stage) -> Task<void> {
-        Client writer = co_await stage.connect();
+    talk([](Stage& stage, Client& writer) -> Task<void> {
         co_await speak(writer, {{"SET a 1", "OK"}});
         const std::string token = co_await writer.ask("SESSION");
         co_await speak(writer, {{"SET b 1", "OK"}, {"DEL b", "1"}});
@@ -213,9 +207,8 @@ TEST(Consistency, AClientSaysWhereItIs) {
 }
 
 TEST(Consistency, AClientWhoDoesNotIsWhereItsAddressSays) {
-    play([](Stage& stage) -> Task<void> {
+    talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.clients_are_in = *stage.cluster.find_region("us-east");
-        Client client = co_await stage.connect();
         const auto answered_in = [&](std::string region) -> Task<void> {
             const std::string told = co_await client.ask("WITH eventual CERTIFICATE GET a");
             EXPECT_TRUE(told.contains("\"region\", \"" + region + "\"")) << told;

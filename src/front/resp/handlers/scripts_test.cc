@@ -30,8 +30,7 @@ TEST(Scripts, ThatPassABoundChangeNothing) {
 }
 
 TEST(Scripts, AreKnownToTheRestOfTheirPipeline) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         co_await speak(client, {{"SELECT 1", "OK"}});
         const std::string code = "return redis.call('incr', 'n')";
         const std::string by_sha = "EVALSHA " + wire::sha1_hex(code) + " 0\r\n";
@@ -69,8 +68,7 @@ TEST(ScriptCache, ForgetsWhatIsNotUsed) {
 }
 
 TEST(Functions, ComeFromTheSettingsOfTheCluster) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{load_of("one", "f"), "\"one\""}, {"FCALL f 0", "7"}});
         std::vector<model::SettingChange> elsewhere = {
             {"library:one",
@@ -86,8 +84,7 @@ TEST(Functions, AreRestoredFromADump) {
     const std::string dump =
         "\"\\x01\\x44#!lua name=one\\nredis.register_function('f', function() return 7 end)"
         "\\x8d\\x1a\\xc9\\x13\"";
-    play([&](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([&](Stage&, Client& client) -> Task<void> {
         co_await speak(client, {{"FUNCTION RESTORE " + dump, "OK"}, {"FCALL f 0", "7"}});
         EXPECT_TRUE((co_await client.ask("FUNCTION DUMP")).ends_with("end)\x8d\x1a\xc9\x13\""));
         co_await speak(

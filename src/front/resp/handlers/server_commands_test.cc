@@ -29,8 +29,7 @@ TEST(ServerCommands, FlushallSparesKeyspacesThatPeopleNamed) {
 }
 
 TEST(ServerCommands, ConfigSetChecksAllBeforeItChangesAnything) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await expect_in(client, "CONFIG SET maxmemory 1mb timeout 5", "limits.idle_seconds");
         co_await expect_in(client, "CONFIG SET maxmemory 1mb hz 5", "distkv keyspace set");
         co_await expect_in(client, "INFO memory", "\nmaxmemory:0\r");
@@ -44,8 +43,7 @@ TEST(ServerCommands, ConfigSetChecksAllBeforeItChangesAnything) {
 }
 
 TEST(ServerCommands, InfoCountsCommandsAndErrorsUntilItIsReset) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await client.send("SET a x\r\nSET b y\r\nINCR a\r\nHSET a f v\r\nFOO\r\n");
         for (int i = 0; i < 5; ++i) {
             static_cast<void>(co_await client.reply());
@@ -62,8 +60,7 @@ TEST(ServerCommands, InfoCountsCommandsAndErrorsUntilItIsReset) {
 }
 
 TEST(ServerCommands, TheSlowLogHasWhatTookLong) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SET quick 1", "OK"}, {"SLOWLOG LEN", "0"}});
         stage.cluster.round = 20ms;
         co_await client.send("SET slow " + std::string(130, 'v') + "\r\nSET next 1\r\n");
@@ -81,8 +78,7 @@ TEST(ServerCommands, TheSlowLogHasWhatTookLong) {
 }
 
 TEST(ServerCommands, AClientIsListedAndKilledWhileItWaits) {
-    play([](Stage& stage) -> Task<void> {
-        Client one = co_await stage.connect();
+    talk([](Stage& stage, Client& one) -> Task<void> {
         Client other = co_await stage.connect();
         co_await speak(other, {{"CLIENT SETNAME worker", "OK"}});
         stage.cluster.round = 5s;

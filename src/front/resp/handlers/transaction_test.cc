@@ -72,8 +72,7 @@ TEST(Transaction, Errors) {
 std::string outcome(const std::vector<std::string>& second_says,
                     const std::string& between = "PING") {
     std::string outcome;
-    play([&](Stage& stage) -> Task<void> {
-        Client first = co_await stage.connect();
+    talk([&](Stage& stage, Client& first) -> Task<void> {
         Client second = co_await stage.connect();
         co_await speak(first, {{"SET {t}a 1", "OK"}, {"WATCH {t}a {t}none", "OK"}});
         for (const std::string& line : second_says) {
@@ -113,8 +112,7 @@ TEST(Transaction, ThatIgnoresWatchedKeysIsNoticed) {
 #endif
 
 TEST(Transaction, WatchEndsWithIt) {
-    play([](Stage& stage) -> Task<void> {
-        Client first = co_await stage.connect();
+    talk([](Stage& stage, Client& first) -> Task<void> {
         Client second = co_await stage.connect();
         co_await speak(first, {{"WATCH a", "OK"}, {"MULTI", "OK"}, {"EXEC", "[]"}});
         co_await speak(second, {{"SET a 1", "OK"}});
@@ -138,8 +136,7 @@ TEST(Transaction, WatchEndsWithIt) {
 }
 
 TEST(Transaction, AnUnknownOutcomeIsSaid) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
         stage.cluster.fails = base::Error{base::Errc::kUnknown, "why"};
         co_await speak(client,
@@ -151,8 +148,7 @@ TEST(Transaction, AnUnknownOutcomeIsSaid) {
 }
 
 TEST(Transaction, IsBounded) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
+    talk([](Stage&, Client& client) -> Task<void> {
         EXPECT_EQ(co_await client.ask("MULTI"), "OK");
         base::Bytes pipeline;
         for (std::size_t i = 0; i < base::limits::kCommandElementsMax + 1; ++i) {
