@@ -20,26 +20,32 @@ inline void apply(directory::State& state, const directory::Command& command) {
     ASSERT_TRUE(done.has_value()) << done.error().detail;
 }
 
-// The default keyspace has two partitions. Its home is us-east, with branches in eu-west and Mars.
-inline directory::State planet() {
+// Returns a cluster with an active node for each name in `regions`.
+inline directory::State nodes_in(const std::vector<std::string>& regions,
+                                 std::uint64_t partitions) {
     directory::State state;
     apply(state, directory::Bootstrap{.cluster = {7},
                                       .name = "small",
                                       .created = {1},
                                       .feature_level = 1,
-                                      .region = "us-east",
+                                      .region = regions.front(),
                                       .incarnation = {.bytes = {1}},
                                       .info = info_of(1),
-                                      .partitions = 2,
+                                      .partitions = partitions,
                                       .replication_factor = 1});
-    const std::vector<std::string> regions{"eu-west", "mars"};
-    for (std::uint64_t node = 2; node <= 3; ++node) {
+    for (std::uint64_t node = 2; node <= regions.size(); ++node) {
         apply(state, directory::Join{.incarnation = {.bytes = {static_cast<std::uint8_t>(node)}},
-                                     .region = regions[node - 2],
+                                     .region = regions[node - 1],
                                      .info = info_of(node),
                                      .said = {1}});
         apply(state, directory::Activate{{node}});
     }
+    return state;
+}
+
+// The default keyspace has two partitions. Its home is us-east, with branches in eu-west and Mars.
+inline directory::State planet() {
+    directory::State state = nodes_in({"us-east", "eu-west", "mars"}, 2);
     apply(state, directory::SetRegions{kDefault, 1, {{1}, {2}, {3}}});
     apply(state, directory::OpenBranches{kDefault, {2}, {{{2}}, {{2}}}});
     apply(state, directory::OpenBranches{kDefault, {3}, {{{3}}, {{3}}}});

@@ -13,24 +13,7 @@ using directory::State;
 
 // Returns a cluster of active nodes, with one partition on the first `on` of them.
 State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t on) {
-    State state;
-    test::apply(state, directory::Bootstrap{.cluster = {7},
-                                            .name = "small",
-                                            .created = {1},
-                                            .feature_level = 1,
-                                            .region = "here",
-                                            .incarnation = {.bytes = {1}},
-                                            .info = test::info_of(1),
-                                            .partitions = 1,
-                                            .replication_factor = 1});
-    for (std::uint64_t node = 2; node <= nodes; ++node) {
-        test::apply(state,
-                    directory::Join{.incarnation = {.bytes = {static_cast<std::uint8_t>(node)}},
-                                    .region = "here",
-                                    .info = test::info_of(node),
-                                    .said = {1}});
-        test::apply(state, directory::Activate{{node}});
-    }
+    State state = test::nodes_in(std::vector<std::string>(nodes, "here"), 1);
     std::vector<NodeId> placed;
     for (std::uint64_t node = 1; node <= on; ++node) {
         placed.push_back({node});
