@@ -3,21 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/check.h"
-
 namespace distkv::raft {
-
-std::string_view name_of(Pace pace) {
-    switch (pace) {
-        case Pace::kProbe:
-            return "probe";
-        case Pace::kReplicate:
-            return "replicate";
-        case Pace::kSnapshot:
-            return "snapshot";
-    }
-    CHECK(false);
-}
 
 void Progress::sent(std::uint64_t last, std::size_t bytes, time::MonoTime now) {
     inflight_.push_back({last, bytes, now});

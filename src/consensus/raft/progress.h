@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <string_view>
 
 #include "time/hlc.h"
 #include "time/instant.h"
@@ -19,8 +18,6 @@
 namespace distkv::raft {
 
 enum class Pace : std::uint8_t { kProbe, kReplicate, kSnapshot };
-
-std::string_view name_of(Pace pace);
 
 class Progress {
 public:

@@ -103,11 +103,5 @@ TEST(Progress, AProbeBehindWhatMatchesIsTheFirstOfTheStream) {
     EXPECT_EQ(progress.inflight(), 1U);
 }
 
-TEST(Progress, PacesHaveNames) {
-    EXPECT_EQ(name_of(Pace::kProbe), "probe");
-    EXPECT_EQ(name_of(Pace::kReplicate), "replicate");
-    EXPECT_EQ(name_of(Pace::kSnapshot), "snapshot");
-}
-
 }  // namespace
 }  // namespace distkv::raft

@@ -217,11 +217,6 @@ SourcesVerdict judge_sources(const ClockReadings& readings, const EpsilonOptions
     return verdict;
 }
 
-Result<Epsilon> epsilon(const ClockReadings& readings, const EpsilonOptions& options, MonoTime now,
-                        WallTime wall) {
-    return judge_sources(readings, options, now, wall).epsilon;
-}
-
 Result<Duration> IntervalClock::epsilon_at(MonoTime mono) const {
     if (!latest_) {
         return std::unexpected(latest_.error());

@@ -93,10 +93,6 @@ struct SourcesVerdict {
 SourcesVerdict judge_sources(const ClockReadings& readings, const EpsilonOptions& options,
                              MonoTime now, WallTime wall);
 
-// Like judge_sources(), but returns only the outcome.
-base::Result<Epsilon> epsilon(const ClockReadings& readings, const EpsilonOptions& options,
-                              MonoTime now, WallTime wall);
-
 // Holds the latest epsilon between readings of the sources and answers what time it is.
 class IntervalClock {
 public:

@@ -33,8 +33,9 @@ ChronyReading chrony_reading() {
             .read_at = kNow - 1s};
 }
 
-base::Result<Epsilon> judge(const ClockReadings& readings, const EpsilonOptions& options = {}) {
-    return epsilon(readings, options, kNow, kWall);
+base::Result<Epsilon> judge(const ClockReadings& readings, const EpsilonOptions& options = {},
+                            WallTime wall = kWall) {
+    return judge_sources(readings, options, kNow, wall).epsilon;
 }
 
 void expect_refused(const ClockReadings& readings, const EpsilonOptions& options,
@@ -142,12 +143,12 @@ TEST(ClockSources, AbsurdChronyReadings) {
     EXPECT_FALSE(judge(readings).has_value());
     readings.chrony->offset = -Duration::max();
     readings.chrony->root_delay = Duration::max();
-    EXPECT_FALSE(epsilon(readings, {}, kNow, WallTime::max()).has_value());
-    EXPECT_FALSE(epsilon(readings, {}, kNow, WallTime::min()).has_value());
+    EXPECT_FALSE(judge(readings, {}, WallTime::max()).has_value());
+    EXPECT_FALSE(judge(readings, {}, WallTime::min()).has_value());
     readings.chrony->offset = 0s;
     readings.chrony->root_delay = 0s;
     readings.chrony->reference_time = WallTime::max();
-    EXPECT_FALSE(epsilon(readings, {}, kNow, WallTime::min()).has_value());
+    EXPECT_FALSE(judge(readings, {}, WallTime::min()).has_value());
 }
 
 TEST(ClockSources, DeclaredMustMakeSense) {

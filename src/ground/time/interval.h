@@ -4,15 +4,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <string_view>
 
 #include "time/saturate.h"
 
 namespace distkv::time {
 
 enum class Answer : std::uint8_t { kYes, kNo, kUnknown };
-
-std::string_view name_of(Answer answer);
 
 struct Interval {
     WallTime earliest;

@@ -108,19 +108,6 @@ RespRequestDecoder::Found RespRequestDecoder::find(RespArguments& request) {
     }
 }
 
-base::Result<std::optional<RespArguments>> RespRequestDecoder::next() {
-    RespArguments request;
-    switch (find(request)) {
-        case Found::kRequest:
-            return std::optional(request);
-        case Found::kNothingYet:
-            return std::optional<RespArguments>();
-        case Found::kError:
-            break;
-    }
-    return std::unexpected(error());
-}
-
 RespRequestDecoder::Step RespRequestDecoder::read_request() {
     if (bulks_missing_ == 0) {
         if (buffer_.size() == 0) {

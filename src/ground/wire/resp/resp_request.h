@@ -64,9 +64,6 @@ public:
     Found find(RespArguments& request);
     [[nodiscard]] const base::Error& error() const { return *error_; }
 
-    // Like find(), for callers to which speed does not matter.
-    base::Result<std::optional<RespArguments>> next();
-
     // Bytes held that belong to no request handed out yet.
     [[nodiscard]] std::size_t pending() const { return buffer_.size(); }
     [[nodiscard]] std::size_t capacity() const { return buffer_.capacity(); }

@@ -152,12 +152,12 @@ TEST(RespRequest, WhatIsWrongIsSaid) {
 TEST(RespRequest, AnErrorIsForEverAndWhatCameBeforeItCounts) {
     RespRequestDecoder decoder(RespLimits{});
     decoder.feed("PING\r\n*1\r\n!");
-    EXPECT_TRUE(decoder.next().value().has_value());
-    const auto wrong = decoder.next();
-    ASSERT_FALSE(wrong);
-    EXPECT_EQ(wrong.error().code, base::Errc::kInvalid);
+    RespArguments request;
+    EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kRequest);
+    ASSERT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
+    EXPECT_EQ(decoder.error().code, base::Errc::kInvalid);
     decoder.feed("PING\r\n");
-    EXPECT_FALSE(decoder.next());
+    EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
 }
 
 TEST(RespRequest, AStrangerGetsLess) {

@@ -63,7 +63,6 @@ private:
     };
 
     // cluster.cc
-    [[nodiscard]] multiraft::HostOptions host_options() const;
     [[nodiscard]] multiraft::HostServices services(world::World& world);
     world::Task<void> run_host(world::World& world, multiraft::Host& host);
     world::Task<void> reconciler(world::World& world, multiraft::Host& host);
