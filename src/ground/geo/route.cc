@@ -102,21 +102,13 @@ base::Result<void> RouteGraph::link_all(LinkProfile profile) {
     return {};
 }
 
-base::Result<void> RouteGraph::set_cut(std::string_view a, std::string_view b, bool cut) {
+base::Result<void> RouteGraph::cut(std::string_view a, std::string_view b) {
     const auto link = links_.find(TRY(pair_of(a, b)));
     if (link == links_.end()) {
         return fail(Errc::kNotFound, "there is no link " + quoted(a) + " - " + quoted(b));
     }
-    link->second.cut = cut;
+    link->second.cut = true;
     return {};
-}
-
-base::Result<void> RouteGraph::cut(std::string_view a, std::string_view b) {
-    return set_cut(a, b, true);
-}
-
-base::Result<void> RouteGraph::mend(std::string_view a, std::string_view b) {
-    return set_cut(a, b, false);
 }
 
 // Dijkstra. The frontier is small, so a linear search finds its best entry.
@@ -184,19 +176,6 @@ std::optional<Path> RouteGraph::diameter() const {
         }
     }
     return longest;
-}
-
-std::vector<RegionPair> RouteGraph::unreachable() const {
-    std::vector<RegionPair> pairs;
-    for (const auto& [from, at] : regions_) {
-        const auto paths = paths_from(from);
-        for (const auto& [to, to_at] : regions_) {
-            if (from < to && !paths.contains(to)) {
-                pairs.push_back({from, to});
-            }
-        }
-    }
-    return pairs;
 }
 
 std::optional<time::Timeouts> RouteGraph::timeouts() const {

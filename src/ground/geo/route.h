@@ -51,7 +51,6 @@ public:
     base::Result<void> link_all(LinkProfile profile = {});
 
     base::Result<void> cut(std::string_view a, std::string_view b);
-    base::Result<void> mend(std::string_view a, std::string_view b);
 
     // Fails with kNotFound if there is no path.
     [[nodiscard]] base::Result<Path> shortest(std::string_view a, std::string_view b) const;
@@ -59,7 +58,6 @@ public:
     [[nodiscard]] std::map<std::string, Path, std::less<>> paths_from(std::string_view from) const;
     // The longest of the shortest paths, or nullopt if no two regions are connected.
     [[nodiscard]] std::optional<Path> diameter() const;
-    [[nodiscard]] std::vector<RegionPair> unreachable() const;
     // Timeouts for the whole cluster, from the diameter and the largest floor between any two
     // regions that can reach each other.
     [[nodiscard]] std::optional<time::Timeouts> timeouts() const;
@@ -75,7 +73,6 @@ private:
         bool cut = false;
     };
     [[nodiscard]] base::Result<RegionPair> pair_of(std::string_view a, std::string_view b) const;
-    base::Result<void> set_cut(std::string_view a, std::string_view b, bool cut);
 
     std::map<std::string, Coordinates, std::less<>> regions_;
     std::map<RegionPair, Link> links_;  // a < b

@@ -35,7 +35,7 @@ TEST(Route, FollowsTheShortestCables) {
     EXPECT_NEAR(time::to_millis(path.floor), time::to_millis(2 * hop), 0.001);
     EXPECT_EQ(graph.shortest("c", "a").value().regions, names({"c", "b", "a"}));
     EXPECT_EQ(graph.shortest("a", "a").value().one_way, 0s);
-    EXPECT_TRUE(graph.unreachable().empty());
+    EXPECT_EQ(graph.paths_from("a").size(), 4U);
 }
 
 TEST(Route, ACutRecomputesPathsDiameterAndTimeouts) {
@@ -52,16 +52,12 @@ TEST(Route, ACutRecomputesPathsDiameterAndTimeouts) {
     EXPECT_EQ(report.rerouted[0].after->floor, report.rerouted[0].before.floor);
 }
 
-TEST(Route, CutOffRegionsAreListed) {
+TEST(Route, ThereIsNoWayToARegionThatIsCutOff) {
     RouteGraph graph = line();
-    ASSERT_TRUE(graph.cut("b", "a").has_value());
     ASSERT_TRUE(graph.cut("b", "c").has_value());
-    EXPECT_EQ(graph.unreachable(), (std::vector<RegionPair>{{"a", "b"}, {"b", "c"}, {"b", "d"}}));
+    EXPECT_FALSE(what_if_cut(graph, "a", "b").value().rerouted[0].after.has_value());
+    ASSERT_TRUE(graph.cut("b", "a").has_value());
     EXPECT_EQ(time::error_of(graph.shortest("a", "b")).code, base::Errc::kNotFound);
-    ASSERT_TRUE(graph.mend("a", "b").has_value());
-    EXPECT_TRUE(graph.unreachable().empty());
-    const CutReport report = what_if_cut(graph, "a", "b").value();
-    EXPECT_FALSE(report.rerouted[0].after.has_value());
 }
 
 TEST(Route, MeasuredRoundTripsReplaceTheGuess) {
@@ -166,7 +162,7 @@ TEST(Route, AFullMeshOfTheTwelveCities) {
         ASSERT_TRUE(graph.add_region(city, find_place(city).value().at).has_value());
     }
     ASSERT_TRUE(graph.link_all().has_value());
-    EXPECT_TRUE(graph.unreachable().empty());
+    EXPECT_EQ(graph.paths_from(twelve_cities().front()).size(), 12U);
     const Path longest = graph.diameter().value();
     EXPECT_GT(longest.floor, 80ms);
     EXPECT_LE(longest.floor, 101ms);  // Half of the Earth.
