@@ -201,8 +201,6 @@ TEST(Node, ASecondSignalCancels) {
 }
 
 TEST(LogSink, StampsLines) {
-    EXPECT_EQ(rfc3339(time::WallTime(0ns)), "1970-01-01T00:00:00.000000Z");
-    EXPECT_EQ(rfc3339(time::WallTime(1'795'169'700'123'456'789ns)), "2026-11-20T10:15:00.123456Z");
     Lines lines;
     const base::Log log(base::LogLevel::kInfo, stamped_sink(address(7), lines.sink()));
     log.info("became_leader", {{"group", 7}});

@@ -1,8 +1,6 @@
 #include "time/hlc.h"
 
-#include <array>
 #include <charconv>
-#include <cstdio>
 #include <optional>
 
 #include "base/format.h"
@@ -66,28 +64,17 @@ std::optional<std::int64_t> parse_date(std::string_view text) {
     return seconds * kMicrosPerSecond + number_at(text, 20, 6);
 }
 
-std::string date_text(std::int64_t micros) {
-    using std::chrono::floor;
-    const std::chrono::sys_time<std::chrono::microseconds> at{std::chrono::microseconds(micros)};
-    const auto midnight = floor<std::chrono::days>(at);
-    const std::chrono::year_month_day day(midnight);
-    const std::chrono::hh_mm_ss time_of_day(at - midnight);
-    std::array<char, 48> text{};
-    const int size = std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%06dZ",
-                                   static_cast<int>(day.year()), static_cast<unsigned>(day.month()),
-                                   static_cast<unsigned>(day.day()),
-                                   static_cast<int>(time_of_day.hours().count()),
-                                   static_cast<int>(time_of_day.minutes().count()),
-                                   static_cast<int>(time_of_day.seconds().count()),
-                                   static_cast<int>(time_of_day.subseconds().count()));
-    return {text.data(), static_cast<std::size_t>(size)};
-}
-
 }  // namespace
 
 std::string to_string(WallTime wall) {
-    return date_text(
-        std::chrono::floor<std::chrono::microseconds>(wall.time_since_epoch()).count());
+    const auto since = std::chrono::floor<std::chrono::microseconds>(wall.time_since_epoch());
+    const auto midnight = std::chrono::floor<std::chrono::days>(since);
+    const std::chrono::year_month_day day{std::chrono::sys_days(midnight)};
+    const std::chrono::hh_mm_ss clock(since - midnight);
+    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z", static_cast<int>(day.year()),
+                       static_cast<unsigned>(day.month()), static_cast<unsigned>(day.day()),
+                       clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
+                       clock.subseconds().count());
 }
 
 std::string to_string(Hlc hlc) {
