@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "base/rng.h"
 
 namespace distkv::multiraft {
@@ -11,16 +12,6 @@ using namespace std::chrono_literals;
 using namespace std::string_literals;
 using base::Bytes;
 using base::Errc;
-
-std::string hex(base::ByteView bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text.push_back(kDigits[static_cast<unsigned char>(c) >> 4U]);
-        text.push_back(kDigits[static_cast<unsigned char>(c) & 15U]);
-    }
-    return text;
-}
 
 constexpr GroupId kGroup{300};
 
@@ -94,7 +85,7 @@ Bytes whole_frame() {
 TEST(Frames, GoldenBytesOfEachKind) {
     for (const auto& [item, bytes] : golden()) {
         const Bytes frame = frame_of({item});
-        EXPECT_EQ(hex(frame), "01" + bytes);
+        EXPECT_EQ(base::hex(frame), "01" + bytes);
         EXPECT_EQ(decode_frame(frame).value(), std::vector{item}) << bytes;
     }
     EXPECT_EQ(golden().size(), std::variant_size_v<Item>);
@@ -107,7 +98,7 @@ TEST(Frames, ManyItemsStandBehindEachOther) {
         expected += bytes;
         items.push_back(item);
     }
-    EXPECT_EQ(hex(whole_frame()), expected);
+    EXPECT_EQ(base::hex(whole_frame()), expected);
     EXPECT_EQ(decode_frame(whole_frame()).value(), items);
     EXPECT_TRUE(decode_frame("\x01").value().empty());
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "base/rng.h"
 
 namespace distkv::raft {
@@ -11,16 +12,6 @@ using namespace std::chrono_literals;
 using namespace std::string_view_literals;
 using base::Bytes;
 using base::Errc;
-
-std::string hex(base::ByteView bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text.push_back(kDigits[static_cast<unsigned char>(c) >> 4U]);
-        text.push_back(kDigits[static_cast<unsigned char>(c) & 15U]);
-    }
-    return text;
-}
 
 Bytes encoded(const Message& message) {
     base::Encoder out;
@@ -116,7 +107,7 @@ struct Golden {
 
 void expect_golden(const std::vector<Golden>& cases) {
     for (const auto& [message, bytes] : cases) {
-        EXPECT_EQ(hex(encoded(message)), bytes) << name_of(message.kind);
+        EXPECT_EQ(base::hex(encoded(message)), bytes) << name_of(message.kind);
         EXPECT_EQ(decoded(encoded(message)).value(), message) << name_of(message.kind);
     }
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "base/rng.h"
 #include "wal/segments.h"
 
@@ -13,16 +14,6 @@ constexpr std::uint64_t kLogId = 0x1122334455667788;
 Record make(RecordKind kind, std::uint64_t group, std::uint64_t index, std::uint64_t term,
             base::Bytes body = {}) {
     return {kind, {group}, index, term, std::move(body)};
-}
-
-std::string hex(base::ByteView bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text.push_back(kDigits[static_cast<unsigned char>(c) >> 4U]);
-        text.push_back(kDigits[static_cast<unsigned char>(c) & 15U]);
-    }
-    return text;
 }
 
 // A log in memory.
@@ -80,7 +71,7 @@ TEST(LogFormat, GoldenSegmentHeader) {
     const base::Bytes bytes = encode_segment_header({kLogId, 2, 300});
     ASSERT_EQ(bytes.size(), kFirstBlockAt);
     EXPECT_EQ(bytes.substr(0, 64), bytes.substr(64));
-    EXPECT_EQ(hex(bytes.substr(4, 60)),
+    EXPECT_EQ(base::hex(bytes.substr(4, 60)),
               "444b5653"
               "8877665544332211"
               "0200000000000000"
@@ -103,7 +94,7 @@ TEST(LogFormat, GoldenBlock) {
     Summary summary{{1, 128}, {{RecordKind::kCut, {7}, 4, 4}}};
     BlockBuilder builder(kLogId, {1, 200}, summary);
     EXPECT_EQ(builder.add(make(RecordKind::kEntry, 7, 5, 2, "five")), (Place{1, 256}));
-    EXPECT_EQ(hex(builder.finish(summary)),
+    EXPECT_EQ(base::hex(builder.finish(summary)),
               "928b679f"
               "444b5642"
               "8877665544332211"
@@ -135,7 +126,7 @@ TEST(LogFormat, GoldenBlock) {
 
 TEST(LogFormat, HardStateRoundTripAndDamage) {
     Record record = make(RecordKind::kHardState, 7, 0, 4, encode_hard_state({4, 300, 2}));
-    EXPECT_EQ(hex(record.body), "01ac0202");
+    EXPECT_EQ(base::hex(record.body), "01ac0202");
     EXPECT_EQ(decode_hard_state(record).value(), (HardState{4, 300, 2}));
     for (std::size_t size = 0; size < 4; ++size) {
         record.body.resize(3 - size);

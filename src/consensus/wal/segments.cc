@@ -1,7 +1,9 @@
 #include "wal/segments.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/digits.h"
+#include "base/format.h"
 
 namespace distkv::wal {
 
@@ -23,22 +25,12 @@ public:
 }  // namespace
 
 std::string segment_name(std::uint64_t number) {
-    constexpr std::string_view kHex = "0123456789abcdef";
-    std::string name(kDigits, '0');
-    for (std::size_t i = 0; i < kDigits; ++i) {
-        name[kDigits - 1 - i] = kHex[(number >> (4 * i)) & 15U];
-    }
-    return name.append(kEnding);
+    return fmt::format("{:0{}x}{}", number, kDigits, kEnding);
 }
 
 std::optional<std::uint64_t> segment_number(std::string_view name) {
-    std::uint64_t number = 0;
-    if (name.size() != kDigits + kEnding.size() || !name.ends_with(kEnding)) {
-        return std::nullopt;
-    }
-    const auto [end, error] = std::from_chars(name.data(), name.data() + kDigits, number, 16);
-    return error == std::errc() && segment_name(number) == name ? std::optional(number)
-                                                                : std::nullopt;
+    const auto number = base::to_number<std::uint64_t>(name.substr(0, kDigits), 16);
+    return number && segment_name(*number) == name ? number : std::nullopt;
 }
 
 std::string spare_name(std::uint64_t number) {

@@ -1,10 +1,10 @@
 #include "time/chrony.h"
 
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <vector>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "time/saturate.h"
 
@@ -38,10 +38,8 @@ std::vector<std::string_view> split(std::string_view line) {
 // Seconds as a decimal fraction. chronyc prints nanoseconds, which come back exactly; anything
 // finer is rounded away from zero, because a bound must not lose any.
 base::Result<Duration> seconds(std::string_view text, std::string_view name) {
-    double value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size() || !std::isfinite(value) ||
-        std::fabs(value) > kSecondsMax) {
+    const double value = base::to_number<double>(text).value_or(NAN);
+    if (!std::isfinite(value) || std::fabs(value) > kSecondsMax) {
         return fail(Errc::kCorrupt, "chronyc tracking: " + std::string(name) + " is '" +
                                         std::string(text) + "', not a number of seconds");
     }
@@ -90,11 +88,11 @@ base::Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime rea
     ChronyReading reading;
     reading.read_at = read_at;
     reading.reference = std::string(field[1].empty() ? field[0] : field[1]);
-    const auto [end, error] =
-        std::from_chars(field[2].data(), field[2].data() + field[2].size(), reading.stratum);
-    if (error != std::errc() || end != field[2].data() + field[2].size()) {
+    const auto stratum = base::to_number<std::uint32_t>(field[2]);
+    if (!stratum) {
         return fail(Errc::kCorrupt, "chronyc tracking: stratum is '" + std::string(field[2]) + "'");
     }
+    reading.stratum = *stratum;
     reading.reference_time = WallTime(TRY(seconds(field[3], "reference time")));
     reading.offset = TRY(seconds(field[4], "system time offset"));
     reading.root_delay = TRY(seconds(field[10], "root delay"));

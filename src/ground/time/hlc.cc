@@ -1,8 +1,8 @@
 #include "time/hlc.h"
 
-#include <charconv>
 #include <optional>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "time/saturate.h"
 
@@ -22,22 +22,13 @@ bool digit(char c) {
 }
 
 std::int64_t number_at(std::string_view text, std::size_t from, std::size_t digits) {
-    std::int64_t value = 0;
-    for (const char c : text.substr(from, digits)) {
-        value = value * 10 + (c - '0');
-    }
-    return value;
+    return *base::to_number<std::int64_t>(text.substr(from, digits));
 }
 
 // A decimal in its only form: no sign, no leading zeros.
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
-    std::uint64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     const bool leading_zero = text.size() > 1 && text[0] == '0';
-    if (error != std::errc() || end != text.data() + text.size() || leading_zero) {
-        return std::nullopt;
-    }
-    return value;
+    return leading_zero ? std::nullopt : base::to_number<std::uint64_t>(text);
 }
 
 std::optional<std::int64_t> parse_date(std::string_view text) {

@@ -3,6 +3,8 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
+#include "base/digits.h"
+
 namespace distkv::wire {
 
 Digest digest_of(std::string_view bytes) {
@@ -18,13 +20,7 @@ bool same_digest(const Digest& one, const Digest& other) {
 std::string sha1_hex(std::string_view bytes) {
     std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
     ::SHA1(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.data());
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string hex;
-    for (const unsigned char each : digest) {
-        hex += kDigits[each / 16];
-        hex += kDigits[each % 16];
-    }
-    return hex;
+    return base::hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 }  // namespace distkv::wire

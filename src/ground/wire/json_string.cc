@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <string_view>
 
+#include "base/digits.h"
+
 namespace distkv::wire {
 namespace {
 
@@ -57,16 +59,12 @@ Character character_at(base::ByteView text) {
 void append_escaped(base::Bytes& out, char byte) {
     constexpr std::string_view kShort = "\b\f\n\r\t\"\\";
     constexpr std::string_view kLetters = "bfnrt\"\\";
-    constexpr std::string_view kHex = "0123456789abcdef";
     if (const std::size_t which = kShort.find(byte); which != std::string_view::npos) {
         out += '\\';
         out += kLetters[which];
         return;
     }
-    const auto value = static_cast<unsigned char>(byte);
-    out += "\\u00";
-    out += kHex[value >> 4U];
-    out += kHex[value & 15U];
+    out += "\\u00" + base::hex({&byte, 1});
 }
 
 bool is_plain(char byte) {

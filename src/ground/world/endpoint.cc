@@ -1,6 +1,6 @@
 #include "world/endpoint.h"
 
-#include <charconv>
+#include "base/digits.h"
 
 namespace distkv::world {
 
@@ -14,10 +14,8 @@ base::Result<Endpoint> parse_endpoint(std::string_view text) {
         return bad();
     }
     std::string_view host = text.substr(0, colon);
-    const std::string_view digits = text.substr(colon + 1);
-    std::uint16_t port = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-    if (error != std::errc() || end != digits.data() + digits.size()) {
+    const auto port = base::to_number<std::uint16_t>(text.substr(colon + 1));
+    if (!port) {
         return bad();
     }
     const bool bracketed = host.starts_with('[') && host.ends_with(']') && host.size() > 2;
@@ -27,7 +25,7 @@ base::Result<Endpoint> parse_endpoint(std::string_view text) {
     if (host.empty() || host.contains('[') || (host.contains(':') && !bracketed)) {
         return bad();
     }
-    return Endpoint{.host = std::string(host), .port = port};
+    return Endpoint{.host = std::string(host), .port = *port};
 }
 
 std::string to_string(const Endpoint& endpoint) {

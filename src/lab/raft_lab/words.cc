@@ -1,8 +1,8 @@
 #include "raft_lab/words.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/digits.h"
 #include "base/suggestion.h"
 
 namespace distkv::raft_lab {
@@ -51,16 +51,14 @@ std::string_view nearest(std::string_view word, std::span<const std::string_view
 }
 
 Result<std::uint64_t> parse_number(std::string_view word, Range range) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-    const bool is_number = error == std::errc() && end == word.data() + word.size();
-    if (!is_number || number < range.min || number > range.max) {
+    const auto number = base::to_number<std::uint64_t>(word);
+    if (!number || *number < range.min || *number > range.max) {
         const std::string from = std::to_string(range.min);
         return wrong(in_quotes(word) + " is not a valid number here",
                      range.max == UINT64_MAX ? from + " or more"
                                              : from + " to " + std::to_string(range.max));
     }
-    return number;
+    return *number;
 }
 
 Result<raft::ReplicaId> parse_id(std::string_view word) {

@@ -1,10 +1,10 @@
 #include "wire/http/http_message.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <utility>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "base/mutant.h"
 
@@ -14,13 +14,6 @@ namespace {
 bool is_field_byte(char byte) {
     const auto value = static_cast<unsigned char>(byte);
     return byte == '\t' || (value >= ' ' && value != 0x7f);
-}
-
-std::optional<std::uint64_t> parse_unsigned(base::ByteView text, int base) {
-    std::uint64_t value = 0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, value, base);
-    return error == std::errc() && stopped == end ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace
@@ -185,7 +178,7 @@ std::optional<HttpFraming> HttpMessageReader::framing(bool is_1_0) {
     for (const HttpField& field : fields()) {
         if (same_name(field.name, "Content-Length")) {
             ++lengths;
-            framing.length = parse_unsigned(field.value, 10);
+            framing.length = base::to_number<std::uint64_t>(field.value);
             if (!framing.length) {
                 fail(400, "Content-Length is not a number.");
                 return std::nullopt;
@@ -260,7 +253,7 @@ bool HttpMessageReader::read_chunk_line() {
     }
     // We ignore extensions, but still check their bytes.
     const base::ByteView line = view(place);
-    const auto bytes = parse_unsigned(line.substr(0, line.find(';')), 16);
+    const auto bytes = base::to_number<std::uint64_t>(line.substr(0, line.find(';')), 16);
     if (!bytes || !std::ranges::all_of(line, is_field_byte)) {
         return refuse(400, "A chunk does not begin with its size in hexadecimal digits.");
     }

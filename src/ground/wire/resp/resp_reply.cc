@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "wire/resp/resp_line.h"
 
@@ -61,13 +62,6 @@ std::optional<Kind> kind_of_scalar(char type) {
     return which == std::string_view::npos ? std::nullopt : std::optional(kKinds[which]);
 }
 
-std::optional<double> parse_real(base::ByteView text) {
-    double value = 0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, value);
-    return error == std::errc() && stopped == end ? std::optional(value) : std::nullopt;
-}
-
 bool is_big_number(base::ByteView text) {
     const base::ByteView digits = text.substr(text.starts_with('-') ? 1 : 0);
     return !digits.empty() && digits.find_first_not_of("0123456789") == base::ByteView::npos;
@@ -82,7 +76,7 @@ bool set_scalar(RespValue& value, base::ByteView line) {
             return integer.has_value();
         }
         case Kind::kReal: {
-            const auto real = parse_real(line);
+            const auto real = base::to_number<double>(line);
             value.real = real.value_or(0);
             return real.has_value();
         }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/digits.h"
 #include "base/mutant.h"
 #include "wire/resp.h"
 #include "wire/resp/inline_words.h"
@@ -49,9 +50,7 @@ std::string quoted(char byte) {
     if (byte >= ' ' && byte <= '~') {
         return std::string("'") + byte + "'";
     }
-    constexpr std::string_view kHex = "0123456789abcdef";
-    const auto value = static_cast<unsigned char>(byte);
-    return std::string("'\\x") + kHex[value >> 4U] + kHex[value & 15U] + "'";
+    return "'\\x" + base::hex({&byte, 1}) + "'";
 }
 
 void append_header(base::Bytes& out, char type, std::size_t count) {
