@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/digits.h"
 #include "base/rng.h"
 
@@ -161,11 +162,7 @@ TEST(Frames, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\x08\x80\x00\x01\x01"s, "a varint that is not in its shortest form"},
     };
     for (const auto& [bytes, why] : cases) {
-        const auto frame = decode_frame(bytes);
-        ASSERT_FALSE(frame.has_value()) << why;
-        EXPECT_EQ(frame.error().code, Errc::kCorrupt);
-        EXPECT_TRUE(frame.error().detail.contains(why))
-            << frame.error().detail << ", expected: " << why;
+        base::expect_corrupt(decode_frame(bytes), why);
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::multiraft {
 namespace {
 
@@ -47,15 +49,10 @@ TEST(Mark, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\x80\0\0\0"s, "a varint that is not in its shortest form"},
     };
     for (const auto& [bytes, why] : cases) {
-        const auto mark = decode_mark(bytes);
-        ASSERT_FALSE(mark.has_value()) << why;
-        EXPECT_EQ(mark.error().code, Errc::kCorrupt);
-        EXPECT_TRUE(mark.error().detail.contains(why)) << mark.error().detail;
+        base::expect_corrupt(decode_mark(bytes), why);
     }
     const Bytes whole = encode_mark({.at = {7, 3}, .membership = one_voter()});
-    for (std::size_t size = 0; size < whole.size(); ++size) {
-        EXPECT_FALSE(decode_mark(base::ByteView(whole).substr(0, size)).has_value()) << size;
-    }
+    base::expect_truncations_corrupt(whole, decode_mark);
 }
 
 TEST(Members, ThatAreNotKnownAreNoBytes) {

@@ -4,12 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::multiraft {
 namespace {
 
 using namespace std::string_literals;
 using base::Bytes;
-using base::Errc;
 
 Staged staged() {
     return {.path = "in-7",
@@ -76,11 +77,7 @@ TEST(Notes, MalformedOnesAreCorruptAndSayWhy) {
         {intent, "\x01\x01\0\0\0\0\0\0\x01\x02"s, "version 2"},
     };
     for (const auto& [decode, bytes, why] : cases) {
-        const auto note = decode(bytes);
-        ASSERT_FALSE(note.has_value()) << why;
-        EXPECT_EQ(note.error().code, Errc::kCorrupt);
-        EXPECT_TRUE(note.error().detail.contains(why))
-            << note.error().detail << ", expected: " << why;
+        base::expect_corrupt(decode(bytes), why);
     }
 }
 
@@ -93,9 +90,7 @@ TEST(Notes, EveryShortenedOneIsRefused) {
                  {checked(decode_intent), install_bytes()}};
     for (const auto& [decode, whole] : cases) {
         EXPECT_TRUE(decode(whole).has_value());
-        for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(decode(base::ByteView(whole).substr(0, size)).has_value()) << size;
-        }
+        base::expect_truncations_corrupt(whole, decode);
     }
 }
 

@@ -2,13 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/rng.h"
 
 namespace distkv::raft {
 namespace {
 
 using namespace std::string_view_literals;
-using base::Errc;
 
 // What is on disk must stay readable: never change these expectations.
 TEST(Entry, GoldenBytes) {
@@ -32,10 +32,7 @@ TEST(Entry, GoldenBytes) {
 TEST(Entry, RandomOnesComeBack) {
     base::Rng rng(1);
     for (int i = 0; i < 2000; ++i) {
-        base::Bytes body(rng.below(200), '\0');
-        for (char& c : body) {
-            c = static_cast<char>(rng.next());
-        }
+        base::Bytes body = base::random_bytes(rng, rng.below(200));
         const Entry entry{rng.next(), rng.next(), static_cast<EntryKind>(1 + rng.below(3)),
                           Body(std::move(body))};
         ASSERT_EQ(decode_from_log(entry.position(), encode_for_log(entry)).value(), entry);
@@ -56,10 +53,7 @@ TEST(Entry, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\xff"sv, "entry 7 is of kind 255; known are 1 to 3"},
     };
     for (const auto& [bytes, why] : cases) {
-        const auto entry = decode_from_log({7, 3}, bytes);
-        ASSERT_FALSE(entry.has_value()) << why;
-        EXPECT_EQ(entry.error().code, Errc::kCorrupt);
-        EXPECT_NE(entry.error().detail.find(why), std::string::npos) << entry.error().detail;
+        base::expect_corrupt(decode_from_log({7, 3}, bytes), why);
     }
 }
 

@@ -4,13 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/rng.h"
 
 namespace distkv::raft {
 namespace {
 
 using namespace std::string_view_literals;
-using base::Errc;
 using Ids = std::vector<std::uint64_t>;
 
 std::vector<Member> members(const Ids& ids) {
@@ -203,11 +203,7 @@ TEST(Membership, GoldenBytes) {
 
 TEST(Membership, EveryShortenedAndEveryLengthenedOneIsRefused) {
     const base::Bytes whole = mixed().encode();
-    for (std::size_t size = 0; size < whole.size(); ++size) {
-        const auto decoded = Membership::decode(base::ByteView(whole).substr(0, size));
-        ASSERT_FALSE(decoded.has_value()) << size;
-        EXPECT_EQ(decoded.error().code, Errc::kCorrupt);
-    }
+    base::expect_truncations_corrupt(whole, Membership::decode);
     EXPECT_FALSE(Membership::decode(whole + '\0').has_value());
 }
 
@@ -232,10 +228,7 @@ TEST(Membership, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\x01\x81\x00\x00\x00\x01\x00\x00\x00\x01"sv, ""},  // Not the shortest number.
     };
     for (const auto& [bytes, why] : cases) {
-        const auto decoded = Membership::decode(bytes);
-        ASSERT_FALSE(decoded.has_value()) << why;
-        EXPECT_EQ(decoded.error().code, Errc::kCorrupt);
-        EXPECT_NE(decoded.error().detail.find(why), std::string::npos) << decoded.error().detail;
+        base::expect_corrupt(Membership::decode(bytes), why);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/digits.h"
 #include "base/rng.h"
 
@@ -11,7 +12,6 @@ namespace {
 using namespace std::chrono_literals;
 using namespace std::string_view_literals;
 using base::Bytes;
-using base::Errc;
 
 Bytes encoded(const Message& message) {
     base::Encoder out;
@@ -161,11 +161,7 @@ TEST(RaftMessage, EveryShortenedAndEveryLengthenedOneIsRefused) {
          {vote_request(MessageKind::kVote), append(), append_answer(), heartbeat(),
           heartbeat_answer(), read_index(MessageKind::kReadIndex)}) {
         const Bytes whole = encoded(message);
-        for (std::size_t size = 0; size < whole.size(); ++size) {
-            const auto cut = decoded(base::ByteView(whole).substr(0, size));
-            ASSERT_FALSE(cut.has_value()) << name_of(message.kind) << " " << size;
-            EXPECT_EQ(cut.error().code, Errc::kCorrupt);
-        }
+        base::expect_truncations_corrupt(whole, decoded);
         EXPECT_FALSE(decoded(whole + '\0').has_value());
     }
 }
@@ -212,11 +208,7 @@ TEST(RaftMessage, MalformedOnesAreCorruptAndSayWhy) {
          "lease: 18446744073709551615 is above 9223372036854775807"},
     };
     for (const auto& [bytes, why] : cases) {
-        const auto message = decoded(bytes);
-        ASSERT_FALSE(message.has_value()) << why;
-        EXPECT_EQ(message.error().code, Errc::kCorrupt);
-        EXPECT_NE(message.error().detail.find(why), std::string::npos)
-            << message.error().detail << ", expected: " << why;
+        base::expect_corrupt(decoded(bytes), why);
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/rng.h"
 
 namespace distkv::base {
@@ -92,10 +93,7 @@ TEST(Codec, RandomSequencesComeBack) {
         Encoder out;
         const std::uint64_t word = rng.next() >> rng.below(64);
         const auto signed_word = static_cast<std::int64_t>(rng.next()) >> rng.below(64);
-        Bytes text(rng.below(300), '\0');
-        for (char& c : text) {
-            c = static_cast<char>(rng.next());
-        }
+        const Bytes text = random_bytes(rng, rng.below(300));
         out.varint(word);
         out.signed_varint(signed_word);
         out.bytes(text);

@@ -2,18 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/rng.h"
 
 namespace distkv::base {
 namespace {
-
-Bytes random_bytes(Rng& rng, std::size_t size) {
-    Bytes bytes(size, '\0');
-    for (char& c : bytes) {
-        c = static_cast<char>(rng.next());
-    }
-    return bytes;
-}
 
 // RFC 3720, appendix B.4, and the check value of the catalogue of CRCs.
 TEST(Crc32c, PublishedVectors) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::model {
 namespace {
 
@@ -55,10 +57,7 @@ TEST(EntryHeader, LeavesTheEffects) {
 }
 
 TEST(EntryHeader, EveryTruncationIsRefused) {
-    const base::Bytes bytes = encoded(full());
-    for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_FALSE(decoded(base::ByteView(bytes).substr(0, size)).has_value()) << size;
-    }
+    base::expect_truncations_corrupt(encoded(full()), decoded);
 }
 
 TEST(EntryHeader, UnknownPartsVersionsAndEmptyPartsAreRefused) {

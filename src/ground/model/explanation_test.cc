@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::model {
 namespace {
 
@@ -16,9 +18,7 @@ TEST(Explanation, GoldenBytesAndText) {
     EXPECT_EQ(to_string(explanation.steps().front()),
               "partition: node 2, group 7: committed entry 9 of term 4; a majority has it on disk "
               "(1.204ms)");
-    for (std::size_t size = 0; size < golden.size(); ++size) {
-        EXPECT_FALSE(decode_explanation(base::ByteView(golden).substr(0, size)).has_value());
-    }
+    base::expect_truncations_corrupt(golden, decode_explanation);
 }
 
 TEST(Explanation, HasABound) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::model {
 namespace {
 
@@ -38,9 +40,7 @@ TEST(Past, APageHasBeenSeenUpToItsNewestVersion) {
 
 TEST(Past, TruncationsAreRefused) {
     const Bytes whole = encode(page());
-    for (std::size_t size = 0; size < whole.size(); ++size) {
-        EXPECT_FALSE(decode_past_page(base::ByteView(whole).substr(0, size)).has_value()) << size;
-    }
+    base::expect_truncations_corrupt(whole, decode_past_page);
     EXPECT_FALSE(decode_past_page(whole + "x").has_value());
     EXPECT_FALSE(decode_past_query(encode(kQuery) + "x").has_value());
 }

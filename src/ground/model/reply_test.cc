@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/limits.h"
 #include "model/request.h"
 
@@ -58,10 +59,7 @@ TEST(Reply, GoldenBytes) {
 }
 
 TEST(Reply, EveryTruncationIsRefused) {
-    const Bytes bytes = golden_of_full();
-    for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_FALSE(decode_reply(base::ByteView(bytes).substr(0, size))) << size;
-    }
+    base::expect_truncations_corrupt(golden_of_full(), decode_reply);
 }
 
 TEST(Reply, AnErrorNamesWhatIsWrong) {

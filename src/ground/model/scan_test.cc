@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::model {
 namespace {
 
@@ -46,12 +48,8 @@ TEST(Scan, APlaceHoldsTheLastSlotAndItsHash) {
 }
 
 TEST(Scan, EveryTruncationIsRefused) {
-    for (std::size_t size = 0; size < encode(kScan).size(); ++size) {
-        EXPECT_FALSE(decode_scan(encode(kScan).substr(0, size)));
-    }
-    for (std::size_t size = 0; size < encode(kPage).size(); ++size) {
-        EXPECT_FALSE(decode_scan_page(encode(kPage).substr(0, size)));
-    }
+    base::expect_truncations_corrupt(encode(kScan), decode_scan);
+    base::expect_truncations_corrupt(encode(kPage), decode_scan_page);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/codec.h"
 #include "base/rng.h"
 #include "time/error_of.h"
@@ -100,10 +101,7 @@ TEST(ClockBound, BadSegmentsAreCorrupt) {
     for (const Segment& segment : bad) {
         EXPECT_EQ(error_of(parse_clockbound(segment.bytes())).code, base::Errc::kCorrupt);
     }
-    const base::Bytes whole = Segment().bytes();
-    for (std::size_t size = 0; size < whole.size(); ++size) {
-        EXPECT_EQ(error_of(parse_clockbound(whole.substr(0, size))).code, base::Errc::kCorrupt);
-    }
+    base::expect_truncations_corrupt(Segment().bytes(), parse_clockbound);
 }
 
 TEST(ClockBound, RandomBytesAreHarmless) {

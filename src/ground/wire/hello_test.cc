@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
+
 namespace distkv::wire {
 namespace {
 
@@ -37,9 +39,7 @@ TEST(Hello, SaysWhetherItIsTheConnectionForLargeFrames) {
 
 TEST(Hello, EveryOtherLengthIsRefused) {
     const base::Bytes bytes = encode_hello(example());
-    for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_EQ(decode_hello(bytes.substr(0, size)).error().code, base::Errc::kCorrupt) << size;
-    }
+    base::expect_truncations_corrupt(bytes, decode_hello);
     EXPECT_EQ(decode_hello(bytes + "x").error().code, base::Errc::kCorrupt);
 }
 

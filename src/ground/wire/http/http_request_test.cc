@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "wire/http/http_writer.h"
@@ -278,10 +279,7 @@ TEST(HttpRequest, TinyChunksTakeNoMoreMemoryThanTheirBody) {
 }
 
 Bytes random_request(base::Rng& rng, std::string& expected) {
-    Bytes body(rng.below(rng.chance(100'000) ? 20'000 : 50), '\0');
-    for (char& byte : body) {
-        byte = static_cast<char>(rng.next());
-    }
+    const Bytes body = base::random_bytes(rng, rng.below(rng.chance(100'000) ? 20'000 : 50));
     const std::string target = "/" + std::string(rng.below(50), 'a');
     if (rng.chance(500'000)) {
         Bytes out;

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "wire/http/http_writer.h"
@@ -148,10 +149,8 @@ TEST(HttpResponse, WhatIsWrittenIsReadInRandomPieces) {
         Lines expected;
         Bytes stream;
         for (int i = 0; i < 50; ++i) {
-            Bytes body(rng.below(rng.chance(100'000) ? 20'000 : 50), '\0');
-            for (char& byte : body) {
-                byte = static_cast<char>(rng.next());
-            }
+            const Bytes body =
+                base::random_bytes(rng, rng.below(rng.chance(100'000) ? 20'000 : 50));
             const bool chunked = rng.chance(500'000);
             if (chunked) {
                 HttpStreamWriter writer;

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/rng.h"
 #include "wire/resp/resp_writer.h"
 
@@ -201,11 +202,7 @@ TEST(RespWriter, GoldenBytes) {
 }
 
 Bytes random_bytes(base::Rng& rng) {
-    Bytes bytes(rng.below(rng.chance(50'000) ? 5000 : 20), '\0');
-    for (char& byte : bytes) {
-        byte = static_cast<char>(rng.next());
-    }
-    return bytes;
+    return base::random_bytes(rng, rng.below(rng.chance(50'000) ? 5000 : 20));
 }
 
 // Returns a random value that RESP3 can carry unchanged.

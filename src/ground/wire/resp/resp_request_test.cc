@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "wire/resp.h"
@@ -199,10 +200,7 @@ TEST(RespRequest, ALineIsRefusedAtItsLimitAndNotBefore) {
 Request random_request(base::Rng& rng) {
     Request request(1 + rng.below(rng.chance(50'000) ? 300 : 5));
     for (Bytes& argument : request) {
-        argument.resize(rng.below(rng.chance(100'000) ? 20'000 : 30));
-        for (char& byte : argument) {
-            byte = static_cast<char>(rng.next());
-        }
+        argument = base::random_bytes(rng, rng.below(rng.chance(100'000) ? 20'000 : 30));
     }
     return request;
 }
