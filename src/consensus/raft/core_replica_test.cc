@@ -9,12 +9,24 @@ namespace distkv::raft {
 
 using namespace std::chrono_literals;
 
-Membership voters_up_to(std::uint64_t count) {
-    Membership membership;
-    for (std::uint64_t id = 1; id <= count; ++id) {
-        membership.voters.push_back({.id = ReplicaId{id}});
+std::vector<Member> members(const std::vector<std::uint64_t>& ids) {
+    std::vector<Member> all;
+    for (const std::uint64_t id : ids) {
+        all.push_back({.id = ReplicaId{id}});
     }
-    return membership;
+    return all;
+}
+
+std::vector<Member> up_to(std::uint64_t first, std::uint64_t last) {
+    std::vector<Member> all;
+    for (std::uint64_t id = first; id <= last; ++id) {
+        all.push_back({.id = ReplicaId{id}});
+    }
+    return all;
+}
+
+Membership voters_up_to(std::uint64_t count) {
+    return {.voters = up_to(1, count)};
 }
 
 Options test_options(ReplicaId id) {

@@ -12,6 +12,8 @@ inline constexpr ReplicaId kOne{1};
 inline constexpr ReplicaId kTwo{2};
 inline constexpr ReplicaId kThree{3};
 
+std::vector<Member> members(const std::vector<std::uint64_t>& ids);
+std::vector<Member> up_to(std::uint64_t first, std::uint64_t last);
 Membership voters_up_to(std::uint64_t count);
 Options test_options(ReplicaId id);
 Message message_to_one(MessageKind kind, ReplicaId from, std::uint64_t term);

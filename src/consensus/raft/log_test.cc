@@ -5,24 +5,13 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "raft/core_test.h"
 
 namespace distkv::raft {
 namespace {
 
 using Term = std::optional<std::uint64_t>;
 using Terms = std::vector<std::uint64_t>;
-
-Membership voters_up_to(std::uint64_t count) {
-    Membership membership;
-    for (std::uint64_t id = 1; id <= count; ++id) {
-        membership.voters.push_back({.id = ReplicaId{id}});
-    }
-    return membership;
-}
-
-Entry normal(std::uint64_t index, std::uint64_t term, std::size_t size = 0) {
-    return {index, term, EntryKind::kNormal, Body(base::Bytes(size, 'x'))};
-}
 
 Entry change(std::uint64_t index, std::uint64_t term, std::uint64_t voters) {
     return {index, term, EntryKind::kMembership, Body(voters_up_to(voters).encode())};
@@ -32,7 +21,7 @@ Entry change(std::uint64_t index, std::uint64_t term, std::uint64_t voters) {
 Log sample() {
     Log log({10, 2}, voters_up_to(1));
     for (const std::uint64_t term : {2, 2, 4, 4, 4, 7}) {
-        log.append(normal(log.last_index() + 1, term));
+        log.append(normal(log.last_index() + 1, term, ""));
     }
     return log;
 }
@@ -101,7 +90,7 @@ TEST(Log, TruncateTakesTheEndAway) {
     EXPECT_EQ(log.last(), (Position{13, 4}));
     EXPECT_EQ(log.terms(), (Terms{2, 2, 4}));
     EXPECT_EQ(log.bytes_in_memory(), 3 * kEntryOverheadBytes);
-    log.append(normal(14, 9));
+    log.append(normal(14, 9, ""));
     EXPECT_EQ(log.terms(), (Terms{2, 2, 4, 9}));
     log.truncate(11);
     EXPECT_EQ(log.last(), (Position{10, 2}));
@@ -135,7 +124,7 @@ TEST(Log, CutTakesTheBeginningAway) {
 TEST(Log, ReadKeepsToTheLimitButGivesOneAtLeast) {
     Log log({}, voters_up_to(1));
     for (std::uint64_t index = 1; index <= 5; ++index) {
-        log.append(normal(index, 1, 68));  // 100 bytes each.
+        log.append(normal(index, 1, base::Bytes(68, 'x')));  // 100 bytes each.
     }
     const struct {
         std::uint64_t first;
@@ -162,7 +151,7 @@ TEST(Log, ReadKeepsToTheLimitButGivesOneAtLeast) {
 TEST(Log, ShrinkLetsGoOfTheOldestAndKeepsTheirTerms) {
     Log log({}, voters_up_to(1));
     for (std::uint64_t index = 1; index <= 5; ++index) {
-        log.append(normal(index, index, 68));
+        log.append(normal(index, index, base::Bytes(68, 'x')));
     }
     log.shrink(5, 500);
     EXPECT_EQ(log.bytes_in_memory(), 500U);
@@ -351,8 +340,9 @@ void act(base::Rng& rng, Log& log, Model& model) {
         default: {
             const std::uint64_t voters = rng.below(8) == 0 ? 1 + rng.below(5) : 0;
             const std::uint64_t term = last.term + rng.below(8) / 6;
-            const Entry entry = voters > 0 ? change(last.index + 1, term, voters)
-                                           : normal(last.index + 1, term, rng.below(60));
+            const Entry entry = voters > 0
+                                    ? change(last.index + 1, term, voters)
+                                    : normal(last.index + 1, term, base::Bytes(rng.below(60), 'x'));
             log.append(entry);
             model.append(entry, voters);
         }

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "raft/core_test.h"
 #include "raft/membership.h"
 
 namespace distkv::raft {
@@ -12,25 +13,9 @@ namespace {
 
 using Ids = std::vector<std::uint64_t>;
 
-std::vector<Member> members(const Ids& ids) {
-    std::vector<Member> all;
-    for (const std::uint64_t id : ids) {
-        all.push_back({.id = ReplicaId{id}});
-    }
-    return all;
-}
-
 Membership of(const Ids& voters, const Ids& learners = {}, const Ids& outgoing = {}) {
     return {
         .voters = members(voters), .outgoing = members(outgoing), .learners = members(learners)};
-}
-
-std::vector<Member> up_to(std::uint64_t first, std::uint64_t last) {
-    std::vector<Member> all;
-    for (std::uint64_t id = first; id <= last; ++id) {
-        all.push_back({.id = ReplicaId{id}});
-    }
-    return all;
 }
 
 TEST(MembershipChange, WhatFollows) {

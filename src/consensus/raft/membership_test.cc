@@ -6,20 +6,13 @@
 
 #include "base/bytes_test.h"
 #include "base/rng.h"
+#include "raft/core_test.h"
 
 namespace distkv::raft {
 namespace {
 
 using namespace std::string_view_literals;
 using Ids = std::vector<std::uint64_t>;
-
-std::vector<Member> members(const Ids& ids) {
-    std::vector<Member> all;
-    for (const std::uint64_t id : ids) {
-        all.push_back({.id = ReplicaId{id}});
-    }
-    return all;
-}
 
 // ---- Quorums ------------------------------------------------------------------------------------
 
