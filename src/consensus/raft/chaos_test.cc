@@ -2,29 +2,9 @@
 
 #include <algorithm>
 
-#include "base/check.h"
-
 namespace distkv::raft {
 
 using namespace std::chrono_literals;
-
-void ChaosDisk::write(const Persist& persist) {
-    if (persist.hard_state) {
-        hard_state = *persist.hard_state;
-    }
-    if (persist.snapshot || !persist.entries.empty()) {
-        damage.reset();
-    }
-    if (persist.snapshot) {
-        base = *persist.snapshot;
-        entries.clear();
-    }
-    for (const Entry& entry : persist.entries) {
-        CHECK(entry.index > base.at.index && entry.index <= last() + 1);
-        entries.resize(entry.index - base.at.index - 1);
-        entries.push_back(entry);
-    }
-}
 
 bool ChaosDisk::holds(Position at) const {
     if (at.index <= base.at.index) {
@@ -109,21 +89,15 @@ void Chaos::start(ReplicaId id, const Membership& membership) {
 void Chaos::restart(ReplicaId id) {
     ChaosReplica& replica = replicas_.at(id);
     damage(id);
-    const ChaosDisk& disk = replica.disk;
+    ChaosDisk& disk = replica.disk;
     replica.booted = time::MonoTime(true_time_);
     replica.applied = disk.base.at.index;
     replica.applied_membership = disk.base.membership;
     replica.commit_seen = 0;
     replica.term_seen = disk.hard_state.term;
-    Start start{.hard_state = disk.hard_state,
-                .cut = disk.base.at,
-                .membership = disk.base.membership,
-                .entries = disk.entries,
-                .applied = disk.base.at.index,
-                .damage = disk.damage};
     Options options = options_;
     options.id = id;
-    replica.core.emplace(options, std::move(start), now(replica), base::Rng(rng_.next()));
+    replica.core.emplace(options, disk.start(), now(replica), base::Rng(rng_.next()));
 }
 
 // Damages some entries that are not yet applied. It waits until all other replicas are whole,
@@ -148,8 +122,7 @@ void Chaos::damage(ReplicaId id) {
 void Chaos::crash(ReplicaId id) {
     ChaosReplica& replica = replicas_.at(id);
     for (std::uint64_t keep = rng_.below(replica.disk.under_way.size() + 1); keep > 0; --keep) {
-        replica.disk.write(replica.disk.under_way.front());
-        replica.disk.under_way.pop_front();
+        replica.disk.write_oldest();
     }
     replica.disk.under_way.clear();
     replica.answers.clear();
@@ -234,7 +207,7 @@ void Chaos::obey(ReplicaId id, Effects effects) {
         const ChaosDisk& disk = replica.disk;
         for (std::uint64_t at = fetch.first; at <= std::min(fetch.last, disk.last()); ++at) {
             if (at > disk.base.at.index && entries.size() < 3) {
-                entries.push_back(disk.entries[at - disk.base.at.index - 1]);
+                entries.push_back(disk.at(at));
             }
         }
         base::Result<std::vector<Entry>> answer = std::move(entries);
@@ -289,16 +262,11 @@ void Chaos::storage_moves() {
             continue;
         }
         if (!replica.disk.under_way.empty()) {
-            const Persist done = std::move(replica.disk.under_way.front());
-            replica.disk.under_way.pop_front();
-            replica.disk.write(done);
-            if (done.snapshot) {
-                replica.applied = done.snapshot->at.index;
-                replica.applied_membership = done.snapshot->membership;
+            if (const auto& snapshot = replica.disk.under_way.front().snapshot) {
+                replica.applied = snapshot->at.index;
+                replica.applied_membership = snapshot->membership;
             }
-            const Position last =
-                done.entries.empty() ? Position{} : done.entries.back().position();
-            replica.answers.push_back({.sequence = done.sequence, .last = last});
+            replica.answers.push_back(replica.disk.write_oldest());
         }
         if (!replica.fetched.empty()) {
             const auto which =

@@ -15,20 +15,14 @@
 
 #include "base/rng.h"
 #include "raft/core.h"
+#include "raft_lab/disk.h"
 
 namespace distkv::raft {
 
-// What a replica's disk holds, and the writes that are under way.
-struct ChaosDisk {
-    HardState hard_state;
-    SnapshotMeta base;           // The state as of the last flush.
-    std::vector<Entry> entries;  // The entries after base.at.
-    std::deque<Persist> under_way;
-    std::optional<Start::Damage> damage;  // Reported at each start until it is overwritten.
-    std::uint64_t owed = 0;               // Entries up to here were lost and are not back yet.
+// The lab's disk, which also knows what damage has taken from it.
+struct ChaosDisk : raft_lab::Disk {
+    std::uint64_t owed = 0;  // Entries up to here were lost and are not back yet.
 
-    void write(const Persist& persist);
-    [[nodiscard]] std::uint64_t last() const { return base.at.index + entries.size(); }
     [[nodiscard]] bool holds(Position at) const;
 };
 
