@@ -1,8 +1,6 @@
 #include "os/child.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,7 +13,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "os/errno_text.h"
+#include "os/run_program.h"
 
 namespace distkv::os {
 
@@ -25,14 +23,6 @@ using base::Result;
 using namespace std::chrono_literals;
 
 namespace {
-
-Result<std::array<Fd, 2>> make_pipe() {
-    std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-        return fail(Errc::kRetry, errno_text("pipe", errno));
-    }
-    return std::array<Fd, 2>{Fd(ends[0]), Fd(ends[1])};
-}
 
 // May return false before the timeout.
 bool is_readable(const Fd& fd, time::Duration patience) {
@@ -44,37 +34,9 @@ bool is_readable(const Fd& fd, time::Duration patience) {
 
 }  // namespace
 
-// The child starts with no signal blocked and with the default action for SIGPIPE, whatever this
-// process has set.
 Result<Child> Child::start(const std::vector<std::string>& words) {
-    std::array<Fd, 2> output = TRY(make_pipe());
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    CHECK(::posix_spawn_file_actions_init(&files) == 0 && ::posix_spawnattr_init(&attributes) == 0);
-    CHECK(::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
-    CHECK(::posix_spawn_file_actions_adddup2(&files, output[1].get(), STDOUT_FILENO) == 0);
-    sigset_t none;
-    ::sigemptyset(&none);
-    sigset_t broken_pipe = none;
-    ::sigaddset(&broken_pipe, SIGPIPE);
-    CHECK(::posix_spawnattr_setsigmask(&attributes, &none) == 0);
-    CHECK(::posix_spawnattr_setsigdefault(&attributes, &broken_pipe) == 0);
-    CHECK(::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF) ==
-          0);
-    std::vector<char*> arguments;
-    for (const std::string& word : words) {
-        arguments.push_back(const_cast<char*>(word.c_str()));
-    }
-    arguments.push_back(nullptr);
-    pid_t pid = -1;
-    const int error =
-        ::posix_spawnp(&pid, arguments[0], &files, &attributes, arguments.data(), environ);
-    ::posix_spawn_file_actions_destroy(&files);
-    ::posix_spawnattr_destroy(&attributes);
-    if (error != 0) {
-        return fail(Errc::kNotFound, errno_text("cannot run " + words[0], error));
-    }
-    return Child(pid, std::move(output[0]));
+    Spawned child = TRY(spawn(words, ErrorStream::kShared));
+    return Child(child.pid, std::move(child.output));
 }
 
 Child::Child(Child&& other) noexcept

@@ -14,7 +14,6 @@
 
 #include "base/check.h"
 #include "os/errno_text.h"
-#include "os/fd.h"
 
 namespace distkv::os {
 namespace {
@@ -23,33 +22,6 @@ using base::Errc;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kComplaintBytesMax = 200;
-
-// Standard input and error go nowhere, no signal is blocked, whatever this process has done.
-base::Result<pid_t> spawn(const Program& program, const Fd& output) {
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    CHECK(::posix_spawn_file_actions_init(&files) == 0 && ::posix_spawnattr_init(&attributes) == 0);
-    CHECK(::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
-    CHECK(::posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO) == 0);
-    CHECK(::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0) == 0);
-    sigset_t none;
-    ::sigemptyset(&none);
-    CHECK(::posix_spawnattr_setsigmask(&attributes, &none) == 0);
-    CHECK(::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK) == 0);
-    std::vector<char*> words;
-    for (const std::string& word : program.words) {
-        words.push_back(const_cast<char*>(word.c_str()));
-    }
-    words.push_back(nullptr);
-    pid_t child = -1;
-    const int error = ::posix_spawnp(&child, words[0], &files, &attributes, words.data(), environ);
-    ::posix_spawn_file_actions_destroy(&files);
-    ::posix_spawnattr_destroy(&attributes);
-    if (error != 0) {
-        return base::fail(Errc::kNotFound, errno_text("cannot run " + program.words[0], error));
-    }
-    return child;
-}
 
 // Returns true if the output ended before the time limit.
 bool read_all(const Fd& from, const Program& program, std::string& output) {
@@ -78,22 +50,54 @@ bool read_all(const Fd& from, const Program& program, std::string& output) {
 
 }  // namespace
 
-base::Result<std::string> run_program(const Program& program) {
+base::Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
         return base::fail(Errc::kRetry, errno_text("pipe", errno));
     }
-    const Fd read_end(ends[0]);
-    Fd write_end(ends[1]);
-    const pid_t child = TRY(spawn(program, write_end));
-    write_end.reset();
+    Spawned child{.pid = -1, .output = Fd(ends[0])};
+    const Fd write_end(ends[1]);
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    CHECK(::posix_spawn_file_actions_init(&files) == 0 && ::posix_spawnattr_init(&attributes) == 0);
+    CHECK(::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
+    CHECK(::posix_spawn_file_actions_adddup2(&files, write_end.get(), STDOUT_FILENO) == 0);
+    if (errors == ErrorStream::kDropped) {
+        CHECK(::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0) ==
+              0);
+    }
+    sigset_t none;
+    ::sigemptyset(&none);
+    sigset_t broken_pipe = none;
+    ::sigaddset(&broken_pipe, SIGPIPE);
+    CHECK(::posix_spawnattr_setsigmask(&attributes, &none) == 0);
+    CHECK(::posix_spawnattr_setsigdefault(&attributes, &broken_pipe) == 0);
+    CHECK(::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF) ==
+          0);
+    std::vector<char*> arguments;
+    for (const std::string& word : words) {
+        arguments.push_back(const_cast<char*>(word.c_str()));
+    }
+    arguments.push_back(nullptr);
+    const int error =
+        ::posix_spawnp(&child.pid, arguments[0], &files, &attributes, arguments.data(), environ);
+    ::posix_spawn_file_actions_destroy(&files);
+    ::posix_spawnattr_destroy(&attributes);
+    if (error != 0) {
+        return base::fail(Errc::kNotFound, errno_text("cannot run " + words[0], error));
+    }
+    return child;
+}
+
+base::Result<std::string> run_program(const Program& program) {
+    const Spawned child = TRY(spawn(program.words, ErrorStream::kDropped));
     std::string output;
-    const bool ended = read_all(read_end, program, output);
+    const bool ended = read_all(child.output, program, output);
     if (!ended) {
-        ::kill(child, SIGKILL);
+        ::kill(child.pid, SIGKILL);
     }
     int status = 0;
-    while (::waitpid(child, &status, 0) < 0) {
+    while (::waitpid(child.pid, &status, 0) < 0) {
         CHECK(errno == EINTR);
     }
     if (!ended) {

@@ -1,14 +1,29 @@
 // Runs another program and returns what it wrote to its standard output.
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
+#include "os/fd.h"
 #include "time/instant.h"
 
 namespace distkv::os {
+
+enum class ErrorStream : std::uint8_t { kShared, kDropped };
+
+struct Spawned {
+    pid_t pid;
+    Fd output;  // We read its standard output here.
+};
+
+// The child starts with no input, no signal blocked and the default action for SIGPIPE, whatever
+// this process has set.
+base::Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors);
 
 struct Program {
     std::vector<std::string> words;  // The program, looked up on the path, and its arguments.
