@@ -17,12 +17,6 @@ using base::Errc;
 using world::Task;
 using world::World;
 
-Task<void> until_stopped(World& world) {
-    while (!world.stopping()) {
-        co_await world.stop_signal().wait();
-    }
-}
-
 Task<void> for_ever(World& world) {
     for (;;) {
         co_await world.sleep_for(1h);

@@ -78,17 +78,6 @@ void introduce(Node& a, std::uint64_t a_id, Node& b, std::uint64_t b_id) {
     b.set_peer(address(a_id), loopback(a.port({0})));
 }
 
-world::Task<bool> eventually(world::World& world, std::function<bool()> condition) {
-    const time::MonoTime end = world.mono_now() + kPatience;
-    while (!condition()) {
-        if (world.mono_now() > end) {
-            co_return false;
-        }
-        co_await world.sleep_for(1ms);
-    }
-    co_return true;
-}
-
 bool wait_until(const std::function<bool()>& condition) {
     const auto end = std::chrono::steady_clock::now() + kPatience;
     while (!condition()) {
@@ -104,6 +93,42 @@ void run_node(NodeOptions options, const Main& main) {
     const auto node = make_node(std::move(options));
     node->start(main);
     node->join();
+}
+
+world::Task<void> until_stopped(world::World& world) {
+    while (!world.stopping()) {
+        co_await world.stop_signal().wait();
+    }
+}
+
+world::Task<void> echo_until_stopped(world::World& world) {
+    const auto echo = [&world]() -> world::Task<void> {
+        for (;;) {
+            const world::Frame frame = co_await world.network().receive();
+            while (!world.network().send(frame.from, frame.payload)) {
+                co_await world.network().room(frame.from);
+            }
+        }
+    };
+    world::Scope scope(world.scheduler());
+    scope.spawn("echo", echo());
+    co_await until_stopped(world);
+}
+
+void run_beside_echo(const Main& main, NodeOptions one, NodeOptions two) {
+    const auto a = make_node(std::move(one));
+    const auto b = make_node(std::move(two));
+    introduce(*a, 1, *b, 2);
+    b->start(echo_until_stopped);
+    a->start(main);
+    a->join();
+}
+
+world::Task<void> expect_no_connection(world::World& world, world::Address to) {
+    EXPECT_TRUE(world.network().send(to, "secret"));
+    EXPECT_TRUE(co_await eventually(
+        world, [&] { return network_of(world).counters().connect_failures > 3; }));
+    EXPECT_EQ(network_of(world).counters().connects, 0U);
 }
 
 std::size_t open_descriptors() {

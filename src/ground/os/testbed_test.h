@@ -14,6 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "os/node.h"
+#include "world/stream_conversation_test.h"
 
 namespace distkv::os::test {
 
@@ -58,8 +59,7 @@ std::unique_ptr<Node> make_node(NodeOptions options);
 void introduce(Node& a, std::uint64_t a_id, Node& b, std::uint64_t b_id);
 Endpoint loopback(std::uint16_t port);
 
-// Polls the condition every millisecond. Returns false if it does not come true in time.
-world::Task<bool> eventually(world::World& world, std::function<bool()> condition);
+using world::conformance::eventually;
 
 // The same for a thread that has no world.
 bool wait_until(const std::function<bool()>& condition);
@@ -73,6 +73,18 @@ inline std::uint64_t marked(world::World& world, world::Mark mark) {
 
 // Runs a node until its main function ends.
 void run_node(NodeOptions options, const Main& main);
+
+world::Task<void> until_stopped(world::World& world);
+
+// Sends each frame back, until the node is asked to stop.
+world::Task<void> echo_until_stopped(world::World& world);
+
+// Runs `main` on node 1 until it ends, while node 2 echoes.
+void run_beside_echo(const Main& main, NodeOptions one = quiet_options(1),
+                     NodeOptions two = quiet_options(2));
+
+// Expects that the calls of this node to `to` keep failing.
+world::Task<void> expect_no_connection(world::World& world, world::Address to);
 
 std::size_t open_descriptors();
 

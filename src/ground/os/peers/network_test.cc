@@ -16,24 +16,6 @@ using world::Mark;
 using world::Task;
 using world::World;
 
-Task<void> echo(World& world) {
-    for (;;) {
-        world::Frame frame = co_await world.network().receive();
-        while (!world.network().send(frame.from, frame.payload)) {
-            co_await world.network().room(frame.from);
-        }
-    }
-}
-
-// Serves until the node is asked to stop.
-Task<void> echo_until_stopped(World& world) {
-    world::Scope scope(world.scheduler());
-    scope.spawn("echo", echo(world));
-    while (!world.stopping()) {
-        co_await world.stop_signal().wait();
-    }
-}
-
 // Sends until a frame gets through. The peer may be down for a while.
 Task<void> send_until_answered(World& world, world::Address to, Bytes payload) {
     struct Sender {
@@ -51,11 +33,7 @@ Task<void> send_until_answered(World& world, world::Address to, Bytes payload) {
 }
 
 TEST(Network, PingPong) {
-    const auto a = make_node(quiet_options(1));
-    const auto b = make_node(quiet_options(2));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    run_beside_echo([](World& world) -> Task<void> {
         for (int i = 0; i < 1000; ++i) {
             EXPECT_TRUE(world.network().send(address(2), std::to_string(i)));
             const world::Frame frame = co_await world.network().receive();
@@ -64,15 +42,10 @@ TEST(Network, PingPong) {
         }
         EXPECT_EQ(network_of(world).counters().connects, 1U);
     });
-    a->join();
 }
 
 TEST(Network, LargeFramesAsideLeaveRoomForOthers) {
-    const auto a = make_node(quiet_options(1));
-    const auto b = make_node(quiet_options(2));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    run_beside_echo([](World& world) -> Task<void> {
         const Bytes large(base::limits::kFrameBytesMax, 'x');
         EXPECT_TRUE(world.network().send_aside(address(2), large));
         EXPECT_FALSE(world.network().send_aside(address(2), large));
@@ -87,17 +60,12 @@ TEST(Network, LargeFramesAsideLeaveRoomForOthers) {
         EXPECT_EQ(network_of(world).counters().connects, 2U);
         EXPECT_FALSE(world.network().send_aside(address(3), "nobody"));
     });
-    a->join();
 }
 
 TEST(Network, TheWayToAPeerCanBeMadeLonger) {
     NodeOptions far = quiet_options(1);
     far.network.extra_delay = [](const Endpoint&) { return 30ms; };
-    const auto a = make_node(std::move(far));
-    const auto b = make_node(quiet_options(2));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    const auto talk = [](World& world) -> Task<void> {
         // A frame is as old as the pass of the reactor in which it was sent.
         const time::MonoTime began = world.pass_began();
         for (int i = 0; i < 100; ++i) {
@@ -111,19 +79,15 @@ TEST(Network, TheWayToAPeerCanBeMadeLonger) {
         const Bytes large(base::limits::kFrameBytesMax, 'x');
         EXPECT_TRUE(world.network().send(address(2), large));
         EXPECT_FALSE(world.network().send(address(2), large));
-    });
-    a->join();
+    };
+    run_beside_echo(talk, std::move(far));
 }
 
 TEST(Network, TheWayToAPeerCanBeCutAndMended) {
     std::optional<time::Duration> more;
     NodeOptions far = quiet_options(1);
     far.network.extra_delay = [&more](const Endpoint&) { return more; };
-    const auto a = make_node(std::move(far));
-    const auto b = make_node(quiet_options(2));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([&more](World& world) -> Task<void> {
+    const auto talk = [&more](World& world) -> Task<void> {
         EXPECT_TRUE(world.network().send(address(2), "lost at once"));
         more = 10ms;
         EXPECT_TRUE(world.network().send(address(2), "lost on its way"));
@@ -132,8 +96,8 @@ TEST(Network, TheWayToAPeerCanBeCutAndMended) {
         more = 0ms;
         EXPECT_TRUE(world.network().send(address(2), "arrives"));
         EXPECT_EQ((co_await world.network().receive()).payload, "arrives");
-    });
-    a->join();
+    };
+    run_beside_echo(talk, std::move(far));
 }
 
 TEST(Network, RefusesWhatCannotBeSent) {
@@ -252,11 +216,7 @@ TEST(Network, FindsAPeerAgainThatWasRestarted) {
 }
 
 TEST(Network, LargeFramesBesideSmallOnes) {
-    const auto a = make_node(quiet_options(1));
-    const auto b = make_node(quiet_options(2));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    run_beside_echo([](World& world) -> Task<void> {
         const Bytes large(base::limits::kFrameBytesMax, 'x');
         for (int round = 0; round < 3; ++round) {
             EXPECT_TRUE(world.network().send(address(2), "before"));
@@ -267,7 +227,6 @@ TEST(Network, LargeFramesBesideSmallOnes) {
             EXPECT_EQ((co_await world.network().receive()).payload, "after");
         }
     });
-    a->join();
 }
 
 // The kernel would retry only after one, three and seven seconds, even if the path is free sooner.
@@ -283,33 +242,22 @@ TEST(Network, WhoeverDoesNotAnswerIsCalledAnewAfterAMoment) {
 
     NodeOptions options = quiet_options(1);
     options.network.connect_limit = 5ms;
-    const auto node = make_node(std::move(options));
-    node->set_peer(address(2), loopback(port));
-    node->start([](World& world) -> Task<void> {
+    options.peers[address(2)] = loopback(port);
+    run_node(options, [](World& world) -> Task<void> {
         const auto calls = [&world] {
             static_cast<void>(world.network().send(address(2), "anybody there?"));
             return network_of(world).counters().connect_failures >= 20;
         };
         EXPECT_TRUE(co_await eventually(world, calls));
     });
-    node->join();
 }
 
 TEST(Network, AnotherClusterIsRefused) {
     Lines lines;
     NodeOptions b_options = quiet_options(2, &lines);
     b_options.cluster = {43};
-    const auto a = make_node(quiet_options(1));
-    const auto b = make_node(b_options);
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
-        EXPECT_TRUE(world.network().send(address(2), "secret"));
-        EXPECT_TRUE(co_await eventually(
-            world, [&] { return network_of(world).counters().connect_failures > 3; }));
-        EXPECT_EQ(network_of(world).counters().connects, 0U);
-    });
-    a->join();
+    run_beside_echo([](World& world) { return expect_no_connection(world, address(2)); },
+                    quiet_options(1), b_options);
     EXPECT_TRUE(lines.contains(
         R"(warn stranger_refused why="invalid: 1.0 belongs to cluster 42, we to 43")"));
 }
@@ -320,12 +268,7 @@ TEST(Network, SomebodyElseAtThePeersAddressIsRefused) {
     const auto b = make_node(quiet_options(2, &lines));
     a->set_peer(address(3), loopback(b->port({0})));
     b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
-        EXPECT_TRUE(world.network().send(address(3), "secret"));
-        EXPECT_TRUE(co_await eventually(
-            world, [&] { return network_of(world).counters().connect_failures > 3; }));
-        EXPECT_EQ(network_of(world).counters().connects, 0U);
-    });
+    a->start([](World& world) { return expect_no_connection(world, address(3)); });
     a->join();
     EXPECT_TRUE(lines.contains("1.0 wants 3.0, this is 2.0"));
 }

@@ -55,40 +55,13 @@ private:
     TemporaryDirectory directory_;
 };
 
-Task<void> echo_until_stopped(World& world) {
-    world::Scope scope(world.scheduler());
-    scope.spawn("echo", [](World& inner) -> Task<void> {
-        for (;;) {
-            world::Frame frame = co_await inner.network().receive();
-            EXPECT_TRUE(inner.network().send(frame.from, std::move(frame.payload)));
-        }
-    }(world));
-    while (!world.stopping()) {
-        co_await world.stop_signal().wait();
-    }
-}
-
 // Expects that a frame from node 1 to node 2 is refused.
 void expect_refused(const NodeOptions& one, const NodeOptions& two) {
-    const auto a = make_node(one);
-    const auto b = make_node(two);
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
-        EXPECT_TRUE(world.network().send(address(2), "secret"));
-        EXPECT_TRUE(co_await eventually(
-            world, [&] { return network_of(world).counters().connect_failures > 2; }));
-        EXPECT_EQ(network_of(world).counters().connects, 0U);
-    });
-    a->join();
+    run_beside_echo([](World& world) { return expect_no_connection(world, address(2)); }, one, two);
 }
 
 TEST_F(Tls, CarriesSmallAndLargeFrames) {
-    const auto a = make_node(options(1, "node-1"));
-    const auto b = make_node(options(2, "node-2"));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    const auto talk = [](World& world) -> Task<void> {
         const Bytes large(base::limits::kFrameBytesMax, 'x');
         for (int round = 0; round < 2; ++round) {
             for (int i = 0; i < 100; ++i) {
@@ -101,8 +74,8 @@ TEST_F(Tls, CarriesSmallAndLargeFrames) {
             EXPECT_TRUE((co_await world.network().receive()).payload == large);
         }
         EXPECT_EQ(network_of(world).counters().connects, 1U);
-    });
-    a->join();
+    };
+    run_beside_echo(talk, options(1, "node-1"), options(2, "node-2"));
 }
 
 TEST_F(Tls, AnotherAuthorityIsRefusedByBothSides) {
@@ -129,15 +102,11 @@ TEST_F(Tls, ACertificateOfAnotherNodeIsRefused) {
 }
 
 TEST_F(Tls, ACertificateThatNamesNoNodeIsForAny) {
-    const auto a = make_node(options(1, "any"));
-    const auto b = make_node(options(2, "any"));
-    introduce(*a, 1, *b, 2);
-    b->start(echo_until_stopped);
-    a->start([](World& world) -> Task<void> {
+    const auto talk = [](World& world) -> Task<void> {
         EXPECT_TRUE(world.network().send(address(2), "x"));
         EXPECT_EQ((co_await world.network().receive()).payload, "x");
-    });
-    a->join();
+    };
+    run_beside_echo(talk, options(1, "any"), options(2, "any"));
     const auto named = TlsContext::load(files("node-1")).value();
     EXPECT_TRUE(named->check_speaks_for({1}));
     EXPECT_FALSE(named->check_speaks_for({11}));
