@@ -68,51 +68,36 @@ private:
 
 constexpr const char* kPath = "groups/7";
 
-// Runs `story` on one node, once for each of its starts.
-class Bench {
-public:
-    using Story = std::function<Task<void>(World&)>;
-
-    explicit Bench(Story story, std::uint64_t seed = 1)
-        : planet_(sim::one_calm_node(20s, seed),
-                  [this, story = std::move(story)](World& world) -> Task<void> {
-                      co_await story(world);
-                      ++told_;
-                      for (;;) {
-                          co_await world.sleep_for(1h);
-                      }
-                  }) {}
-
-    // How often the story came to its end.
-    int run() {
-        planet_.run();
-        return told_;
+// Runs `story` on one node, at each of its starts. It must come to its end once.
+void tell(const sim::Program& story, std::uint64_t seed = 1,
+          const std::function<void(sim::EventQueue&, sim::Node&)>& plan = {}) {
+    int told = 0;
+    Planet planet(sim::one_calm_node(20s, seed), [&](World& world) -> Task<void> {
+        co_await story(world);
+        ++told;
+        co_await world.sleep_for(1h);
+    });
+    if (plan) {
+        plan(planet.stage().events, planet.node({1}));
     }
-    sim::Node& node() { return planet_.node({1}); }
-    void at(time::Duration when, std::function<void()> act) {
-        planet_.stage().events.schedule_in(when, std::move(act));
-    }
-
-private:
-    int told_ = 0;
-    Planet planet_;
-};
+    planet.run();
+    EXPECT_EQ(told, 1);
+}
 
 Mark mark_at(std::uint64_t index) {
     return {.at = {index, 1}, .membership = {}};
 }
 
 TEST(BlobMachine, OneThatNeverWasIsEmpty) {
-    Bench bench([](World& world) -> Task<void> {
+    tell([](World& world) -> Task<void> {
         Scroll scroll(world, kPath);
         EXPECT_EQ((co_await scroll.open()).value(), Mark());
         EXPECT_EQ(scroll.text(), "");
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 TEST(BlobMachine, WhatWasFlushedIsThereAgain) {
-    Bench bench([](World& world) -> Task<void> {
+    tell([](World& world) -> Task<void> {
         Scroll scroll(world, kPath);
         EXPECT_TRUE((co_await scroll.open()).has_value());
         scroll.write(5, "one ");
@@ -128,11 +113,10 @@ TEST(BlobMachine, WhatWasFlushedIsThereAgain) {
         EXPECT_EQ((co_await scroll.open()).value(), mark_at(6));
         EXPECT_EQ(scroll.text(), "one two ");
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 TEST(BlobMachine, MembershipAndNoopsMoveTheMarkAlone) {
-    Bench bench([](World& world) -> Task<void> {
+    tell([](World& world) -> Task<void> {
         Scroll scroll(world, kPath);
         EXPECT_TRUE((co_await scroll.open()).has_value());
         const raft::Membership members{.voters = {{.id = {1}}}};
@@ -147,7 +131,6 @@ TEST(BlobMachine, MembershipAndNoopsMoveTheMarkAlone) {
         Scroll again(world, kPath);
         EXPECT_EQ((co_await again.open()).value(), after);
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 TEST(BlobMachine, AfterACrashAtAnyMomentItHoldsWhatWasFlushedOrLater) {
@@ -155,34 +138,33 @@ TEST(BlobMachine, AfterACrashAtAnyMomentItHoldsWhatWasFlushedOrLater) {
         std::uint64_t flushed = 0;
         std::uint64_t written = 0;
         int starts = 0;
-        Bench bench(
-            [&](World& world) -> Task<void> {
-                Scroll scroll(world, kPath);
-                const auto mark = co_await scroll.open();
-                EXPECT_TRUE(mark.has_value());
-                if (++starts > 1) {
-                    EXPECT_GE(mark->at.index, flushed) << "seed " << seed;
-                    EXPECT_LE(mark->at.index, written) << "seed " << seed;
-                    EXPECT_EQ(scroll.text(), Bytes(mark->at.index, 'x'));
-                    co_return;
-                }
-                for (;;) {
-                    scroll.write(++written, "x");
-                    flushed = (co_await scroll.flush()).value().at.index;
-                }
-            },
-            seed);
+        const auto story = [&](World& world) -> Task<void> {
+            Scroll scroll(world, kPath);
+            const auto mark = co_await scroll.open();
+            EXPECT_TRUE(mark.has_value());
+            if (++starts > 1) {
+                EXPECT_GE(mark->at.index, flushed) << "seed " << seed;
+                EXPECT_LE(mark->at.index, written) << "seed " << seed;
+                EXPECT_EQ(scroll.text(), Bytes(mark->at.index, 'x'));
+                co_return;
+            }
+            for (;;) {
+                scroll.write(++written, "x");
+                flushed = (co_await scroll.flush()).value().at.index;
+            }
+        };
         const time::Duration crash_after = 100us + time::Duration(170us) * seed;
-        bench.at(crash_after, [&bench] { bench.node().crash(); });
-        bench.at(crash_after + 1s, [&bench] { bench.node().start(); });
-        EXPECT_EQ(bench.run(), 1);
+        tell(story, seed, [crash_after](sim::EventQueue& events, sim::Node& node) {
+            events.schedule_in(crash_after, [&node] { node.crash(); });
+            events.schedule_in(crash_after + 1s, [&node] { node.start(); });
+        });
         EXPECT_EQ(starts, 2);
     }
 }
 
 TEST(BlobMachine, ASavedStateIsLoadedElsewhere) {
     const Bytes large(std::size_t{600} << 10, 'x');  // In three pieces.
-    Bench bench([&large](World& world) -> Task<void> {
+    tell([&large](World& world) -> Task<void> {
         Scroll from(world, kPath);
         EXPECT_TRUE((co_await from.open()).has_value());
         from.write(5, large);
@@ -201,11 +183,10 @@ TEST(BlobMachine, ASavedStateIsLoadedElsewhere) {
         EXPECT_EQ((co_await again.open()).value(), mark_at(5));
         EXPECT_EQ(again.text(), large);
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 TEST(BlobMachine, OfTheWrongMomentOrCutShortItIsRefused) {
-    Bench bench([](World& world) -> Task<void> {
+    tell([](World& world) -> Task<void> {
         Scroll from(world, kPath);
         from.write(5, "new");
         for (const bool cut : {false, true}) {
@@ -227,33 +208,31 @@ TEST(BlobMachine, OfTheWrongMomentOrCutShortItIsRefused) {
             EXPECT_EQ(to.text(), "old");
         }
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 // Any bit, and whatever it does to the lengths before the checksum.
 TEST(BlobMachine, ADamagedFileIsCorrupt) {
     for (std::uint64_t seed = 0; seed < 100; ++seed) {
-        Bench bench(
-            [seed](World& world) -> Task<void> {
-                Scroll scroll(world, kPath);
-                scroll.write(5, "some text");
-                EXPECT_TRUE((co_await scroll.flush()).has_value());
-                co_await world.sleep_for(5s);
-                Scroll damaged(world, kPath);
-                const auto opened = co_await damaged.open();
-                EXPECT_FALSE(opened.has_value()) << "seed " << seed;
-                if (!opened) {
-                    EXPECT_EQ(opened.error().code, Errc::kCorrupt);
-                }
-            },
-            seed);
-        bench.at(2s, [&bench] { EXPECT_TRUE(bench.node().disk().flip_bit()); });
-        EXPECT_EQ(bench.run(), 1);
+        const auto story = [seed](World& world) -> Task<void> {
+            Scroll scroll(world, kPath);
+            scroll.write(5, "some text");
+            EXPECT_TRUE((co_await scroll.flush()).has_value());
+            co_await world.sleep_for(5s);
+            Scroll damaged(world, kPath);
+            const auto opened = co_await damaged.open();
+            EXPECT_FALSE(opened.has_value()) << "seed " << seed;
+            if (!opened) {
+                EXPECT_EQ(opened.error().code, Errc::kCorrupt);
+            }
+        };
+        tell(story, seed, [](sim::EventQueue& events, sim::Node& node) {
+            events.schedule_in(2s, [&node] { EXPECT_TRUE(node.disk().flip_bit()); });
+        });
     }
 }
 
 TEST(BlobMachine, DestroyedItLeavesNothingAndMayBeDestroyedAgain) {
-    Bench bench([](World& world) -> Task<void> {
+    tell([](World& world) -> Task<void> {
         Scroll scroll(world, kPath);
         EXPECT_TRUE((co_await scroll.destroy()).has_value());  // It never was.
         scroll.write(5, "text");
@@ -267,7 +246,6 @@ TEST(BlobMachine, DestroyedItLeavesNothingAndMayBeDestroyedAgain) {
         }
         EXPECT_EQ((co_await scroll.open()).value(), Mark());
     });
-    EXPECT_EQ(bench.run(), 1);
 }
 
 }  // namespace

@@ -5,18 +5,13 @@ namespace distkv::multiraft::rig {
 namespace {
 
 TEST(Calls, AReadHearsWhenItsReplicaGoes) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(raft::MessageKind::kHeartbeat, kTwo, 1);
         co_await world.sleep_for(50ms);
         EXPECT_EQ(host.find(kGroup)->core.leader(), kTwo);
         std::optional<Result<std::uint64_t>> outcome;
-        const auto read = [](Host& of, std::optional<Result<std::uint64_t>>& out) -> Task<void> {
-            out = co_await of.read(kGroup, ReadKind::kReadIndex);
-        };
         world::Scope scope(world.scheduler());
-        scope.spawn("read", read(host, outcome));
+        scope.spawn("read", read_into(host, ReadKind::kReadIndex, outcome));
         co_await world.sleep_for(10ms);
         EXPECT_FALSE(outcome.has_value());
         EXPECT_TRUE((co_await host.destroy(kGroup)).has_value());

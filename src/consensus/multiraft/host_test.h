@@ -12,7 +12,7 @@
 
 #include "multiraft/blob_machine.h"
 #include "multiraft/group.h"
-#include "sim/planet.h"
+#include "sim/one_node.h"
 #include "world/switchboard.h"
 
 namespace distkv::multiraft::rig {
@@ -25,6 +25,7 @@ inline constexpr GroupId kGroup{1};
 inline constexpr raft::ReplicaId kOne{1};
 inline constexpr raft::ReplicaId kTwo{2};
 inline constexpr raft::ReplicaId kThree{3};
+inline constexpr world::Address kStranger{base::NodeId{2}, {}};
 
 class Blob : public BlobMachine {
 public:
@@ -85,13 +86,25 @@ inline const Group& inside(const Host& host) {
     return static_cast<const Group&>(*host.find(kGroup));
 }
 
+inline sim::PlanetOptions two_nodes(time::Duration length) {
+    sim::PlanetOptions options = sim::one_calm_node(length);
+    options.sites.push_back({"there", {}});
+    options.heal_percent = 99;
+    return options;
+}
+
+inline Task<void> read_into(Host& host, ReadKind kind,
+                            std::optional<Result<std::uint64_t>>& outcome) {
+    outcome = co_await host.read(kGroup, kind);
+}
+
 class Rig {
 public:
     using Script = std::function<Task<void>(Rig& rig, World& world, Host& host)>;
 
     // Before the host opens.
     std::function<Task<void>(World& world)> prepare{};
-    std::map<raft::ReplicaId, world::Address> addresses{};
+    std::map<raft::ReplicaId, world::Address> addresses{{kTwo, kStranger}};
     std::function<void()> destroyed = [] {};
     std::vector<raft::Message> sent{};
     // What the stranger claims to hold when a quorum is asked.
@@ -103,16 +116,9 @@ public:
 
     // A host that has the group as its first replica, until the script has ended.
     void run(Script script) {
-        sim::Planet planet({.seed = 1,
-                            .sites = {{"here", {}}, {"there", {}}},
-                            .length = 10s,
-                            .heal_percent = 99,
-                            .weather = sim::Weather::calm(),
-                            .reactors_per_node = 1},
-                           [this, &script](World& world) {
-                               return world.node() == base::NodeId{1} ? serve(world, script)
-                                                                      : speak(world);
-                           });
+        sim::Planet planet(two_nodes(10s), [this, &script](World& world) {
+            return world.node() == base::NodeId{1} ? serve(world, script) : speak(world);
+        });
         planet_ = &planet;
         planet.run([this] { return ended_; });
         EXPECT_TRUE(ended_) << "the script waits for ever";
@@ -217,8 +223,6 @@ private:
     std::deque<base::Bytes> frames_;
     bool ended_ = false;
 };
-
-inline constexpr world::Address kStranger{base::NodeId{2}, {}};
 
 // A leader's message with entries that follow the one at `behind`.
 inline Item append(raft::ReplicaId from, std::uint64_t term, raft::Position behind,

@@ -9,7 +9,6 @@ namespace {
 TEST(Loop, ACeilingOfAnotherTimeIsNotPromised) {
     constexpr time::Hlc kNow = time::Hlc::at(time::WallTime(24h));
     Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
     rig.ceiling_max = kNow.ahead_by(1min);
     rig.run([&](Rig& its, World& world, Host&) -> Task<void> {
         std::vector<time::Hlc> promised;

@@ -1,7 +1,5 @@
 #include "multiraft/notes.h"
 
-#include <functional>
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
@@ -11,6 +9,7 @@ namespace {
 
 using namespace std::string_literals;
 using base::Bytes;
+using base::expect_corrupt;
 
 Staged staged() {
     return {.path = "in-7",
@@ -42,56 +41,26 @@ TEST(Notes, GoldenBytes) {
     EXPECT_EQ(decode_intent("\x01\x02"s).value(), Intent{});
 }
 
-// Without its value: only whether it is one.
-using Decode = std::function<base::Result<void>(base::ByteView)>;
-
-template <class T>
-Decode checked(base::Result<T> (*decode)(base::ByteView)) {
-    return [decode](base::ByteView bytes) -> base::Result<void> {
-        static_cast<void>(TRY(decode(bytes)));
-        return {};
-    };
-}
-
 TEST(Notes, MalformedOnesAreCorruptAndSayWhy) {
-    const Decode identity = checked(decode_identity);
-    const Decode promises = checked(decode_promises);
-    const Decode intent = checked(decode_intent);
-    const struct {
-        const Decode& decode;
-        Bytes bytes;
-        std::string_view why;
-    } cases[] = {
-        {identity, "", "the input ends early"},
-        {identity, "\x02\x01\0"s, "version 2"},
-        {identity, "\x01\0\0"s, "the identity of a replica is malformed"},
-        {identity, "\x01\x01\x02"s, "the identity of a replica is malformed"},
-        {identity, "\x01\x01\0\0"s, "1 bytes"},
-        {promises, "\0"s, "version 0"},
-        {promises, "\x01\0\0\0\0\0\0\0\0\0\0\0"s, "1 bytes"},
-        {intent, "\x03\x02"s, "version 3"},
-        {intent, "\x01\0"s, "kind of intent: 0 is below 1"},
-        {intent, "\x01\x03"s, "kind of intent: 3 is above 2"},
-        {intent, "\x01\x02\0"s, "1 bytes"},
-        {intent, "\x01\x01\x81\x20"s, "a byte string of 4097 bytes; at most 4096"},
-        {intent, "\x01\x01\0\0\0\0\0\0\x01\x02"s, "version 2"},
-    };
-    for (const auto& [decode, bytes, why] : cases) {
-        base::expect_corrupt(decode(bytes), why);
-    }
+    expect_corrupt(decode_identity(""), "the input ends early");
+    expect_corrupt(decode_identity("\x02\x01\0"s), "version 2");
+    expect_corrupt(decode_identity("\x01\0\0"s), "the identity of a replica is malformed");
+    expect_corrupt(decode_identity("\x01\x01\x02"s), "the identity of a replica is malformed");
+    expect_corrupt(decode_identity("\x01\x01\0\0"s), "1 bytes");
+    expect_corrupt(decode_promises("\0"s), "version 0");
+    expect_corrupt(decode_promises("\x01\0\0\0\0\0\0\0\0\0\0\0"s), "1 bytes");
+    expect_corrupt(decode_intent("\x03\x02"s), "version 3");
+    expect_corrupt(decode_intent("\x01\0"s), "kind of intent: 0 is below 1");
+    expect_corrupt(decode_intent("\x01\x03"s), "kind of intent: 3 is above 2");
+    expect_corrupt(decode_intent("\x01\x02\0"s), "1 bytes");
+    expect_corrupt(decode_intent("\x01\x01\x81\x20"s), "a byte string of 4097 bytes; at most 4096");
+    expect_corrupt(decode_intent("\x01\x01\0\0\0\0\0\0\x01\x02"s), "version 2");
 }
 
 TEST(Notes, EveryShortenedOneIsRefused) {
-    const struct {
-        Decode decode;
-        Bytes whole;
-    } cases[] = {{checked(decode_identity), encode_identity({{300}})},
-                 {checked(decode_promises), encode_promises({{1}, {128, 300}})},
-                 {checked(decode_intent), install_bytes()}};
-    for (const auto& [decode, whole] : cases) {
-        EXPECT_TRUE(decode(whole).has_value());
-        base::expect_truncations_corrupt(whole, decode);
-    }
+    base::expect_truncations_corrupt(encode_identity({{300}}), decode_identity);
+    base::expect_truncations_corrupt(encode_promises({{1}, {128, 300}}), decode_promises);
+    base::expect_truncations_corrupt(install_bytes(), decode_intent);
 }
 
 }  // namespace

@@ -8,16 +8,11 @@ namespace distkv::multiraft::rig {
 namespace {
 
 TEST(QuorumReads, AQuorumReadDoesNotWaitForWhatIsNeverCommitted) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         std::optional<Result<std::uint64_t>> outcome;
-        const auto read = [](Host& of, std::optional<Result<std::uint64_t>>& out) -> Task<void> {
-            out = co_await of.read(kGroup, ReadKind::kQuorum);
-        };
         its.says_of_itself = 1000;
         world::Scope scope(world.scheduler());
-        scope.spawn("read", read(host, outcome));
+        scope.spawn("read", read_into(host, ReadKind::kQuorum, outcome));
         co_await world.sleep_for(5s);
         EXPECT_TRUE(outcome.has_value());
         EXPECT_TRUE(outcome && !*outcome && outcome->error().code == base::Errc::kRetry);
@@ -54,15 +49,9 @@ std::set<std::uint64_t> numbers_of_two_lives() {
             }
         }
     };
-    sim::Planet planet({.seed = 1,
-                        .sites = {{"here", {}}, {"there", {}}},
-                        .length = 20s,
-                        .heal_percent = 99,
-                        .weather = sim::Weather::calm(),
-                        .reactors_per_node = 1},
-                       [&listen](World& world) {
-                           return world.node() == base::NodeId{1} ? ask(world) : listen(world);
-                       });
+    sim::Planet planet(two_nodes(20s), [&listen](World& world) {
+        return world.node() == base::NodeId{1} ? ask(world) : listen(world);
+    });
     planet.stage().events.schedule_in(5s, [&] { planet.node({1}).crash(); });
     planet.stage().events.schedule_in(6s, [&] { planet.node({1}).start(); });
     planet.run();

@@ -46,9 +46,7 @@ TEST(Replicas, AStateThatWasNeverFlushedKnowsItsMembers) {
 }
 
 TEST(Replicas, ADestructionIsRepeatedAndLeavesNoFiles) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(offer_of(1000));
         co_await world.sleep_for(50ms);
         EXPECT_EQ(co_await files_of_snapshots(world), 1);
@@ -93,6 +91,7 @@ Task<void> begin_installation(World& world, std::string path) {
 
 TEST(Replicas, AnInstallationFindsItsFileBesideAnother) {
     Rig rig;
+    rig.addresses.clear();
     rig.prepare = [](World& world) -> Task<void> {
         co_await begin_installation(world, "snapshots/in-1-9");
         static_cast<void>(co_await world.disk().open("snapshots/in-1-5", world::OpenMode::kCreate));
@@ -109,6 +108,7 @@ TEST(Replicas, AnInstallationFindsItsFileBesideAnother) {
 
 TEST(Replicas, AnInstallationWithoutItsFileIsALoss) {
     Rig rig;
+    rig.addresses.clear();
     rig.prepare = [](World& world) -> Task<void> {
         co_await begin_installation(world, "snapshots/in-1-8");
     };

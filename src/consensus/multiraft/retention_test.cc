@@ -44,7 +44,6 @@ TEST(Retention, TheLogIsCutBelowEverybodyWhoIsWorthIt) {
 // A follower that is told that some member has nothing yet keeps its log for it.
 TEST(Retention, WithoutRoomNothingIsKeptForOthers) {
     Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
     rig.options.flush_bytes = 1;
     rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(append(kTwo, 1, {}, proposals(1, 2), 2));
@@ -57,9 +56,7 @@ TEST(Retention, WithoutRoomNothingIsKeptForOthers) {
 }
 
 TEST(Retention, WithoutRoomMachinesAreFlushedSoThatTheLogCanBeCut) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(append(kTwo, 1, {}, proposals(1, 5000), 5000));
         co_await world.sleep_for(1s);
         EXPECT_EQ(host.find(kGroup)->core.log().first_index(), 1);
@@ -71,7 +68,6 @@ TEST(Retention, WithoutRoomMachinesAreFlushedSoThatTheLogCanBeCut) {
 
 TEST(Retention, AFailedFlushIsRepeatedOnlyAfterAPause) {
     Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
     rig.options.flush_bytes = 1;
     rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
         static_cast<Blob&>(*inside(host).machine).flushes_to_refuse = 1;

@@ -14,6 +14,7 @@ Task<void> put_to_sleep(Rig& its, World& world) {
 // It would give up its questions before the leader can answer, and could not even begin.
 TEST(Sleep, HeedsHowFarTheLeaderIsOnceItKnowsWhereThatStands) {
     Rig rig;
+    rig.addresses.clear();
     rig.distance = {.floor_one_way = 70ms, .route_one_way = 70ms, .measured = {}};
     rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(raft::MessageKind::kHeartbeat, kTwo, 1);
@@ -28,9 +29,7 @@ TEST(Sleep, HeedsHowFarTheLeaderIsOnceItKnowsWhereThatStands) {
 }
 
 TEST(Sleep, AShortPromiseTakesNoLongerOneBack) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await put_to_sleep(its, world);
         EXPECT_TRUE(inside(host).sleep.is_listed);
         its.say(Pulse{.number = 1, .lease = 900ms});
@@ -52,9 +51,7 @@ TEST(Sleep, AShortPromiseTakesNoLongerOneBack) {
 }
 
 TEST(Sleep, NoLeaseIsPromisedForAGroupThatHasJustWoken) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await put_to_sleep(its, world);
         EXPECT_TRUE(inside(host).sleep.is_listed);
         SleepingGroups all;
@@ -72,6 +69,7 @@ TEST(Sleep, NoLeaseIsPromisedForAGroupThatHasJustWoken) {
 
 TEST(Sleep, NobodySleepsUnderALeaderThatIsNowhere) {
     Rig rig;
+    rig.addresses.clear();
     rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await put_to_sleep(its, world);
         EXPECT_FALSE(host.find(kGroup)->core.is_asleep());
@@ -80,9 +78,7 @@ TEST(Sleep, NobodySleepsUnderALeaderThatIsNowhere) {
 }
 
 TEST(Sleep, TheLeadersHostRousesAFollower) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await put_to_sleep(its, world);
         EXPECT_EQ(host.sleeping(), 1);
         its.say(Rouse{{kGroup}});
@@ -92,9 +88,7 @@ TEST(Sleep, TheLeadersHostRousesAFollower) {
 }
 
 TEST(Sleep, AFollowerWakesWhenThePulsesStop) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await put_to_sleep(its, world);
         for (std::uint64_t number = 1; number <= 100; ++number) {
             its.say(Pulse{.number = number});

@@ -21,9 +21,7 @@ Task<void> send_state(Rig& its, World& world, bool is_damaged) {
 }
 
 TEST(Snapshots, AWholeOneIsInstalledAndItsFileRemoved) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await send_state(its, world, false);
         EXPECT_EQ(host.find(kGroup)->applied, mark_at(100));
         EXPECT_EQ(host.find(kGroup)->core.log().first_index(), 101);
@@ -32,9 +30,7 @@ TEST(Snapshots, AWholeOneIsInstalledAndItsFileRemoved) {
 }
 
 TEST(Snapshots, ADamagedOneIsDropped) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         co_await send_state(its, world, true);
         EXPECT_EQ(host.find(kGroup)->applied.at.index, 0);
         EXPECT_EQ(co_await files_of_snapshots(world), 0);
@@ -42,9 +38,7 @@ TEST(Snapshots, ADamagedOneIsDropped) {
 }
 
 TEST(Snapshots, ASnapshotWithoutRoomTakesNone) {
-    Rig rig;
-    rig.addresses = {{kTwo, kStranger}};
-    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+    Rig().run([](Rig& its, World& world, Host& host) -> Task<void> {
         its.say(offer_of(1000));
         co_await world.sleep_for(50ms);
         for (std::uint64_t offset = 1; offset < 20; ++offset) {
