@@ -24,10 +24,6 @@ constexpr std::uint64_t kGroups = 5;
 
 constexpr std::uint64_t kSeeds = base::seeds_here(500);
 
-std::string number(std::uint64_t value) {
-    return std::to_string(value);
-}
-
 struct Faults {
     std::uint32_t write_error_ppm = 0;
     std::uint32_t read_error_ppm = 0;
@@ -54,7 +50,7 @@ struct Sums {
 // One node with a log, its load, its faults, and the model of its log.
 class Rig {
 public:
-    explicit Rig(std::uint64_t seed) : rng_(seed) {
+    Rig(std::uint64_t seed, Sums& sums) : rng_(seed), sums_(sums) {
         faults_ = {.write_error_ppm = rng_.chance(300'000) ? 3'000U : 0,
                    .read_error_ppm = rng_.chance(300'000) ? 20'000U : 0,
                    .full = rng_.chance(400'000),
@@ -84,14 +80,14 @@ public:
     }
 
     void run() {
+        const std::uint64_t restarts_before = sums_.restarts;
         planet_->run([this] { return failure_.has_value(); });
-        if (!failure_ && sums_.restarts == 0) {
+        if (!failure_ && sums_.restarts == restarts_before) {
             failure_ = "nothing ever crashed";
         }
     }
 
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
-    [[nodiscard]] const Sums& sums() const { return sums_; }
 
 private:
     struct Pending {
@@ -102,8 +98,7 @@ private:
     void fail(const std::string& what) {
         if (!failure_) {
             failure_ = "at " +
-                       number(static_cast<std::uint64_t>(
-                           time::to_micros(planet_->stage().now().time_since_epoch()))) +
+                       std::to_string(time::to_micros(planet_->stage().now().time_since_epoch())) +
                        " us: " + what;
         }
     }
@@ -379,8 +374,8 @@ private:
         const std::uint64_t allowed =
             5 * log.bytes_live() + 10 * options_.segment_bytes + 40 * block;
         if (log.bytes() > allowed && log.recovery().damage.empty() && !faults_.full) {
-            fail("the log has " + number(log.bytes()) + " bytes for " + number(log.bytes_live()) +
-                 " that are needed");
+            fail("the log has " + std::to_string(log.bytes()) + " bytes for " +
+                 std::to_string(log.bytes_live()) + " that are needed");
         }
     }
 
@@ -425,31 +420,15 @@ private:
     std::deque<Pending> pending_;  // Submitted, but not yet answered.
     std::uint64_t submitted_ = 0;
     std::optional<std::string> failure_;
-    Sums sums_;
+    Sums& sums_;  // Of all seeds so far.
 };
-
-void add(Sums& to, const Sums& more) {
-    to.acknowledged += more.acknowledged;
-    to.refused += more.refused;
-    to.restarts += more.restarts;
-    to.damaged += more.damaged;
-    to.repaired += more.repaired;
-    to.unnamed += more.unnamed;
-    to.freed += more.freed;
-    to.reused += more.reused;
-    to.copied += more.copied;
-    to.behind += more.behind;
-    to.tails_cut += more.tails_cut;
-    to.unacknowledged_kept += more.unacknowledged_kept;
-}
 
 std::optional<std::string> first_failure(std::uint64_t seeds, Sums& sums) {
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        Rig rig(seed);
+        Rig rig(seed, sums);
         rig.run();
-        add(sums, rig.sums());
         if (rig.failure()) {
-            return "seed " + number(seed) + " " + *rig.failure();
+            return "seed " + std::to_string(seed) + " " + *rig.failure();
         }
     }
     return std::nullopt;

@@ -18,6 +18,8 @@ Record make(RecordKind kind, std::uint64_t group, std::uint64_t index, std::uint
 
 // A log in memory.
 struct Written {
+    Written() { segment(); }
+
     std::vector<base::Bytes> segments;
     std::vector<std::vector<Place>> blocks;
     Summary summary;
@@ -59,7 +61,6 @@ Read read(const std::vector<base::Bytes>& segments) {
 
 Written three_blocks() {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one"), make(RecordKind::kEntry, 7, 2, 1, "two"),
                make(RecordKind::kEntry, 9, 5, 2, "five")});
     log.block({make(RecordKind::kHardState, 7, 0, 1, encode_hard_state({1, 3, 1}))});
@@ -192,7 +193,6 @@ TEST(Scan, AFlippedBitInTheLastBlockCutsItAndNothingElse) {
 
 TEST(Scan, ALaterSegmentProvesTheWholeOfTheOneBefore) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one")});
     log.segment();
     base::Bytes damaged = log.segments[0];
@@ -204,7 +204,6 @@ TEST(Scan, ALaterSegmentProvesTheWholeOfTheOneBefore) {
 
 TEST(Segments, WhatStoodReadyForMoreIsNoDamageWhenTheNextHeaderIsLost) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one")});
     log.segment();
     log.block({make(RecordKind::kEntry, 7, 2, 1, "two")});
@@ -223,7 +222,6 @@ TEST(Segments, WhatStoodReadyForMoreIsNoDamageWhenTheNextHeaderIsLost) {
 // lost record overrides an earlier one.
 TEST(Segments, ALostEntryHidesTheOneBeforeItInItsBlock) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 4, 1, 1, "old"), make(RecordKind::kEntry, 4, 1, 2, "new")});
     log.block({});
     log.segments[0][log.segments[0].find("new")] ^= 1;
@@ -234,7 +232,6 @@ TEST(Segments, ALostEntryHidesTheOneBeforeItInItsBlock) {
 
 TEST(Segments, ALostRecordTakesNothingFromThoseBehindItInItsBlock) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kHardState, 4, 0, 1, "lost"),
                make(RecordKind::kEntry, 4, 1, 1, "a"), make(RecordKind::kEntry, 4, 1, 2, "lost"),
                make(RecordKind::kEntry, 4, 1, 3, "b"), make(RecordKind::kEntry, 4, 2, 3, "c")});
@@ -251,7 +248,6 @@ TEST(Segments, ALostRecordTakesNothingFromThoseBehindItInItsBlock) {
 // it for the newest.
 TEST(Segments, APromiseBeforeALostOneIsNotKeptAlive) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kNote, 4, 1, 0, "old"), make(RecordKind::kNote, 4, 1, 0, "new")});
     log.block({});
     log.segments[0][log.segments[0].find("new")] ^= 1;
@@ -286,7 +282,6 @@ TEST(Scan, ADamagedRecordHeaderIsNamedByTheNextBlock) {
 // Found by the simulator: the first of two entries of one index hid the loss of the second.
 TEST(Scan, AnIndexThatStandsTwiceInABlockIsLostOnce) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 4, 7, 1, "old"), make(RecordKind::kEntry, 1, 1, 1, "x"),
                make(RecordKind::kEntry, 4, 7, 2, "new")});
     log.block({});
