@@ -24,15 +24,12 @@ using namespace std::chrono_literals;
 // which start it is.
 using Program = std::function<Task<void>(World& world, int start)>;
 
-void with_crash(std::uint64_t seed, time::Duration crash_after, const Program& program,
-                std::optional<Weather> weather = std::nullopt) {
+void with_crash(std::uint64_t seed, time::Duration crash_after, const Program& program) {
     int starts = 0;
-    Planet planet({.seed = seed,
-                   .sites = {{"here", {0, 0}}},
-                   .length = 100s,
-                   .weather = weather.value_or(Weather::calm()),
-                   .reactors_per_node = 1},
-                  [&](World& world) -> Task<void> { return program(world, ++starts); });
+    Planet planet(one_calm_node(100s, seed), [&](World& world) -> Task<void> {
+        co_await program(world, ++starts);
+        co_await world.sleep_for(1h);
+    });
     Node& node = planet.node({1});
     planet.stage().events.schedule_in(crash_after, [&node] { node.crash(); });
     planet.stage().events.schedule_in(crash_after + 1ms, [&node] { node.start(); });
@@ -40,8 +37,16 @@ void with_crash(std::uint64_t seed, time::Duration crash_after, const Program& p
     EXPECT_GE(starts, 2);
 }
 
-Task<void> for_ever(World& world) {
-    co_await world.sleep_for(1h);
+// Runs `program` on one calm node, once, and expects it to end.
+void on_one_node(const std::function<Task<void>(World& world, Planet& planet)>& program) {
+    bool ended = false;
+    Planet planet(one_calm_node(20s), [&](World& world) -> Task<void> {
+        co_await program(world, planet);
+        ended = true;
+        co_await world.sleep_for(1h);
+    });
+    planet.run();
+    EXPECT_TRUE(ended);
 }
 
 TEST(Disk, SyncedBytesUnderSyncedNamesSurviveEveryCrash) {
@@ -70,7 +75,6 @@ TEST(Disk, SyncedBytesUnderSyncedNamesSurviveEveryCrash) {
                 EXPECT_TRUE(found.has_value() || promised.empty());
                 const std::string content = found.value_or("");
                 EXPECT_EQ(content.substr(0, promised.size()), promised) << "seed " << seed;
-                co_await for_ever(world);
             });
         EXPECT_FALSE(promised.empty());
     }
@@ -84,11 +88,10 @@ TEST(Disk, WhatWasNotSyncedIsLostTornOrKept) {
                 auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
                 EXPECT_TRUE((co_await world.disk().sync_directory("")).has_value());
                 EXPECT_TRUE((co_await (*file)->append(std::string(2048, 'a'))).has_value());
-                co_await for_ever(world);
+                co_return;
             }
             const auto found = co_await world.disk().read_all("f", 1 << 20);
             outcomes.insert(std::to_string(found.value_or("none").size()));
-            co_await for_ever(world);
         });
     }
     EXPECT_EQ(outcomes, (std::set<std::string>{"0", "512", "1024", "1536", "2048"}));
@@ -102,10 +105,9 @@ TEST(Disk, ANameIsAtRiskUntilItsDirectoryIsSynced) {
                 auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
                 EXPECT_TRUE((co_await (*file)->append("x")).has_value());
                 EXPECT_TRUE((co_await (*file)->sync()).has_value());
-                co_await for_ever(world);
+                co_return;
             }
             ++there[(co_await world.disk().open("f", world::OpenMode::kExisting)).has_value()];
-            co_await for_ever(world);
         });
     }
     EXPECT_GT(there[true], 20);
@@ -124,58 +126,42 @@ TEST(Disk, ReplaceIsOldOrNewAtEveryMoment) {
                     co_await world.sleep_until(time::MonoTime(world.mono_now()) + 1500us);
                     EXPECT_TRUE(
                         (co_await world.disk().replace("f", std::string(3000, 'n'))).has_value());
-                    co_await for_ever(world);
+                    co_return;
                 }
                 const auto found = co_await world.disk().read_all("f", 1 << 20);
                 const std::string content = found.value_or("none");
                 EXPECT_TRUE(content == kOld || content == std::string(3000, 'n'))
                     << "seed " << seed << ": " << content.size() << " bytes";
                 seen.insert(content);
-                co_await for_ever(world);
             });
     }
     EXPECT_EQ(seen.size(), 2U) << "crashes must have hit both sides of the rename";
 }
 
 TEST(Disk, ErrorsAreToldApart) {
-    Weather weather = Weather::calm();
-    weather.disk_read_error_ppm = 1'000'000;
-    with_crash(
-        1, 50s,
-        [](World& world, int) -> Task<void> {
-            auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
-            EXPECT_EQ((co_await (*file)->read(0, 10)).error().code, Errc::kCorrupt);
-            EXPECT_EQ((co_await world.disk().open("g", world::OpenMode::kExisting)).error().code,
-                      Errc::kNotFound);
-            EXPECT_EQ((co_await world.disk().open("f", world::OpenMode::kExclusive)).error().code,
-                      Errc::kInvalid);
-            EXPECT_EQ((co_await world.disk().open("../f", world::OpenMode::kCreate)).error().code,
-                      Errc::kInvalid);
-            co_await for_ever(world);
-        },
-        weather);
+    on_one_node([](World& world, Planet& planet) -> Task<void> {
+        planet.stage().weather.disk_read_error_ppm = 1'000'000;
+        auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
+        EXPECT_EQ((co_await (*file)->read(0, 10)).error().code, Errc::kCorrupt);
+        EXPECT_EQ((co_await world.disk().open("g", world::OpenMode::kExisting)).error().code,
+                  Errc::kNotFound);
+        EXPECT_EQ((co_await world.disk().open("f", world::OpenMode::kExclusive)).error().code,
+                  Errc::kInvalid);
+        EXPECT_EQ((co_await world.disk().open("../f", world::OpenMode::kCreate)).error().code,
+                  Errc::kInvalid);
+    });
 }
 
 TEST(Disk, AFailedSyncStaysFailed) {
-    Weather weather = Weather::calm();
-    weather.disk_write_error_ppm = 1'000'000;
-    Stage* stage = nullptr;
-    Planet planet({.seed = 1,
-                   .sites = {{"here", {0, 0}}},
-                   .length = 10s,
-                   .weather = weather,
-                   .reactors_per_node = 1},
-                  [&](World& world) -> Task<void> {
-                      auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
-                      EXPECT_EQ((co_await (*file)->append("x")).error().code, Errc::kUnknown);
-                      EXPECT_EQ((co_await (*file)->sync()).error().code, Errc::kUnknown);
-                      stage->weather.disk_write_error_ppm = 0;
-                      EXPECT_EQ((co_await (*file)->sync()).error().code, Errc::kUnknown)
-                          << "a second sync that succeeds proves nothing";
-                      co_await for_ever(world);
-                  });
-    stage = &planet.stage();
-    planet.run();
+    on_one_node([](World& world, Planet& planet) -> Task<void> {
+        planet.stage().weather.disk_write_error_ppm = 1'000'000;
+        auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
+        EXPECT_EQ((co_await (*file)->append("x")).error().code, Errc::kUnknown);
+        EXPECT_EQ((co_await (*file)->sync()).error().code, Errc::kUnknown);
+        planet.stage().weather.disk_write_error_ppm = 0;
+        EXPECT_EQ((co_await (*file)->sync()).error().code, Errc::kUnknown)
+            << "a second sync that succeeds proves nothing";
+    });
 }
 
 // Returns whether data whose sync failed is there after a crash.
@@ -199,7 +185,7 @@ bool survives_a_failed_sync(std::uint64_t seed) {
         } else {
             survived = (co_await world.disk().read_all("f", 10)).value_or("") == "x";
         }
-        co_await for_ever(world);
+        co_await world.sleep_for(1h);
     });
     stage = &planet.stage();
     Node& node = planet.node({1});
@@ -219,24 +205,14 @@ TEST(Disk, NoSyncOfAFileOpenedAgainMakesUpForAFailedOne) {
 }
 
 TEST(Disk, AFailedWriteFailsTheSyncsAfterIt) {
-    Weather weather = Weather::calm();
-    weather.disk_write_error_ppm = 1'000'000;
-    Stage* stage = nullptr;
-    Planet planet({.seed = 1,
-                   .sites = {{"here", {0, 0}}},
-                   .length = 10s,
-                   .weather = weather,
-                   .reactors_per_node = 1},
-                  [&](World& world) -> Task<void> {
-                      auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
-                      EXPECT_EQ((co_await (*file)->append("x")).error().code, Errc::kUnknown);
-                      stage->weather.disk_write_error_ppm = 0;
-                      const Result<void> synced = co_await (*file)->sync();
-                      EXPECT_TRUE(!synced && synced.error().code == Errc::kUnknown);
-                      co_await for_ever(world);
-                  });
-    stage = &planet.stage();
-    planet.run();
+    on_one_node([](World& world, Planet& planet) -> Task<void> {
+        planet.stage().weather.disk_write_error_ppm = 1'000'000;
+        auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
+        EXPECT_EQ((co_await (*file)->append("x")).error().code, Errc::kUnknown);
+        planet.stage().weather.disk_write_error_ppm = 0;
+        const Result<void> synced = co_await (*file)->sync();
+        EXPECT_TRUE(!synced && synced.error().code == Errc::kUnknown);
+    });
 }
 
 TEST(Disk, SyncingAnotherDirectoryPromisesNothing) {
@@ -251,12 +227,11 @@ TEST(Disk, SyncingAnotherDirectoryPromisesNothing) {
                 EXPECT_TRUE((co_await disk.rename("left/a", "right/a")).has_value());
                 EXPECT_TRUE((co_await disk.remove("left/c")).has_value());
                 EXPECT_TRUE((co_await disk.sync_directory("right")).has_value());
-                co_await for_ever(world);
+                co_return;
             }
             for (const char* path : {"left/a", "left/b", "left/c", "right/a"}) {
                 there[path] += (co_await disk.open(path, world::OpenMode::kExisting)) ? 1 : 0;
             }
-            co_await for_ever(world);
         });
     }
     EXPECT_EQ(there["right/a"], 100);
@@ -274,12 +249,11 @@ TEST(Disk, ATornWriteMayKeepAnyOfItsSectors) {
                 auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
                 EXPECT_TRUE((co_await world.disk().sync_directory("")).has_value());
                 EXPECT_TRUE((co_await (*file)->append(std::string(1024, 'a'))).has_value());
-                co_await for_ever(world);
+                co_return;
             }
             const std::string found = (co_await world.disk().read_all("f", 1024)).value_or("?");
             outcomes.insert(found.size() == 1024 && found[0] == 0 ? "only the second"
                                                                   : std::to_string(found.size()));
-            co_await for_ever(world);
         });
     }
     EXPECT_EQ(outcomes, (std::set<std::string>{"0", "512", "1024", "only the second"}));
@@ -305,31 +279,25 @@ TEST(DiskDeath, TwoChangesOfOneFileAtOnceStopTheProcess) {
 }
 
 TEST(Disk, AFullDiskRefusesWritesAndServesReads) {
-    Planet planet(one_calm_node(20s), [](World& world) -> Task<void> {
+    on_one_node([](World& world, Planet& planet) -> Task<void> {
         auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
         EXPECT_TRUE((co_await (*file)->append("before")).has_value());
-        co_await world.sleep_for(5s);
+        planet.node({1}).disk().set_full(true);
         EXPECT_EQ((co_await (*file)->append("during")).error().code, Errc::kFull);
         EXPECT_EQ((co_await (*file)->read(0, 6)).value_or(""), "before");
-        co_await world.sleep_for(5s);
+        planet.node({1}).disk().set_full(false);
         EXPECT_TRUE((co_await (*file)->append("after")).has_value());
-        co_await for_ever(world);
     });
-    DiskImage& disk = planet.node({1}).disk();
-    planet.stage().events.schedule_in(2s, [&disk] { disk.set_full(true); });
-    planet.stage().events.schedule_in(7s, [&disk] { disk.set_full(false); });
-    planet.run();
 }
 
 // Each write begins when the previous one is durable. Nothing is written after a failed one.
 TEST(Disk, SyncedWritesFollowEachOther) {
-    Planet* whole = nullptr;
     const auto put = [](world::File& file, std::uint64_t offset, std::string data,
                         std::vector<std::string>& answers) -> Task<void> {
         const auto done = co_await file.write_synced(offset, data, 0);
         answers.push_back(data + (done ? "" : std::string(name_of(done.error().code))));
     };
-    Planet planet(one_calm_node(20s), [&](World& world) -> Task<void> {
+    on_one_node([&](World& world, Planet& planet) -> Task<void> {
         auto file = co_await world.disk().open("f", world::OpenMode::kCreate);
         std::vector<std::string> answers;
         world::Scope scope(world.scheduler());
@@ -342,9 +310,9 @@ TEST(Disk, SyncedWritesFollowEachOther) {
         co_await scope.join();
         EXPECT_EQ(answers.size(), 2U);
         EXPECT_EQ((*file)->size(), 2U);
-        whole->node({1}).disk().set_full(true);
+        planet.node({1}).disk().set_full(true);
         co_await put(**file, 2, std::string(100, 'x'), answers);
-        whole->node({1}).disk().set_full(false);
+        planet.node({1}).disk().set_full(false);
         put_two("c", "d");
         co_await scope.join();
         std::ranges::sort(answers);
@@ -354,30 +322,22 @@ TEST(Disk, SyncedWritesFollowEachOther) {
         put_two("e", "f");
         co_await scope.join();
         EXPECT_EQ((co_await (*file)->read(0, 9)).value_or(""), "ef");
-        co_await for_ever(world);
     });
-    whole = &planet;
-    planet.run();
 }
 
 TEST(Disk, ListNamesWhatIsThere) {
-    with_crash(1, 50s, [](World& world, int start) -> Task<void> {
-        if (start == 1) {
-            for (const char* path : {"b", "a", "dir/x", "dir/y"}) {
-                EXPECT_TRUE(
-                    (co_await world.disk().open(path, world::OpenMode::kCreate)).has_value());
-            }
-            using Names = std::vector<std::string>;
-            EXPECT_EQ((co_await world.disk().list("")).value_or(Names{}),
-                      (Names{"a", "b", "dir/"}));
-            EXPECT_EQ((co_await world.disk().list("dir")).value_or(Names{}), (Names{"x", "y"}));
-            EXPECT_TRUE((co_await world.disk().rename("a", "dir/z")).has_value());
-            EXPECT_TRUE((co_await world.disk().remove("b")).has_value());
-            EXPECT_EQ((co_await world.disk().list("")).value_or(Names{}), (Names{"dir/"}));
-            const auto nowhere = co_await world.disk().list("nowhere");
-            EXPECT_TRUE(!nowhere && nowhere.error().code == Errc::kNotFound);
+    on_one_node([](World& world, Planet&) -> Task<void> {
+        for (const char* path : {"b", "a", "dir/x", "dir/y"}) {
+            EXPECT_TRUE((co_await world.disk().open(path, world::OpenMode::kCreate)).has_value());
         }
-        co_await for_ever(world);
+        using Names = std::vector<std::string>;
+        EXPECT_EQ((co_await world.disk().list("")).value_or(Names{}), (Names{"a", "b", "dir/"}));
+        EXPECT_EQ((co_await world.disk().list("dir")).value_or(Names{}), (Names{"x", "y"}));
+        EXPECT_TRUE((co_await world.disk().rename("a", "dir/z")).has_value());
+        EXPECT_TRUE((co_await world.disk().remove("b")).has_value());
+        EXPECT_EQ((co_await world.disk().list("")).value_or(Names{}), (Names{"dir/"}));
+        const auto nowhere = co_await world.disk().list("nowhere");
+        EXPECT_TRUE(!nowhere && nowhere.error().code == Errc::kNotFound);
     });
 }
 

@@ -44,9 +44,6 @@ protected:
         while (stage.events.run_next(until)) {
         }
     }
-    [[nodiscard]] std::uint64_t fired(Fault fault) const {
-        return stage.faults[static_cast<std::size_t>(fault)];
-    }
 
     Stage stage{1};
     Fabric fabric{stage};
@@ -99,15 +96,16 @@ TEST_F(FabricTest, LossDuplicationAndReorderingStrikeAndAreCounted) {
         run(100us);
     }
     run();
-    EXPECT_EQ(arrivals.size(), 500 - fired(Fault::kNetLoss) + fired(Fault::kNetDuplicate));
-    EXPECT_GT(fired(Fault::kNetLoss), 50U);
-    EXPECT_GT(fired(Fault::kNetDuplicate), 50U);
+    EXPECT_EQ(arrivals.size(),
+              500 - stage.count(Fault::kNetLoss) + stage.count(Fault::kNetDuplicate));
+    EXPECT_GT(stage.count(Fault::kNetLoss), 50U);
+    EXPECT_GT(stage.count(Fault::kNetDuplicate), 50U);
     std::size_t inversions = 0;
     for (std::size_t i = 1; i < arrivals.size(); ++i) {
         inversions += std::stoi(arrivals[i].payload) < std::stoi(arrivals[i - 1].payload) ? 1 : 0;
     }
     EXPECT_GT(inversions, 20U);
-    EXPECT_GT(fired(Fault::kNetReorder), 20U);
+    EXPECT_GT(stage.count(Fault::kNetReorder), 20U);
 }
 
 TEST_F(FabricTest, CutsAreOneWayAndOverlappingOnesEndOneByOne) {
@@ -174,7 +172,7 @@ TEST_F(FabricTest, AReorderingIsCountedWhenAFrameIsOvertaken) {
     stage.weather.reorder_ppm = 1'000'000;
     send("0");
     run();
-    EXPECT_EQ(fired(Fault::kNetReorder), 0U) << "there was nothing to overtake";
+    EXPECT_EQ(stage.count(Fault::kNetReorder), 0U) << "there was nothing to overtake";
     std::size_t overtakes = 0;
     int latest = 0;
     for (int i = 1; i < 100; ++i) {
@@ -187,7 +185,7 @@ TEST_F(FabricTest, AReorderingIsCountedWhenAFrameIsOvertaken) {
         latest = std::max(latest, number);
     }
     EXPECT_GT(overtakes, 20U);
-    EXPECT_GT(fired(Fault::kNetReorder), 20U);
+    EXPECT_GT(stage.count(Fault::kNetReorder), 20U);
 }
 
 TEST_F(FabricTest, TowardsAStrangerNothingWaits) {

@@ -164,19 +164,18 @@ TEST(SimStreams, ConnectingTakesARoundTripAndBytesTakeOneWay) {
     std::optional<TrueTime> connected_at;
     std::optional<TrueTime> arrived_at;
     std::optional<TrueTime> sent_at;
-    Planet* where = nullptr;
-    const auto caller = [&](World& world, Stream& stream) -> Task<void> {
-        connected_at = where->stage().now();
-        co_await world.sleep_for(100ms);
-        sent_at = where->stage().now();
-        EXPECT_TRUE(co_await stream.write("x"));
-    };
-    const auto called = [&](World& /*world*/, Stream& stream) -> Task<void> {
-        EXPECT_EQ((co_await stream.read(10)).value_or(""), "x");
-        arrived_at = where->stage().now();
-    };
-    TwoNodes two(sites(1, 2, 10s), called, caller);
-    where = &two.planet;
+    TwoNodes two(
+        sites(1, 2, 10s),
+        [&](World& /*world*/, Stream& stream) -> Task<void> {
+            EXPECT_EQ((co_await stream.read(10)).value_or(""), "x");
+            arrived_at = two.planet.stage().now();
+        },
+        [&](World& world, Stream& stream) -> Task<void> {
+            connected_at = two.planet.stage().now();
+            co_await world.sleep_for(100ms);
+            sent_at = two.planet.stage().now();
+            EXPECT_TRUE(co_await stream.write("x"));
+        });
     const time::Duration delay = two.planet.fabric().link({1}, {2}).delay;
     two.planet.run();
     ASSERT_TRUE(connected_at && arrived_at && sent_at);
@@ -188,17 +187,15 @@ TEST(SimStreams, ConnectingTakesARoundTripAndBytesTakeOneWay) {
 
 TEST(SimStreams, ACutDelaysBytesUntilItHeals) {
     Reading reading;
-    Planet* where = nullptr;
     TwoNodes two(
         sites(1, 2, 100s),
-        [&](World& /*world*/, Stream& stream) { return reading.read(stream, where->stage()); },
+        [&](World& /*world*/, Stream& stream) { return reading.read(stream, two.planet.stage()); },
         [](World& world, Stream& stream) -> Task<void> {
             co_await world.sleep_for(2s);
             EXPECT_TRUE(co_await stream.write("through"));
             EXPECT_TRUE(co_await stream.finish());
             EXPECT_EQ((co_await stream.read(1)).error().code, Errc::kUnknown);  // It times out.
         });
-    where = &two.planet;
     EventQueue& events = two.planet.stage().events;
     events.schedule_in(1s, [&] { two.planet.fabric().cut({2}, {1}); });
     events.schedule_in(2900ms, [&] { two.planet.fabric().mend({2}, {1}); });
@@ -213,24 +210,24 @@ TEST(SimStreams, ACutDelaysBytesUntilItHeals) {
 TEST(SimStreams, ACutThatStaysBreaksBothSides) {
     for (const bool answers_cut : {false, true}) {
         Reading called;
-        Planet* where = nullptr;
         std::optional<TrueTime> broken_at;
         TwoNodes two(
             sites(answers_cut ? 1 : 2, 2, 200s),
-            [&](World& /*world*/, Stream& stream) { return called.read(stream, where->stage()); },
+            [&](World& /*world*/, Stream& stream) {
+                return called.read(stream, two.planet.stage());
+            },
             [&](World& world, Stream& stream) -> Task<void> {
                 co_await world.sleep_for(2s);
                 while (co_await stream.write("lost")) {
                     co_await world.sleep_for(100ms);
                 }
-                broken_at = where->stage().now();
+                broken_at = two.planet.stage().now();
                 EXPECT_EQ((co_await stream.read(1)).error().code, Errc::kUnknown);
             });
-        where = &two.planet;
         two.planet.stage().events.schedule_in(1s, [&] {
             answers_cut ? two.planet.fabric().cut({1}, {2}) : two.planet.fabric().cut({2}, {1});
         });
-        two.planet.run([&] { return where->stage().now() > TrueTime(100s); });
+        two.planet.run([&] { return two.planet.stage().now() > TrueTime(100s); });
         ASSERT_TRUE(broken_at && called.error);
         EXPECT_GT(*broken_at, TrueTime(3s)) << "not before it has tried for a while";
         EXPECT_EQ(called.error->code, Errc::kUnknown);
@@ -276,11 +273,9 @@ TEST(SimStreams, ACrashBreaksConnectionsAtOnceOrLater) {
     int later = 0;
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         Reading caller;
-        Planet* where = nullptr;
         TwoNodes two(sites(seed, 2, 60s), nothing, [&](World& /*world*/, Stream& stream) {
-            return caller.read(stream, where->stage());
+            return caller.read(stream, two.planet.stage());
         });
-        where = &two.planet;
         two.planet.stage().events.schedule_in(5s, [&] { two.planet.node({1}).crash(); });
         two.planet.run();
         ASSERT_TRUE(caller.over_at) << "seed " << seed;
@@ -353,17 +348,15 @@ TEST(SimStreams, ACallToAnEarlierLifeIsNotTakenByTheNext) {
 
 TEST(SimStreams, APauseDelays) {
     Reading reading;
-    Planet* where = nullptr;
     TwoNodes two(
         sites(1, 2, 60s),
-        [&](World& /*world*/, Stream& stream) { return reading.read(stream, where->stage()); },
+        [&](World& /*world*/, Stream& stream) { return reading.read(stream, two.planet.stage()); },
         [](World& world, Stream& stream) -> Task<void> {
             co_await world.sleep_for(3s);
             EXPECT_TRUE(co_await stream.write("patient"));
             EXPECT_TRUE(co_await stream.finish());
             co_await world.sleep_for(30s);
         });
-    where = &two.planet;
     two.planet.stage().events.schedule_in(2s, [&] { two.planet.node({1}).pause(); });
     two.planet.stage().events.schedule_in(8s, [&] { two.planet.node({1}).resume(); });
     two.planet.run();
@@ -375,7 +368,6 @@ TEST(SimStreams, APauseDelays) {
 // Returns how long 20 messages take in this weather.
 time::Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
     std::optional<TrueTime> over_at;
-    Planet* where = nullptr;
     PlanetOptions options = sites(1, 2, 1000s);
     options.weather = weather;
     options.heal_percent = 100;
@@ -396,9 +388,8 @@ time::Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
                     got += (co_await stream.read(1000)).value().size();
                 }
             }
-            over_at = where->stage().now();
+            over_at = two.planet.stage().now();
         });
-    where = &two.planet;
     two.planet.fabric().slow_down({2}, {1}, divisor);
     two.planet.run([&] { return over_at.has_value(); });
     return over_at.value_or(TrueTime(1000s)).time_since_epoch();
