@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "base/rng.h"
 #include "wal/segments.h"
 
@@ -15,18 +16,10 @@ Record make(RecordKind kind, std::uint64_t group, std::uint64_t index, std::uint
     return {kind, {group}, index, term, std::move(body)};
 }
 
-std::string hex(base::ByteView bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text.push_back(kDigits[static_cast<unsigned char>(c) >> 4U]);
-        text.push_back(kDigits[static_cast<unsigned char>(c) & 15U]);
-    }
-    return text;
-}
-
 // A log in memory.
 struct Written {
+    Written() { segment(); }
+
     std::vector<base::Bytes> segments;
     std::vector<std::vector<Place>> blocks;
     Summary summary;
@@ -68,7 +61,6 @@ Read read(const std::vector<base::Bytes>& segments) {
 
 Written three_blocks() {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one"), make(RecordKind::kEntry, 7, 2, 1, "two"),
                make(RecordKind::kEntry, 9, 5, 2, "five")});
     log.block({make(RecordKind::kHardState, 7, 0, 1, encode_hard_state({1, 3, 1}))});
@@ -80,7 +72,7 @@ TEST(LogFormat, GoldenSegmentHeader) {
     const base::Bytes bytes = encode_segment_header({kLogId, 2, 300});
     ASSERT_EQ(bytes.size(), kFirstBlockAt);
     EXPECT_EQ(bytes.substr(0, 64), bytes.substr(64));
-    EXPECT_EQ(hex(bytes.substr(4, 60)),
+    EXPECT_EQ(base::hex(bytes.substr(4, 60)),
               "444b5653"
               "8877665544332211"
               "0200000000000000"
@@ -103,7 +95,7 @@ TEST(LogFormat, GoldenBlock) {
     Summary summary{{1, 128}, {{RecordKind::kCut, {7}, 4, 4}}};
     BlockBuilder builder(kLogId, {1, 200}, summary);
     EXPECT_EQ(builder.add(make(RecordKind::kEntry, 7, 5, 2, "five")), (Place{1, 256}));
-    EXPECT_EQ(hex(builder.finish(summary)),
+    EXPECT_EQ(base::hex(builder.finish(summary)),
               "928b679f"
               "444b5642"
               "8877665544332211"
@@ -135,7 +127,7 @@ TEST(LogFormat, GoldenBlock) {
 
 TEST(LogFormat, HardStateRoundTripAndDamage) {
     Record record = make(RecordKind::kHardState, 7, 0, 4, encode_hard_state({4, 300, 2}));
-    EXPECT_EQ(hex(record.body), "01ac0202");
+    EXPECT_EQ(base::hex(record.body), "01ac0202");
     EXPECT_EQ(decode_hard_state(record).value(), (HardState{4, 300, 2}));
     for (std::size_t size = 0; size < 4; ++size) {
         record.body.resize(3 - size);
@@ -201,7 +193,6 @@ TEST(Scan, AFlippedBitInTheLastBlockCutsItAndNothingElse) {
 
 TEST(Scan, ALaterSegmentProvesTheWholeOfTheOneBefore) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one")});
     log.segment();
     base::Bytes damaged = log.segments[0];
@@ -213,7 +204,6 @@ TEST(Scan, ALaterSegmentProvesTheWholeOfTheOneBefore) {
 
 TEST(Segments, WhatStoodReadyForMoreIsNoDamageWhenTheNextHeaderIsLost) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one")});
     log.segment();
     log.block({make(RecordKind::kEntry, 7, 2, 1, "two")});
@@ -232,7 +222,6 @@ TEST(Segments, WhatStoodReadyForMoreIsNoDamageWhenTheNextHeaderIsLost) {
 // lost record overrides an earlier one.
 TEST(Segments, ALostEntryHidesTheOneBeforeItInItsBlock) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 4, 1, 1, "old"), make(RecordKind::kEntry, 4, 1, 2, "new")});
     log.block({});
     log.segments[0][log.segments[0].find("new")] ^= 1;
@@ -243,7 +232,6 @@ TEST(Segments, ALostEntryHidesTheOneBeforeItInItsBlock) {
 
 TEST(Segments, ALostRecordTakesNothingFromThoseBehindItInItsBlock) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kHardState, 4, 0, 1, "lost"),
                make(RecordKind::kEntry, 4, 1, 1, "a"), make(RecordKind::kEntry, 4, 1, 2, "lost"),
                make(RecordKind::kEntry, 4, 1, 3, "b"), make(RecordKind::kEntry, 4, 2, 3, "c")});
@@ -260,7 +248,6 @@ TEST(Segments, ALostRecordTakesNothingFromThoseBehindItInItsBlock) {
 // it for the newest.
 TEST(Segments, APromiseBeforeALostOneIsNotKeptAlive) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kNote, 4, 1, 0, "old"), make(RecordKind::kNote, 4, 1, 0, "new")});
     log.block({});
     log.segments[0][log.segments[0].find("new")] ^= 1;
@@ -295,7 +282,6 @@ TEST(Scan, ADamagedRecordHeaderIsNamedByTheNextBlock) {
 // Found by the simulator: the first of two entries of one index hid the loss of the second.
 TEST(Scan, AnIndexThatStandsTwiceInABlockIsLostOnce) {
     Written log;
-    log.segment();
     log.block({make(RecordKind::kEntry, 4, 7, 1, "old"), make(RecordKind::kEntry, 1, 1, 1, "x"),
                make(RecordKind::kEntry, 4, 7, 2, "new")});
     log.block({});

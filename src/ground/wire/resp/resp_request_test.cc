@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes_test.h"
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "wire/resp.h"
@@ -152,12 +153,12 @@ TEST(RespRequest, WhatIsWrongIsSaid) {
 TEST(RespRequest, AnErrorIsForEverAndWhatCameBeforeItCounts) {
     RespRequestDecoder decoder(RespLimits{});
     decoder.feed("PING\r\n*1\r\n!");
-    EXPECT_TRUE(decoder.next().value().has_value());
-    const auto wrong = decoder.next();
-    ASSERT_FALSE(wrong);
-    EXPECT_EQ(wrong.error().code, base::Errc::kInvalid);
+    RespArguments request;
+    EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kRequest);
+    ASSERT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
+    EXPECT_EQ(decoder.error().code, base::Errc::kInvalid);
     decoder.feed("PING\r\n");
-    EXPECT_FALSE(decoder.next());
+    EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
 }
 
 TEST(RespRequest, AStrangerGetsLess) {
@@ -199,10 +200,7 @@ TEST(RespRequest, ALineIsRefusedAtItsLimitAndNotBefore) {
 Request random_request(base::Rng& rng) {
     Request request(1 + rng.below(rng.chance(50'000) ? 300 : 5));
     for (Bytes& argument : request) {
-        argument.resize(rng.below(rng.chance(100'000) ? 20'000 : 30));
-        for (char& byte : argument) {
-            byte = static_cast<char>(rng.next());
-        }
+        argument = base::random_bytes(rng, rng.below(rng.chance(100'000) ? 20'000 : 30));
     }
     return request;
 }
