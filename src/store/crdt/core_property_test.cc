@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/slowness.h"
-#include "crdt/regions_test.h"
+#include "crdt/subjects_test.h"
 
 namespace distkv::crdt::test {
 namespace {
@@ -38,7 +38,7 @@ Effects one_effect(const KeyState& state, const Writer& writer, std::uint64_t di
     return {set_value(state, tag, element, writer, std::to_string(dice))};
 }
 
-Command any_effect(base::Rng& rng) {
+Command any_effect(base::Rng& rng, std::size_t /*key*/, time::Hlc /*now*/) {
     const std::uint64_t dice = rng.below(100);
     const Tag tag = kTags[rng.below(std::size(kTags))];
     return {.run = [dice, tag](const KeyState& state, const Writer& writer) {
@@ -48,32 +48,22 @@ Command any_effect(base::Rng& rng) {
 }
 
 void run(Regions::Options options, int steps) {
-    Regions regions(options);
-    for (int i = 0; i < steps; ++i) {
-        regions.step([](base::Rng& rng, std::size_t, time::Hlc) { return any_effect(rng); });
-    }
-    ASSERT_EQ(regions.differences(), "");
-    if (!options.dies) {
-        ASSERT_EQ(regions.difference_of_fresh(), "");
+    for (options.seed = 0; options.seed < kCoreSeeds && !testing::Test::HasFailure();
+         ++options.seed) {
+        run_together(options, steps, any_effect);
     }
 }
 
 TEST(CoreProperty, WithoutCollection) {
-    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
-        ASSERT_NO_FATAL_FAILURE(run({.seed = seed, .collects = false}, 300));
-    }
+    run({.collects = false}, 300);
 }
 
 TEST(CoreProperty, WithCollection) {
-    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
-        ASSERT_NO_FATAL_FAILURE(run({.seed = seed}, 1000));
-    }
+    run({}, 1000);
 }
 
 TEST(CoreProperty, RegionsDieAndComeBack) {
-    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
-        ASSERT_NO_FATAL_FAILURE(run({.seed = seed, .regions = 4, .dies = true}, 1000));
-    }
+    run({.regions = 4, .dies = true}, 1000);
 }
 
 }  // namespace

@@ -11,18 +11,10 @@ namespace {
 
 // Returns by how much the agreed counter exceeds the increments that the regions made.
 std::int64_t excess_of_increments(std::uint64_t seed, int steps) {
-    Regions regions({.seed = seed, .regions = 4, .dies = true});
-    for (int i = 0; i < steps; ++i) {
-        regions.step([](base::Rng&, std::size_t, time::Hlc) {
-            return Command{.run = [](const KeyState& state, const Writer& writer) {
-                auto outcome = string_increment(state, 1, writer);
-                EXPECT_TRUE(outcome.has_value());
-                return base::Result<Outcome<std::string>>(
-                    Outcome<std::string>{"", std::move(outcome->effects)});
-            }};
-        });
-    }
-    EXPECT_EQ(regions.differences(), "");
+    const Regions regions = run_together({.seed = seed, .regions = 4, .dies = true}, steps,
+                                         [](base::Rng&, std::size_t, time::Hlc) {
+                                             return Command{.run = texts_of(string_increment, 1)};
+                                         });
     const auto text = string_get(regions.state(0), regions.now(0));
     return *parse_integer(**text) - static_cast<std::int64_t>(regions.writes());
 }
@@ -38,11 +30,9 @@ TEST(PlantedBug, EveryIncrementCountsOnce) {
 std::string differences_of(Regions::Options options) {
     const auto subjects = all_subjects();
     Regions regions(options);
-    for (int i = 0; i < 1000; ++i) {
-        regions.step([&](base::Rng& rng, std::size_t key, time::Hlc now) {
-            return subjects[key]->next(rng, now);
-        });
-    }
+    regions.run(1000, [&](base::Rng& rng, std::size_t key, time::Hlc now) {
+        return subjects[key]->next(rng, now);
+    });
     return regions.differences();
 }
 

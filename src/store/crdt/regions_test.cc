@@ -151,10 +151,6 @@ model::Origin Regions::any_origin() {
     return at->first;
 }
 
-void Regions::deliver(std::size_t to, std::size_t from) {
-    take(regions_[to], regions_[from].origin, SIZE_MAX);
-}
-
 void Regions::deliver_all() {
     for (const auto& [origin, log] : logs_) {
         for (std::size_t i = 0; i < regions_.size(); ++i) {
@@ -219,14 +215,12 @@ void Regions::collect_key(KeyState& state) {
     for (const Field& field : going) {
         state.erase(field);
     }
-    collected_ += going.size();
     const bool holds = std::ranges::any_of(state.all(), [&](const Effect& cell) {
         return cell.field.tag != Tag::kHeader && header.cleared.covers(cell.cell.dot);
     });
     if (!holds) {
         for (const Field& field : header_garbage(state, settled_)) {
             state.erase(field);
-            ++collected_;
         }
     }
 }
@@ -342,6 +336,12 @@ void Regions::step(const Next& next) {
         }
     } else {
         random_disaster();
+    }
+}
+
+void Regions::run(int steps, const Next& next) {
+    for (int i = 0; i < steps; ++i) {
+        step(next);
     }
 }
 

@@ -75,13 +75,12 @@ public:
 
     explicit Regions(Options options);
 
-    // Takes one random step: a write by `next`, a delivery, a repetition, a collection or a fault.
+    // Takes random steps: a write by `next`, a delivery, a repetition, a collection or a fault.
     using Next = std::function<Command(base::Rng& rng, std::size_t key, time::Hlc now)>;
-    void step(const Next& next);
+    void run(int steps, const Next& next);
 
     // These steps are for scripted tests. write() returns the reply, or "error: " and the error.
     std::string write(std::size_t region, std::size_t key, const Command& command);
-    void deliver(std::size_t to, std::size_t from);  // All that was written there.
     void deliver_all();
     void collect(std::size_t region);
     void die(std::size_t region);
@@ -103,7 +102,6 @@ public:
     [[nodiscard]] time::Hlc now(std::size_t region) const { return now_of(regions_[region]); }
     [[nodiscard]] const std::vector<Dropped>& dropped() const { return dropped_; }
     [[nodiscard]] std::uint64_t writes() const { return writes_; }
-    [[nodiscard]] std::uint64_t collected() const { return collected_; }
 
 private:
     // Once everything made so far has arrived, the vector is settled: see merge.h.
@@ -115,6 +113,7 @@ private:
     [[nodiscard]] time::Hlc now_of(const Region& region) const;
     [[nodiscard]] bool lives(std::size_t region) const { return dead_ != region; }
     [[nodiscard]] std::size_t available(const model::Origin& origin) const;
+    void step(const Next& next);
     void merge_batch(Region& to, const Batch& batch);
     void take(Region& to, const model::Origin& origin, std::size_t count);
     void repeat(Region& to);
@@ -132,7 +131,6 @@ private:
     std::uint64_t wall_micros_ = 1'700'000'000'000'000;
     std::uint64_t steps_ = 0;
     std::uint64_t writes_ = 0;
-    std::uint64_t collected_ = 0;
     std::uint64_t incarnations_ = 1;
     std::vector<Region> regions_;
     std::map<model::Origin, std::vector<Batch>> logs_;

@@ -8,134 +8,14 @@
 
 #include "crdt/counted.h"
 #include "crdt/elements_test.h"
-#include "crdt/expiry.h"
 #include "crdt/position.h"
 #include "crdt/types/flag.h"
-#include "crdt/types/string.h"
 
 namespace distkv::crdt::test {
 namespace {
 
 using base::Bytes;
-using base::Result;
 using base::Rng;
-using Texts = Result<Outcome<std::string>>;
-
-std::uint64_t ms_of(time::Hlc now) {
-    return now.micros() / 1000;
-}
-
-std::string text_of(const Bytes& value) {
-    return value;
-}
-template <std::integral T>
-std::string text_of(T value) {
-    return std::to_string(value);
-}
-template <class T>
-std::string text_of(const std::optional<T>& value) {
-    return value ? text_of(*value) : "nil";
-}
-
-template <class Reply>
-Texts as_text(Result<Outcome<Reply>> outcome) {
-    if (!outcome) {
-        return std::unexpected(std::move(outcome).error());
-    }
-    return Outcome<std::string>{text_of(outcome->reply), std::move(outcome->effects)};
-}
-
-template <class Reply>
-std::string read_text(const Result<Reply>& reply) {
-    return reply ? text_of(*reply) : "error";
-}
-
-constexpr std::string_view kError = "error";
-
-// Adds deletion and expiry, which all types have. A default-constructed `Content` means that the
-// key does not exist.
-template <class Content>
-class TypedSubject : public Subject {
-public:
-    Command next(Rng& rng, time::Hlc now) final {
-        const std::uint64_t dice = rng.below(100);
-        if (dice < 4) {
-            return {[](const KeyState& state, const Writer& writer) {
-                        return as_text(key_remove(state, writer));
-                    },
-                    [this](time::Hlc at) {
-                        age(at);
-                        const bool existed = exists();
-                        content_ = {};
-                        return text_of(existed);
-                    }};
-        }
-        if (dice < 8) {
-            return expire(ms_of(now) + rng.below(40));
-        }
-        if (dice < 10) {
-            return {[](const KeyState& state, const Writer& writer) {
-                        return as_text(persist(state, writer));
-                    },
-                    [this](time::Hlc at) {
-                        age(at);
-                        return text_of(std::exchange(expires_ms_, std::nullopt).has_value());
-                    }};
-        }
-        Command command = own(rng);
-        command.model = [this, inner = std::move(command.model)](time::Hlc at) {
-            age(at);
-            std::string reply = inner(at);
-            age(at);
-            return reply;
-        };
-        return command;
-    }
-
-    [[nodiscard]] std::string read(const KeyState& state, time::Hlc now) const final {
-        const Expiry expiry = expiry_of(state, now);
-        return text_of(expiry.exists) + " until " + text_of(expiry.at_ms) + ": " +
-               read_own(state, now);
-    }
-    [[nodiscard]] std::string read_model(time::Hlc now) const final {
-        const bool gone = expires_ms_ && *expires_ms_ <= ms_of(now);
-        const bool there = exists() && !gone;
-        return text_of(there) + " until " + text_of(there ? expires_ms_ : std::nullopt) + ": " +
-               show(there ? content_ : Content{});
-    }
-
-protected:
-    virtual Command own(Rng& rng) = 0;
-    [[nodiscard]] virtual std::string read_own(const KeyState& state, time::Hlc now) const = 0;
-    [[nodiscard]] virtual std::string show(const Content& content) const = 0;
-
-    [[nodiscard]] bool exists() const { return content_ != Content{}; }
-    void age(time::Hlc now) {
-        if (expires_ms_ && *expires_ms_ <= ms_of(now)) {
-            content_ = {};
-        }
-        if (!exists()) {
-            expires_ms_.reset();
-        }
-    }
-
-    Content content_{};
-    std::optional<std::uint64_t> expires_ms_;
-
-private:
-    Command expire(std::uint64_t at_ms) {
-        return {[at_ms](const KeyState& state, const Writer& writer) {
-                    return as_text(expire_at(state, at_ms, writer));
-                },
-                [this, at_ms](time::Hlc at) {
-                    age(at);
-                    const bool existed = exists();
-                    expires_ms_ = existed ? std::optional(at_ms) : std::nullopt;
-                    age(at);
-                    return text_of(existed);
-                }};
-    }
-};
 
 Bytes random_text(Rng& rng) {
     static constexpr std::string_view kTexts[] = {"",  "red", "007", "9223372036854775800",
@@ -162,9 +42,7 @@ class StringSubject final : public TypedSubject<std::optional<Bytes>> {
         if (rng.below(3) == 0) {
             const Bytes value = random_text(rng);
             const bool keeps = rng.below(4) == 0;
-            return {[=](const KeyState& state, const Writer& writer) {
-                        return as_text(string_set(state, value, {.keeps_ttl = keeps}, writer));
-                    },
+            return {texts_of(string_set, value, StringSet{.keeps_ttl = keeps}),
                     [=, this](time::Hlc) {
                         content_ = value;
                         expires_ms_ = keeps ? expires_ms_ : std::nullopt;
@@ -172,9 +50,7 @@ class StringSubject final : public TypedSubject<std::optional<Bytes>> {
                     }};
         }
         const std::int64_t by = random_step(rng);
-        return {[=](const KeyState& state, const Writer& writer) {
-                    return as_text(string_increment(state, by, writer));
-                },
+        return {texts_of(string_increment, by),
                 [=, this](time::Hlc) { return add_to(content_, by); }};
     }
     [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
@@ -188,9 +64,7 @@ class StringSubject final : public TypedSubject<std::optional<Bytes>> {
 class FlagSubject final : public TypedSubject<bool> {
     Command own(Rng& rng) override {
         const bool on = rng.below(2) == 0;
-        return {[=](const KeyState& state, const Writer& writer) {
-                    return as_text(on ? flag_enable(state, writer) : flag_disable(state, writer));
-                },
+        return {texts_of(on ? flag_enable : flag_disable),
                 [=, this](time::Hlc) { return text_of(std::exchange(content_, on) != on); }};
     }
     [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
@@ -198,11 +72,6 @@ class FlagSubject final : public TypedSubject<bool> {
     }
     [[nodiscard]] std::string show(const bool& content) const override { return text_of(content); }
 };
-
-template <class Run>
-auto texts_of(Run run) {
-    return [=](const KeyState& state, const Writer& writer) { return as_text(run(state, writer)); };
-}
 
 // A set, a hash or a sorted set. Scores are multiples of one half, so that sums are exact.
 class ElementsSubject final : public TypedSubject<Elements> {
@@ -262,8 +131,9 @@ private:
 
 // Inserts and removes at random ranks, as commands/collections/lists.cc does.
 class ListSubject final : public TypedSubject<std::vector<Bytes>> {
-    static Texts change(const KeyState& state, const Writer& writer, std::uint64_t place,
-                        const std::optional<Bytes>& value) {
+    static base::Result<Outcome<bool>> change(const KeyState& state, std::uint64_t place,
+                                              const std::optional<Bytes>& value,
+                                              const Writer& writer) {
         std::vector<Position> list;
         for (const auto& [element, its] : elements_of(state, Tag::kListItem, writer.now)) {
             list.push_back(*decode_position(element));
@@ -273,16 +143,13 @@ class ListSubject final : public TypedSubject<std::vector<Bytes>> {
         const Position* const right = rank < list.size() ? &list[rank] : nullptr;
         const Bytes fresh = encode_position(position_between(left, right, writer.dot));
         const Bytes old = right == nullptr ? fresh : encode_position(*right);
-        return as_text(value ? putting(Tag::kListItem, fresh, *value)(state, writer)
-                             : removing(Tag::kListItem, old)(state, writer));
+        return value ? putting(Tag::kListItem, fresh, *value)(state, writer)
+                     : removing(Tag::kListItem, old)(state, writer);
     }
     Command own(Rng& rng) override {
         const std::uint64_t place = rng.next();
         const auto value = rng.below(5) < 3 ? std::optional(random_text(rng)) : std::nullopt;
-        return {[=](const KeyState& state, const Writer& writer) {
-                    return change(state, writer, place, value);
-                },
-                [=, this](time::Hlc) {
+        return {texts_of(change, place, value), [=, this](time::Hlc) {
                     const auto at =
                         content_.begin() + std::ptrdiff_t(place % (content_.size() + 1));
                     const bool removes = !value && at != content_.end();
@@ -317,6 +184,62 @@ std::vector<std::unique_ptr<Subject>> all_subjects() {
     }
     subjects.push_back(std::make_unique<ListSubject>());
     return subjects;
+}
+
+void run_in_turn(Subject&& subject, const InTurn& options) {
+    Regions regions({.seed = options.seed, .regions = options.regions, .skew_micros = 1});
+    Rng rng(options.seed);
+    for (int i = 0; i < 300; ++i) {
+        regions.pass(rng.below(3000));
+        const std::size_t writer = rng.below(options.regions);
+        const time::Hlc now = regions.now(writer);
+        const Command command = subject.next(rng, now);
+        // The text of an error may differ from the model's.
+        const std::string reply = regions.write(writer, 0, command);
+        ASSERT_EQ(reply.starts_with(kError) ? kError : reply, command.model(now))
+            << "seed " << options.seed << ", command " << i;
+        regions.deliver_all();
+        const std::size_t reader = rng.below(options.regions);
+        if (rng.below(4) == 0) {
+            regions.collect(reader);
+        }
+        const time::Hlc later = regions.now(reader);
+        ASSERT_EQ(subject.read(regions.state(reader), later), subject.read_model(later))
+            << "seed " << options.seed << ", command " << i << "\n"
+            << to_text(regions.state(reader));
+        if (options.is_born_again && rng.below(40) == 0) {
+            regions.be_born_again(writer);
+        }
+    }
+    ASSERT_EQ(regions.dropped().size(), 0U) << "everything was replaced knowingly";
+    ASSERT_EQ(regions.differences(), "");
+}
+
+Regions run_together(const Regions::Options& options, int steps, const Regions::Next& next) {
+    Regions regions(options);
+    regions.run(steps, next);
+    EXPECT_EQ(regions.differences(), "");
+    if (!options.dies) {
+        EXPECT_EQ(regions.difference_of_fresh(), "");
+    }
+    return regions;
+}
+
+void expect_same_reads(Subject&& subject, const Regions::Options& options, int steps) {
+    Regions regions = run_together(options, steps, [&](Rng& rng, std::size_t, time::Hlc now) {
+        return subject.next(rng, now);
+    });
+    const time::Hlc now = regions.now(0);
+    const std::string all = subject.read(regions.state(0), now);
+    for (int round = 0; round < 3; ++round) {
+        for (std::size_t i = 0; i < options.regions; ++i) {
+            EXPECT_EQ(subject.read(regions.state(i), now), all)
+                << "seed " << options.seed << ", region " << i + 1 << ", round " << round;
+            if (options.collects) {
+                regions.collect(i);
+            }
+        }
+    }
 }
 
 }  // namespace distkv::crdt::test

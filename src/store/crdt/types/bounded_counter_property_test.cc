@@ -9,7 +9,7 @@
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "crdt/replica_test.h"
-#include "crdt/subject_runs_test.h"
+#include "crdt/subjects_test.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/escrow_row.h"
 
@@ -233,43 +233,29 @@ TEST(BoundedCounterProperty, PlantedReclaimIsCaught) {
 #endif
 
 // With one region and an unlimited lease, the counter is a number that never goes below zero.
-class BoundedSubject : public test::KeySubject {
-public:
-    [[nodiscard]] std::string read(const KeyState& state, time::Hlc now) const override {
-        return std::to_string(*bounded_value(state, now));
-    }
-
-protected:
-    test::Command next_of_type(base::Rng& rng) override {
+class BoundedSubject final : public test::TypedSubject<std::optional<std::int64_t>, 200> {
+    test::Command own(base::Rng& rng) override {
         const bool up = rng.below(2) == 0;
         const auto amount = static_cast<std::int64_t>(rng.below(30));
-        test::Run<std::int64_t> run = [=](const KeyState& state, const Writer& writer) {
-            const Lease all{INT64_MAX, time::kHlcMax};
-            return up ? bounded_increment(state, amount, writer)
-                      : bounded_decrement(state, amount, all, writer);
+        const auto model = [=, this](time::Hlc) {
+            const std::int64_t after = content_.value_or(0) + (up ? amount : -amount);
+            if (amount == 0 || after < 0) {
+                return std::string(test::kError);
+            }
+            content_ = after;
+            return std::to_string(after);
         };
-        return {
-            .run = test::replying(run, [](std::int64_t value) { return std::to_string(value); }),
-            .model = [=, this](time::Hlc) {
-                if (amount == 0 || (!up && amount > model_)) {
-                    return std::string("error");
-                }
-                exists_ = true;
-                model_ += up ? amount : -amount;
-                return std::to_string(model_);
-            }};
+        if (up) {
+            return {test::texts_of(bounded_increment, amount), model};
+        }
+        return {test::texts_of(bounded_decrement, amount, Lease{INT64_MAX, time::kHlcMax}), model};
     }
-    [[nodiscard]] bool exists() const override { return exists_; }
-    void clear() override {
-        exists_ = false;
-        model_ = 0;
+    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+        return std::to_string(*bounded_value(state, now));
     }
-    [[nodiscard]] std::string read_empty() const override { return "0"; }
-    [[nodiscard]] std::string read_of_type() const override { return std::to_string(model_); }
-
-private:
-    std::int64_t model_ = 0;
-    bool exists_ = false;
+    [[nodiscard]] std::string show(const std::optional<std::int64_t>& content) const override {
+        return std::to_string(content.value_or(0));
+    }
 };
 
 TEST(BoundedCounterProperty, ConvergesAndIsTheModelAlone) {
