@@ -1,5 +1,6 @@
-// Commands on single elements of a key that is wholly in memory, for tests of what regions agree
-// on. They write with the functions that commands::Collection writes with, and keep no index.
+// Commands on strings and single elements of a key that is wholly in memory, for tests of what
+// regions agree on. They write with the functions that commands::Collection writes with, and keep
+// no index.
 #pragma once
 
 #include <map>
@@ -7,6 +8,7 @@
 #include "crdt/command.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt {
 
@@ -27,6 +29,12 @@ inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
                                     : winner(state.group(tag, field.element), header)->cell.value;
     }
     return all;
+}
+
+inline auto setting(const base::Bytes& value, StringSet options = {}) {
+    return [=](const KeyState& state, const Writer& writer) {
+        return string_set(state, value, options, writer);
+    };
 }
 
 // `write` adds the effects. The reply says whether the element showed before.

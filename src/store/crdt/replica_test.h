@@ -26,10 +26,9 @@ public:
     void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << time::Hlc::kCounterBits; }
 
     // Runs a command, merges its effects into this replica, and returns its outcome.
-    template <class Command>
-    auto run(const Command& command) {
+    auto run(const auto& command, const auto&... arguments) {
         const Writer writer{{{++clock_}, origin}, seen};
-        auto outcome = command(std::as_const(state), writer);
+        auto outcome = command(std::as_const(state), arguments..., writer);
         if (outcome.has_value()) {
             for (const Effect& effect : outcome->effects) {
                 take(effect);
@@ -75,5 +74,19 @@ void sync(Replicas& replicas) {
         }
     }
 }
+
+class TwoRegions : public testing::Test {
+protected:
+    // Delivers the writes of each to the other, which must make them agree.
+    void exchange() {
+        a.pull(b);
+        b.pull(a);
+        EXPECT_EQ(a.digest_bytes(), b.digest_bytes());
+        EXPECT_EQ(a.state.summary.live, b.state.summary.live);
+    }
+
+    Replica a{1};
+    Replica b{2};
+};
 
 }  // namespace distkv::crdt

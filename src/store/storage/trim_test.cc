@@ -12,6 +12,7 @@
 #include "crdt/types/string.h"
 #include "storage/version_key.h"
 #include "storage/version_walk.h"
+#include "storage/versions_model_test.h"
 
 namespace distkv::storage {
 namespace {
@@ -35,8 +36,8 @@ public:
         EXPECT_TRUE(dropped.empty());
         Batch kept;
         add_to(kept, change);
-        apply(kept, with_past_);
-        apply(kept, rows_);
+        conformance::apply_to(with_past_, kept);
+        conformance::apply_to(rows_, kept);
         for (const RowName& row : change.superseded) {
             rows_.erase(version_key(kName, row.field, row.dot));
             superseded_.push_back({last_, version_key(kName, row.field, row.dot)});
@@ -99,31 +100,14 @@ public:
     }
 
 private:
-    using Rows = std::map<Bytes, Bytes>;
-
-    static void apply(const Batch& batch, Rows& rows) {
-        for (const Batch::Change& each : batch.changes()) {
-            if (each.kind == Batch::Kind::kPut) {
-                rows[Bytes(each.key)] = each.value;
-            } else {
-                rows.erase(Bytes(each.key));
-            }
-        }
-    }
-
     KeyState whole_;
     KeyState trimmed_;
-    Rows rows_;
-    Rows with_past_;
+    conformance::Entries rows_;
+    conformance::Entries with_past_;
     std::deque<std::pair<time::Hlc, Bytes>> superseded_;
     model::VersionVector seen_;
     time::Hlc last_;
 };
-
-Bytes content(const KeyState& state) {
-    base::Encoder out;
-    return crdt::digest(state, out) ? std::move(out).take() : Bytes();
-}
 
 Effects random_command(const KeyState& state, base::Rng& rng, const Writer& writer) {
     const std::uint64_t soon = writer.now.micros() / 1000 + 1 + rng.below(5);
@@ -162,7 +146,7 @@ TEST(Trim, SaysTheSameAndKeepsOneRowACell) {
             const Effects effects = random_command(key.trimmed(), of_trimmed, writer);
             ASSERT_EQ(expected.empty(), effects.empty()) << "seed " << seed << " step " << step;
             key.write(effects);
-            ASSERT_EQ(content(key.trimmed()), content(key.whole()))
+            ASSERT_EQ(versions::content_of(key.trimmed()), versions::content_of(key.whole()))
                 << "seed " << seed << " step " << step;
             const KeyState stored = key.stored();
             ASSERT_TRUE(std::ranges::equal(stored.all(), key.trimmed().all()));
@@ -183,14 +167,14 @@ TEST(Trim, KeepsThePastUntilItIsForgotten) {
             now = now.ahead_by(std::chrono::milliseconds(rng.below(3)));
             const Writer writer = key.writer(now);
             key.write(random_command(key.trimmed(), rng, writer));
-            shown[writer.dot.hlc] = content(key.trimmed());
+            shown[writer.dot.hlc] = versions::content_of(key.trimmed());
             if (rng.below(10) == 0) {
                 const auto kept = std::next(shown.begin(), rng.between(0, shown.size() - 1));
                 key.forget(kept->first);
                 shown.erase(shown.begin(), kept);
             }
             for (const auto& [stamp, expected] : shown) {
-                ASSERT_EQ(content(key.as_of(stamp)), expected)
+                ASSERT_EQ(versions::content_of(key.as_of(stamp)), expected)
                     << "seed " << seed << " step " << step << " as of " << stamp.word;
             }
         }
@@ -199,23 +183,17 @@ TEST(Trim, KeepsThePastUntilItIsForgotten) {
     }
 }
 
-auto setting(crdt::StringSet options) {
-    return [options](const KeyState& state, const Writer& writer) {
-        return crdt::string_set(state, "v", options, writer);
-    };
-}
-
 constexpr time::Hlc kNow{std::uint64_t{1'700'000'000'000'000} << 12U};
 
 TEST(Trim, LeavesNothingOfWhatWasRemoved) {
     Key key;
     for (int i = 0; i < 100; ++i) {
-        key.run(kNow, setting({}));
+        key.run(kNow, crdt::setting("v"));
         EXPECT_EQ(key.rows(), 1U);
     }
-    key.run(kNow, setting({.expires_ms = (kNow.micros() / 1000) + 10}));
+    key.run(kNow, crdt::setting("v", {.expires_ms = (kNow.micros() / 1000) + 10}));
     EXPECT_EQ(key.rows(), 3U);  // The value, its expiry and the summary.
-    key.run(kNow, setting({}));
+    key.run(kNow, crdt::setting("v"));
     EXPECT_EQ(key.rows(), 1U);
     key.run(kNow, crdt::key_remove);
     EXPECT_EQ(key.rows(), 0U);
@@ -236,7 +214,7 @@ TEST(Trim, TouchesNoOtherElements) {
     }
     EXPECT_EQ(key.rows(), 3U);
     key.run(kNow, crdt::key_remove);
-    EXPECT_EQ(content(key.trimmed()), Bytes());
+    EXPECT_EQ(versions::content_of(key.trimmed()), Bytes());
     EXPECT_GE(key.rows(), 3U);
 }
 
@@ -244,8 +222,8 @@ TEST(Trim, TouchesNoOtherElements) {
 TEST(Trim, APlantedBugIsCaught) {
     const base::PlantedBug bug("trim_keeps_what_was_replaced");
     Key key;
-    key.run(kNow, setting({}));
-    key.run(kNow, setting({}));
+    key.run(kNow, crdt::setting("v"));
+    key.run(kNow, crdt::setting("v"));
     EXPECT_GT(key.rows(), 1U);
 }
 #endif

@@ -109,26 +109,20 @@ private:
     void grant(Replica& at) {
         if (!records_[at.origin].finished) {
             const auto amount = static_cast<std::int64_t>(1 + rng_.below(20));
-            at.run([&](const KeyState& state, const Writer& writer) {
-                  return bounded_increment(state, amount, writer);
-              }).value();
+            at.run(bounded_increment, amount).value();
         }
     }
 
     // A region may not know that it was declared dead. It sells on until its lease ends.
     void sell(Replica& at, const Record& record) {
         const auto amount = static_cast<std::int64_t>(1 + rng_.below(8));
-        const auto done = at.run([&](const KeyState& state, const Writer& writer) {
-            return bounded_decrement(state, amount, record.lease, writer);
-        });
+        const auto done = at.run(bounded_decrement, amount, record.lease);
         sold += done.has_value() ? 1 : 0;
     }
 
     void give(Replica& at, const Record& record) {
         const Gift gift{any().origin, static_cast<std::int64_t>(1 + rng_.below(8))};
-        static_cast<void>(at.run([&](const KeyState& state, const Writer& writer) {
-            return bounded_give(state, gift, record.lease, writer);
-        }));
+        static_cast<void>(at.run(bounded_give, gift, record.lease));
     }
 
     void renew(const Replica& at, Record& record) {
@@ -156,9 +150,7 @@ private:
             dead.leased_total = bounded_rights(at.state, from.origin, at.now())->used;
         }
         const std::size_t before = at.log.size();
-        const auto done = at.run([&](const KeyState& state, const Writer& writer) {
-            return bounded_reclaim(state, dead, writer);
-        });
+        const auto done = at.run(bounded_reclaim, dead);
         if (at.log.size() > before) {
             record.reclaims.raise(at.log.back().cell.dot);
             reclaimed += 1;

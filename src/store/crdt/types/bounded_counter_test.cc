@@ -12,30 +12,21 @@ namespace {
 
 using base::Bytes;
 using base::Errc;
-using Answer = base::Result<Outcome<std::int64_t>>;
 
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
 constexpr Lease kAll{kMax, time::kHlcMax};
 
-Answer increment(Replica& at, std::int64_t amount) {
-    return at.run([&](const KeyState& state, const Writer& writer) {
-        return bounded_increment(state, amount, writer);
-    });
+auto increment(Replica& at, std::int64_t amount) {
+    return at.run(bounded_increment, amount);
 }
-Answer decrement(Replica& at, std::int64_t amount, const Lease& lease = kAll) {
-    return at.run([&](const KeyState& state, const Writer& writer) {
-        return bounded_decrement(state, amount, lease, writer);
-    });
+auto decrement(Replica& at, std::int64_t amount, const Lease& lease = kAll) {
+    return at.run(bounded_decrement, amount, lease);
 }
-Answer give(Replica& at, const Replica& to, std::int64_t amount, const Lease& lease = kAll) {
-    return at.run([&](const KeyState& state, const Writer& writer) {
-        return bounded_give(state, {to.origin, amount}, lease, writer);
-    });
+auto give(Replica& at, const Replica& to, std::int64_t amount, const Lease& lease = kAll) {
+    return at.run(bounded_give, Gift{to.origin, amount}, lease);
 }
-Answer reclaim(Replica& at, const DeadOrigin& dead) {
-    return at.run([&](const KeyState& state, const Writer& writer) {
-        return bounded_reclaim(state, dead, writer);
-    });
+auto reclaim(Replica& at, const DeadOrigin& dead) {
+    return at.run(bounded_reclaim, dead);
 }
 std::int64_t value(const Replica& at) {
     return *bounded_value(at.state, at.now());

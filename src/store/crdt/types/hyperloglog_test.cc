@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "crdt/replica_test.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt {
 namespace {
@@ -11,22 +12,15 @@ namespace {
 using base::Bytes;
 
 bool add(Replica& at, const std::vector<Bytes>& elements) {
-    return at
-        .run([&](const KeyState& state, const Writer& writer) {
-            return sketch_add(state, elements, writer);
-        })
-        ->reply;
+    Sketch added;
+    for (const Bytes& element : elements) {
+        added.add(element);
+    }
+    return at.run(sketch_merge, added)->reply;
 }
 
 std::uint64_t count(const Replica& at) {
-    return *sketch_count(at.state, at.now());
-}
-
-void delete_key(Replica& at) {
-    ASSERT_TRUE(at.run([](const KeyState& state, const Writer& writer) {
-                      return base::Result<Outcome<bool>>{
-                          Outcome<bool>{true, clear_key(state, writer)}};
-                  }).has_value());
+    return sketch_of(at.state, at.now())->estimate();
 }
 
 TEST(HyperLogLog, Commands) {
@@ -39,15 +33,9 @@ TEST(HyperLogLog, Commands) {
     EXPECT_FALSE(add(one, {"a"}));
     EXPECT_TRUE(add(one, {"a", "c"}));
     EXPECT_EQ(count(one), 3U);
-    Sketch other;
-    other.add("d");
-    other.add("a");
-    EXPECT_TRUE(one.run([&](const KeyState& state, const Writer& writer) {
-                       return sketch_merge(state, other, writer);
-                   })
-                    ->reply);
+    EXPECT_TRUE(add(one, {"d", "a"}));
     EXPECT_EQ(count(one), 4U);
-    delete_key(one);
+    ASSERT_TRUE(one.run(key_remove));
     EXPECT_EQ(count(one), 0U);
     EXPECT_TRUE(add(one, {"a"}));
     EXPECT_EQ(count(one), 1U);
@@ -63,7 +51,7 @@ TEST(HyperLogLog, EveryRegionCountsForItself) {
     EXPECT_FALSE(add(both[1], {"a"}));
     EXPECT_EQ(both[1].log.size(), 1U);
     EXPECT_TRUE(add(both[1], {"c"}));
-    delete_key(both[0]);
+    ASSERT_TRUE(both[0].run(key_remove));
     sync(both);
     EXPECT_EQ(count(both[0]), 2U);  // "a" and "c", which the deletion did not see.
     EXPECT_EQ(both[0].digest_bytes(), both[1].digest_bytes());
@@ -94,7 +82,7 @@ TEST(HyperLogLog, DamageIsReported) {
     Effect damaged = one.log.back();
     damaged.cell.value = "?";
     one.state.put(damaged);
-    EXPECT_EQ(sketch_count(one.state, one.now()).error().code, base::Errc::kCorrupt);
+    EXPECT_EQ(sketch_of(one.state, one.now()).error().code, base::Errc::kCorrupt);
 }
 
 }  // namespace

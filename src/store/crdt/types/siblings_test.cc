@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "crdt/replica_test.h"
 #include "crdt/types/sibling_values.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt {
 namespace {
@@ -23,15 +24,7 @@ Siblings read(const Replica& at) {
 
 base::Result<Outcome<std::uint64_t>> write(Replica& at, const Bytes& value,
                                            const std::optional<Bytes>& context = {}) {
-    return at.run([&](const KeyState& state, const Writer& writer) {
-        return write_sibling(state, {"key", value, context}, writer);
-    });
-}
-
-base::Result<Outcome<bool>> delete_key(Replica& at) {
-    return at.run([](const KeyState& state, const Writer& writer) {
-        return base::Result<Outcome<bool>>{Outcome<bool>{true, clear_key(state, writer)}};
-    });
+    return at.run(write_sibling, SiblingWrite{"key", value, context});
 }
 
 TEST(Siblings, AContextReplacesWhatItCovers) {
@@ -114,13 +107,13 @@ TEST(Siblings, DeletionClearsWhatWasSeen) {
     std::vector<Replica> both = {Replica(1), Replica(2)};
     ASSERT_TRUE(write(both[0], "a").has_value());
     sync(both);
-    ASSERT_TRUE(delete_key(both[1]).has_value());
+    ASSERT_TRUE(both[1].run(key_remove).has_value());
     ASSERT_TRUE(write(both[0], "b").has_value());
     sync(both);
     for (const Replica& at : both) {
         EXPECT_EQ(read(at).values, Values{"b"});
     }
-    ASSERT_TRUE(delete_key(both[0]).has_value());
+    ASSERT_TRUE(both[0].run(key_remove).has_value());
     sync(both);
     EXPECT_EQ(type_at(both[1].state, both[1].now()), Type::kNone);
     ASSERT_TRUE(write(both[1], "c").has_value());
@@ -132,7 +125,7 @@ TEST(Siblings, CollectionKeepsWhatHidesAValueInALivingCell) {
     std::vector<Replica> both = {Replica(1), Replica(2)};
     ASSERT_TRUE(write(both[0], "seen").has_value());
     sync(both);
-    ASSERT_TRUE(delete_key(both[1]).has_value());
+    ASSERT_TRUE(both[1].run(key_remove).has_value());
     ASSERT_TRUE(write(both[0], "unseen").has_value());
     sync(both);
     EXPECT_EQ(read(both[1]).values, Values{"unseen"});
@@ -151,7 +144,7 @@ std::vector<Replica> with_hidden_value() {
     all[1].pull(all[0]);
     EXPECT_TRUE(write(all[1], "deleted", read(all[1]).context).has_value());
     all[2].pull(all[1]);
-    EXPECT_TRUE(delete_key(all[2]).has_value());
+    EXPECT_TRUE(all[2].run(key_remove).has_value());
     EXPECT_TRUE(write(all[0], "unseen").has_value());
     sync(all);
     return all;

@@ -11,29 +11,11 @@
 namespace distkv::crdt {
 namespace {
 
-auto setting(const base::Bytes& value, StringSet options = {}) {
-    return [=](const KeyState& state, const Writer& writer) {
-        return string_set(state, value, options, writer);
-    };
-}
-auto adding(std::int64_t by) {
-    return [=](const KeyState& state, const Writer& writer) {
-        return string_increment(state, by, writer);
-    };
-}
-auto set_adding(const base::Bytes& member) {
-    return putting(Tag::kMember, member);
-}
-
 std::string shown(const Replica& replica) {
     return string_get(replica.state, replica.now())->value_or("nil");
 }
 
-void exchange(Replica& a, Replica& b) {
-    a.pull(b);
-    b.pull(a);
-    EXPECT_EQ(a.digest_bytes(), b.digest_bytes());
-}
+using StringTest = TwoRegions;
 
 TEST(String, WhatRedisCallsAnInteger) {
     for (const auto* text : {"0", "7", "-1", "9223372036854775807", "-9223372036854775808"}) {
@@ -45,8 +27,7 @@ TEST(String, WhatRedisCallsAnInteger) {
     }
 }
 
-TEST(String, APlainSetOverAPlainRegisterIsOneCell) {
-    Replica a(1);
+TEST_F(StringTest, APlainSetOverAPlainRegisterIsOneCell) {
     ASSERT_TRUE(a.run(setting("x")));
     const auto outcome = a.run(setting("y"));
     ASSERT_EQ(outcome->effects.size(), 1U);
@@ -55,73 +36,62 @@ TEST(String, APlainSetOverAPlainRegisterIsOneCell) {
     EXPECT_EQ(shown(a), "y");
 }
 
-TEST(String, AnIncrementIsTheOwnersAmountAlone) {
-    Replica a(1);
+TEST_F(StringTest, AnIncrementIsTheOwnersAmountAlone) {
     ASSERT_TRUE(a.run(setting("40")));
-    const auto outcome = a.run(adding(2));
+    const auto outcome = a.run(string_increment, 2);
     ASSERT_EQ(outcome->effects.size(), 1U);
     EXPECT_EQ(outcome->effects[0].field, (Field{.tag = Tag::kCount, .owner = a.origin}));
     EXPECT_EQ(outcome->reply, 42);
 }
 
-TEST(String, IncrementsAddToWhateverWins) {
-    Replica a(1);
-    Replica b(2);
+TEST_F(StringTest, IncrementsAddToWhateverWins) {
     ASSERT_TRUE(a.run(setting("10")));
-    exchange(a, b);
-    ASSERT_TRUE(a.run(adding(1)));
-    ASSERT_TRUE(b.run(adding(5)));
-    exchange(a, b);
+    exchange();
+    ASSERT_TRUE(a.run(string_increment, 1));
+    ASSERT_TRUE(b.run(string_increment, 5));
+    exchange();
     EXPECT_EQ(shown(a), "16");
-    ASSERT_TRUE(a.run(setting("100")));  // Takes away what it saw,
-    ASSERT_TRUE(b.run(adding(7)));       // and not what it did not see.
-    exchange(a, b);
+    ASSERT_TRUE(a.run(setting("100")));       // Takes away what it saw,
+    ASSERT_TRUE(b.run(string_increment, 7));  // and not what it did not see.
+    exchange();
     EXPECT_EQ(shown(a), "107");
 }
 
-TEST(String, ADeletedCounterKeepsWhatTheDeletionDidNotSee) {
-    Replica a(1);
-    Replica b(2);
-    ASSERT_TRUE(b.run(adding(30)));
-    exchange(a, b);
+TEST_F(StringTest, ADeletedCounterKeepsWhatTheDeletionDidNotSee) {
+    ASSERT_TRUE(b.run(string_increment, 30));
+    exchange();
     ASSERT_TRUE(a.run(key_remove)->reply);
-    ASSERT_TRUE(b.run(adding(4)));
-    exchange(a, b);
+    ASSERT_TRUE(b.run(string_increment, 4));
+    exchange();
     EXPECT_EQ(shown(a), "4");
 }
 
-TEST(String, BesideATextThatIsNoIntegerAmountsDoNotShow) {
-    Replica a(1);
-    Replica b(2);
+TEST_F(StringTest, BesideATextThatIsNoIntegerAmountsDoNotShow) {
     ASSERT_TRUE(a.run(setting("red")));
-    ASSERT_TRUE(b.run(adding(4)));
-    exchange(a, b);
+    ASSERT_TRUE(b.run(string_increment, 4));
+    exchange();
     EXPECT_EQ(shown(a), "red");
-    EXPECT_EQ(a.run(adding(1)).error().detail, "value is not an integer or out of range");
+    EXPECT_EQ(a.run(string_increment, 1).error().detail, "value is not an integer or out of range");
     ASSERT_TRUE(a.run(setting("1")));
     EXPECT_EQ(shown(a), "1");
 }
 
-TEST(String, SumsThatWouldOverflowAreRefused) {
-    Replica a(1);
+TEST_F(StringTest, SumsThatWouldOverflowAreRefused) {
     ASSERT_TRUE(a.run(setting("9223372036854775800")));
-    EXPECT_EQ(a.run(adding(7))->reply, INT64_MAX);
-    EXPECT_EQ(a.run(adding(1)).error().detail, "increment or decrement would overflow");
-    EXPECT_EQ(a.run(adding(-1))->reply, INT64_MAX - 1);
+    EXPECT_EQ(a.run(string_increment, 7)->reply, INT64_MAX);
+    EXPECT_EQ(a.run(string_increment, 1).error().detail, "increment or decrement would overflow");
+    EXPECT_EQ(a.run(string_increment, -1)->reply, INT64_MAX - 1);
 }
 
-TEST(String, AShareThatWouldOverflowBecomesAValue) {
-    Replica a(1);
+TEST_F(StringTest, AShareThatWouldOverflowBecomesAValue) {
     ASSERT_TRUE(a.run(setting("-9223372036854775808")));
-    EXPECT_EQ(a.run(adding(INT64_MAX))->reply, -1);
-    const auto outcome = a.run(adding(INT64_MAX));
+    EXPECT_EQ(a.run(string_increment, INT64_MAX)->reply, -1);
+    const auto outcome = a.run(string_increment, INT64_MAX);
     EXPECT_EQ(outcome->reply, INT64_MAX - 1);
     EXPECT_EQ(shown(a), std::to_string(INT64_MAX - 1));
 }
 
-TEST(String, TheLastWriterWinsAndALoserIsReported) {
-    Replica a(1);
-    Replica b(2);
+TEST_F(StringTest, TheLastWriterWinsAndALoserIsReported) {
     const auto first = a.run(setting("a"));
     b.wait_ms(1);
     const auto second = b.run(setting("b"));
@@ -136,23 +106,19 @@ TEST(String, TheLastWriterWinsAndALoserIsReported) {
     EXPECT_EQ(shown(a), "b");
 }
 
-TEST(String, ASetOverAnotherTypeDeletesIt) {
-    Replica a(1);
-    Replica b(2);
-    ASSERT_TRUE(a.run(set_adding("m")));
+TEST_F(StringTest, ASetOverAnotherTypeDeletesIt) {
+    ASSERT_TRUE(a.run(putting(Tag::kMember, "m")));
     EXPECT_TRUE(string_get(a.state, a.now()).error().detail.starts_with("WRONGTYPE"));
-    EXPECT_TRUE(a.run(adding(1)).error().detail.starts_with("WRONGTYPE"));
+    EXPECT_TRUE(a.run(string_increment, 1).error().detail.starts_with("WRONGTYPE"));
     ASSERT_TRUE(a.run(setting("x")));
     EXPECT_EQ(shown(a), "x");
-    exchange(a, b);
+    exchange();
     EXPECT_EQ(shown(b), "x");
 }
 
-TEST(String, OfConcurrentTypesTheGreaterShowsAndTheOtherIsReported) {
-    Replica a(1);
-    Replica b(2);
+TEST_F(StringTest, OfConcurrentTypesTheGreaterShowsAndTheOtherIsReported) {
     const auto string = a.run(setting("x"));
-    const auto member = b.run(set_adding("m"));
+    const auto member = b.run(putting(Tag::kMember, "m"));
     const Merged at_a = merge(a.state, member->effects[0]);
     const Merged at_b = merge(b.state, string->effects[0]);
     EXPECT_EQ(type_at(a.state, a.now()), Type::kAddWinsSet);
@@ -164,18 +130,16 @@ TEST(String, OfConcurrentTypesTheGreaterShowsAndTheOtherIsReported) {
     }
 }
 
-TEST(String, OverDeadCellsAnotherTypeJustBegins) {
-    Replica a(1);
-    ASSERT_TRUE(a.run(set_adding("m")));
+TEST_F(StringTest, OverDeadCellsAnotherTypeJustBegins) {
+    ASSERT_TRUE(a.run(putting(Tag::kMember, "m")));
     ASSERT_TRUE(a.run(key_remove)->reply);
     EXPECT_EQ(type_at(a.state, a.now()), Type::kNone);
     EXPECT_FALSE(a.run(key_remove)->reply);
-    EXPECT_EQ(a.run(adding(3))->reply, 3);
+    EXPECT_EQ(a.run(string_increment, 3)->reply, 3);
     EXPECT_EQ(shown(a), "3");
 }
 
-TEST(String, ASetMayBringAnExpiryInOneStep) {
-    Replica a(1);
+TEST_F(StringTest, ASetMayBringAnExpiryInOneStep) {
     const std::uint64_t start = a.now().micros() / 1000;
     const auto expiry = [&] { return expiry_of(a.state, a.now()).at_ms; };
     const auto outcome = a.run(setting("x", {.expires_ms = start + 10}));
@@ -188,13 +152,12 @@ TEST(String, ASetMayBringAnExpiryInOneStep) {
     EXPECT_EQ(shown(a), "nil");
     ASSERT_TRUE(a.run(setting("z", {.expires_ms = start + 20})));
     EXPECT_EQ(expiry(), start + 20);
-    ASSERT_TRUE(a.run(set_adding("m")).error().detail.starts_with("WRONGTYPE"));
+    ASSERT_TRUE(a.run(putting(Tag::kMember, "m")).error().detail.starts_with("WRONGTYPE"));
     ASSERT_TRUE(a.run(setting("w")));
     EXPECT_EQ(expiry(), std::nullopt);
 }
 
-TEST(String, ASetWithAnExpiryThatHasComeDeletes) {
-    Replica a(1);
+TEST_F(StringTest, ASetWithAnExpiryThatHasComeDeletes) {
     const std::uint64_t start = a.now().micros() / 1000;
     EXPECT_TRUE(a.run(setting("x", {.expires_ms = start}))->effects.empty());
     ASSERT_TRUE(a.run(setting("x")));
@@ -206,10 +169,8 @@ TEST(String, OverAnotherTypeAnExpiryIsBroughtOrKept) {
     for (const bool brings : {true, false}) {
         Replica a(1);
         const std::uint64_t then = (a.now().micros() / 1000) + 10;
-        ASSERT_TRUE(a.run(set_adding("m")));
-        ASSERT_TRUE(a.run([&](const KeyState& state, const Writer& writer) {
-            return expire_at(state, then, writer);
-        }));
+        ASSERT_TRUE(a.run(putting(Tag::kMember, "m")));
+        ASSERT_TRUE(a.run(expire_at, then));
         const StringSet options =
             brings ? StringSet{.expires_ms = then + 1} : StringSet{.keeps_ttl = true};
         ASSERT_TRUE(a.run(setting("x", options)));
@@ -220,8 +181,7 @@ TEST(String, OverAnotherTypeAnExpiryIsBroughtOrKept) {
     }
 }
 
-TEST(String, TooLongAValueIsRefused) {
-    Replica a(1);
+TEST_F(StringTest, TooLongAValueIsRefused) {
     const auto refused = a.run(setting(base::Bytes(base::limits::kValueBytesMax + 1, 'x')));
     EXPECT_EQ(refused.error(),
               (base::Error{base::Errc::kInvalid, "a value of 16777217 bytes, at most 16777216"}));
@@ -234,7 +194,7 @@ TEST(String, AMillionIncrementsStaySmall) {
     }
     for (int i = 0; i < 1'000'000; ++i) {
         Replica& region = regions[static_cast<std::size_t>(i % 3)];
-        const Effect effect = region.run(adding(1))->effects[0];
+        const Effect effect = region.run(string_increment, 1)->effects[0];
         region.log.clear();
         for (Replica& other : regions) {
             if (i % 1000 < 3) {
