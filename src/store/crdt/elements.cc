@@ -17,14 +17,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-Result<void> check_count(std::size_t elements) {
-    if (elements > base::limits::kCommandElementsMax) {
-        return fail(Errc::kInvalid, fmt::format("{} elements in one command, at most {}", elements,
-                                                base::limits::kCommandElementsMax));
-    }
-    return {};
-}
-
 Result<void> check_value(ByteView value) {
     if (value.size() > base::limits::kValueBytesMax) {
         return fail(Errc::kInvalid, fmt::format("a value of {} bytes, at most {}", value.size(),

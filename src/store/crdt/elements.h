@@ -14,8 +14,7 @@
 
 namespace distkv::crdt {
 
-// These fail with kInvalid, and name the limit.
-base::Result<void> check_count(std::size_t elements);
+// Fails with kInvalid, and names the limit.
 base::Result<void> check_value(base::ByteView value);
 
 // Replaces all that the writer sees, increments included. An element that shows is written again: a

@@ -33,48 +33,27 @@ Result<Sketch> own_of(const KeyState& state, const Writer& writer) {
     return Sketch{};
 }
 
-template <class Raise>  // Given a sketch, raises it and says whether it changed.
-Result<Outcome<bool>> raise(const KeyState& state, const Writer& writer, Raise raise_sketch) {
-    using Answer = Result<Outcome<bool>>;
-    return on_typed(state, writer, Type::kHyperLogLog, [&](const KeyState& visible) -> Answer {
-        const bool exists = TRY(exists_as(visible, Type::kHyperLogLog, writer.now));
-        Sketch own = TRY(own_of(visible, writer));
-        Sketch all = TRY(joined(visible));
-        Outcome<bool> outcome{.reply = raise_sketch(all) || !exists};
-        if (raise_sketch(own) || !exists) {
-            outcome.effects.push_back(
-                {{Tag::kSketch, {}, writer.dot.origin},
-                 {.dot = writer.dot, .kind = Kind::kValue, .value = own.encode()}});
-        }
-        return outcome;
-    });
-}
-
 }  // namespace
 
 Result<Sketch> sketch_of(const KeyState& state, time::Hlc now) {
     return TRY(exists_as(state, Type::kHyperLogLog, now)) ? joined(state) : Sketch{};
 }
 
-Result<std::uint64_t> sketch_count(const KeyState& state, time::Hlc now) {
-    return TRY(sketch_of(state, now)).estimate();
-}
-
-Result<Outcome<bool>> sketch_add(const KeyState& state, std::span<const base::Bytes> elements,
-                                 const Writer& writer) {
-    TRY(check_count(elements.size()));
-    return raise(state, writer, [&](Sketch& sketch) {
-        bool changed = false;
-        for (const base::Bytes& element : elements) {
-            changed = sketch.add(element) || changed;
-        }
-        return changed;
-    });
-}
-
 Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,
                                    const Writer& writer) {
-    return raise(state, writer, [&](Sketch& sketch) { return sketch.join(other); });
+    using Answer = Result<Outcome<bool>>;
+    return on_typed(state, writer, Type::kHyperLogLog, [&](const KeyState& visible) -> Answer {
+        const bool exists = TRY(exists_as(visible, Type::kHyperLogLog, writer.now));
+        Sketch own = TRY(own_of(visible, writer));
+        Sketch all = TRY(joined(visible));
+        Outcome<bool> outcome{.reply = all.join(other) || !exists};
+        if (own.join(other) || !exists) {
+            outcome.effects.push_back(
+                {{Tag::kSketch, {}, writer.dot.origin},
+                 {.dot = writer.dot, .kind = Kind::kValue, .value = own.encode()}});
+        }
+        return outcome;
+    });
 }
 
 }  // namespace distkv::crdt

@@ -6,22 +6,15 @@
 // itself, so a concurrent deletion wins over adding that again.
 #pragma once
 
-#include <cstdint>
-#include <span>
-
 #include "crdt/types/sketch.h"
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
 
-base::Result<std::uint64_t> sketch_count(const KeyState& state, time::Hlc now);
-
 // To count several keys, join their sketches. Returns an empty one if there is no such key.
 base::Result<Sketch> sketch_of(const KeyState& state, time::Hlc now);
 
 // Reply: whether the estimate may have changed, or the key is new.
-base::Result<Outcome<bool>> sketch_add(const KeyState& state, std::span<const base::Bytes> elements,
-                                       const Writer& writer);
 base::Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,
                                          const Writer& writer);
 
