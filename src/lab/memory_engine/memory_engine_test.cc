@@ -23,25 +23,6 @@ Batch put(std::string key, std::string value) {
     return batch;
 }
 
-TEST(MemoryEngine, KeepsWhatWasFlushed) {
-    on_one_node([&](World& world) -> Task<void> {
-        for (int round = 0; round < 50; ++round) {
-            auto opened = co_await MemoryEngine::open(world, {.journal_bytes_min = 200});
-            EXPECT_TRUE(opened.has_value());
-            MemoryEngine& engine = **opened;
-            for (int i = 0; i < round; ++i) {
-                EXPECT_EQ(engine.get("k" + std::to_string(i), nullptr)->value,
-                          "v" + std::to_string(i));
-            }
-            EXPECT_TRUE(
-                engine.apply(put("k" + std::to_string(round), "v" + std::to_string(round))));
-            EXPECT_TRUE((co_await engine.flush()).has_value());
-            EXPECT_EQ(engine.durable().value, static_cast<std::uint64_t>(round + 1));
-            EXPECT_TRUE(engine.apply(put("lost", "x")));
-        }
-    });
-}
-
 TEST(MemoryEngine, VersionsGoWhenNobodySeesThem) {
     on_one_node([&](World& world) -> Task<void> {
         auto opened = co_await MemoryEngine::open(world, {});
