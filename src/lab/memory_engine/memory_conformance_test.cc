@@ -1,6 +1,4 @@
 // Runs the conformance suite on the memory engine, on a simulated machine that crashes.
-#include <functional>
-
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -16,6 +14,7 @@ namespace {
 
 using base::Result;
 using storage::conformance::Ledger;
+using storage::conformance::run_seeds;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -88,66 +87,45 @@ private:
 
 struct Troubles {
     int crashes = 0;
-    sim::Weather weather = sim::Weather::calm();
+    bool disk_fails = false;  // Writes and syncs fail now and then.
     std::size_t steps = 300;
     bool late = false;  // Puts the late-writing engine in front.
 };
 
-Task<void> for_ever(World& world) {
-    co_await world.sleep_for(1h);
-}
-
-using LifeOf = std::function<Task<void>(World& world, storage::conformance::Stores& stores,
-                                        std::size_t steps)>;
-
 // Runs each life until it crashes. The life after the last crash runs for a while.
-void run(std::uint64_t seed, Troubles troubles, const LifeOf& live,
-         const std::vector<std::string>& problems) {
+template <class AnyLedger>
+AnyLedger run(AnyLedger ledger, const Troubles& troubles) {
+    const std::uint64_t seed = ledger.seed;
     MemoryStores stores(seed, troubles.late);
+    sim::Weather weather = sim::Weather::calm();
+    if (troubles.disk_fails) {
+        weather.disk_write_error_ppm = 100'000;
+        weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
+    }
     // Small sectors, so that a write is often torn between two batches.
-    troubles.weather.sector_bytes = std::size_t{1} << base::Rng(seed).fork("sectors").between(5, 9);
+    weather.sector_bytes = std::size_t{1} << base::Rng(seed).fork("sectors").between(5, 9);
     int lives_left = troubles.crashes;
     sim::Planet planet({.seed = seed,
                         .sites = {{"here", {0, 0}}},
                         .length = 1000s,
-                        .weather = troubles.weather,
+                        .weather = weather,
                         .reactors_per_node = 1},
                        [&](World& world) -> Task<void> {
                            const std::size_t steps =
                                lives_left-- > 0 ? std::size_t{1} << 30 : troubles.steps;
-                           co_await live(world, stores, steps);
-                           co_await for_ever(world);
+                           co_await live(world, stores, ledger, steps);
+                           co_await world.sleep_for(1h);
                        });
     Crasher crasher(planet, seed, troubles.crashes);
     crasher.next();
-    planet.run([&] { return !problems.empty(); });
-}
-
-void run(Ledger& ledger, const Troubles& troubles) {
-    ledger.faults = troubles.weather.disk_write_error_ppm > 0;
-    run(
-        ledger.seed, troubles,
-        [&](World& world, storage::conformance::Stores& stores, std::size_t steps) -> Task<void> {
-            co_await storage::conformance::live(world, stores, ledger, steps);
-        },
-        ledger.problems);
-}
-
-// Adds the ledger's counts of operations to `sum`.
-void add(std::map<std::string, std::uint64_t>& sum, const Ledger& ledger) {
-    for (const auto& [what, times] : ledger.done) {
-        sum[what] += times;
-    }
+    planet.run([&] { return !ledger.problems.empty(); });
+    return ledger;
 }
 
 TEST(MemoryEngineConformance, RandomOperationsMatchTheModel) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 0; seed < base::seeds_here(100); ++seed) {
-        Ledger ledger{.seed = seed};
-        run(ledger, {.steps = 600});
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        add(done, ledger);
-    }
+    auto done = run_seeds(0, base::seeds_here(100), [](std::uint64_t seed) {
+        return run(Ledger{.seed = seed}, {.steps = 600});
+    });
     for (const char* what :
          {"applied", "stalled", "got", "get would block", "cursor would block", "compared", "walks",
           "flushed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
@@ -156,53 +134,37 @@ TEST(MemoryEngineConformance, RandomOperationsMatchTheModel) {
 }
 
 TEST(MemoryEngineConformance, CrashesGoBackToAFlushedPrefix) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 1000; seed < 1000 + base::seeds_here(500); ++seed) {
-        Ledger ledger{.seed = seed};
-        run(ledger, {.crashes = 3, .steps = 100});
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        ASSERT_GE(ledger.done["opened"], 3U);
-        add(done, ledger);
-    }
+    auto done = run_seeds(1000, base::seeds_here(500), [](std::uint64_t seed) {
+        Ledger ledger = run(Ledger{.seed = seed}, {.crashes = 3, .steps = 100});
+        EXPECT_GE(ledger.done["opened"], 3U);
+        return ledger;
+    });
     EXPECT_GT(done["batches lost"], 300U / base::kSlowness);
     EXPECT_GT(done["nothing lost"], 100U / base::kSlowness);
 }
 
 // Writes and syncs fail now and then, and the power fails too.
 TEST(MemoryEngineConformance, ADiskThatFailsCostsNothingAcknowledged) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 2000; seed < 2000 + base::seeds_here(200); ++seed) {
-        Ledger ledger{.seed = seed};
-        Troubles troubles{.crashes = 3, .steps = 100};
-        troubles.weather.disk_write_error_ppm = 100'000;
-        troubles.weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
-        run(ledger, troubles);
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        add(done, ledger);
-    }
+    auto done = run_seeds(2000, base::seeds_here(200), [](std::uint64_t seed) {
+        return run(Ledger{.seed = seed, .faults = true},
+                   {.crashes = 3, .disk_fails = true, .steps = 100});
+    });
     EXPECT_GT(done["flush failed"], 200U / base::kSlowness);
     EXPECT_GT(done["flushed"], 200U / base::kSlowness);
 }
 
 TEST(MemoryEngineConformance, TheLargestValues) {
-    Ledger ledger{.seed = 7, .large_values_every = 10};
-    run(ledger, {.crashes = 1, .steps = 60});
+    const Ledger ledger =
+        run(Ledger{.seed = 7, .large_values_every = 10}, {.crashes = 1, .steps = 60});
     ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
 }
 
 TEST(LateEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 3000; seed < 3000 + base::seeds_here(400); ++seed) {
-        Ledger ledger{.seed = seed};
-        Troubles troubles{.crashes = static_cast<int>(seed % 4), .late = true};
-        if (seed % 3 == 0) {
-            troubles.weather.disk_write_error_ppm = 100'000;
-            troubles.weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
-        }
-        run(ledger, troubles);
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        add(done, ledger);
-    }
+    auto done = run_seeds(3000, base::seeds_here(400), [](std::uint64_t seed) {
+        const bool fails = seed % 3 == 0;
+        return run(Ledger{.seed = seed, .faults = fails},
+                   {.crashes = static_cast<int>(seed % 4), .disk_fails = fails, .late = true});
+    });
     for (const char* what :
          {"stalled", "get would block", "first would block", "cursor would block", "walks",
           "flushed", "flush failed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
@@ -212,30 +174,14 @@ TEST(LateEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
 
 // ---- the versioned store on this engine
 
-void run(storage::versions::Ledger& ledger, const Troubles& troubles) {
-    run(
-        ledger.seed, troubles,
-        [&](World& world, storage::conformance::Stores& stores, std::size_t steps) -> Task<void> {
-            co_await storage::versions::live(world, stores, ledger, steps);
-        },
-        ledger.problems);
-}
-
 storage::versions::Ledger versions(std::uint64_t seed, bool late = false) {
     storage::versions::Ledger ledger{.seed = seed, .plan = storage::versions::make_plan(seed, 150)};
-    run(ledger, {.crashes = seed % 3 == 0 ? 0 : 2, .steps = 250, .late = late});
-    return ledger;
+    return run(std::move(ledger), {.crashes = seed % 3 == 0 ? 0 : 2, .steps = 250, .late = late});
 }
 
 TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 0; seed < base::seeds_here(500); ++seed) {
-        const storage::versions::Ledger ledger = versions(seed, seed % 2 == 1);
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        for (const auto& [what, times] : ledger.done) {
-            done[what] += times;
-        }
-    }
+    auto done = run_seeds(0, base::seeds_here(500),
+                          [](std::uint64_t seed) { return versions(seed, seed % 2 == 1); });
     for (const char* what :
          {"applied", "applied, something dropped", "arrivals lost", "would block", "flushed",
           "collected a part", "collected all", "versions collected", "keys checked", "tier checked",
@@ -259,9 +205,8 @@ TEST(VersionsInMemory, SeedsThatFoundBugs) {
 bool is_caught(std::string_view bug, bool late = false) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 1000; seed < 1500; ++seed) {
-        Ledger ledger{.seed = seed};
-        run(ledger, {.crashes = 3, .steps = 100, .late = late});
-        if (!ledger.problems.empty()) {
+        if (!run(Ledger{.seed = seed}, {.crashes = 3, .steps = 100, .late = late})
+                 .problems.empty()) {
             return true;
         }
     }

@@ -1,12 +1,10 @@
 #include "rocks_engine/info_log.h"
 
 #include <fstream>
-#include <memory>
 #include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
-#include <rocksdb/file_system.h>
 
 #include "rocks_engine/rocks_stores_test.h"
 
@@ -24,35 +22,6 @@ TEST(InfoLog, KeepsWarningsAndNothingLess) {
     EXPECT_FALSE(logged.str().contains("all is well"));
 }
 
-// Files can be made, but nothing can be written to them.
-class FileSystemWithoutBlocks : public rocksdb::FileSystemWrapper {
-public:
-    FileSystemWithoutBlocks() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
-
-    const char* Name() const override { return "FileSystemWithoutBlocks"; }
-    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
-                                      std::unique_ptr<rocksdb::FSWritableFile>* result,
-                                      rocksdb::IODebugContext* context) override {
-        const auto status = FileSystemWrapper::NewWritableFile(name, options, result, context);
-        if (status.ok()) {
-            *result = std::make_unique<File>(std::move(*result));
-        }
-        return status;
-    }
-
-private:
-    struct File : rocksdb::FSWritableFileOwnerWrapper {
-        using FSWritableFileOwnerWrapper::Append;
-        using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
-
-        rocksdb::IOStatus Append(const rocksdb::Slice& /*data*/,
-                                 const rocksdb::IOOptions& /*options*/,
-                                 rocksdb::IODebugContext* /*context*/) override {
-            return rocksdb::IOStatus::NoSpace("the test's disk is full");
-        }
-    };
-};
-
 // RocksDB's own logger failed an assertion here.
 TEST(InfoLog, OpeningOnAFullDiskIsRefusedAndLosesNothing) {
     const TemporaryDirectory root;
@@ -64,8 +33,8 @@ TEST(InfoLog, OpeningOnAFullDiskIsRefusedAndLosesNothing) {
         EXPECT_TRUE(engine->apply(batch));
         EXPECT_TRUE(co_await engine->flush());
     });
-    const std::unique_ptr<rocksdb::Env> env =
-        rocksdb::NewCompositeEnv(std::make_shared<FileSystemWithoutBlocks>());
+    // Files can be made, but nothing can be written to them.
+    const auto env = env_with({.append = [](auto&, auto) { return false; }});
     on_one_node([&](world::World& world) -> world::Task<void> {
         const auto opened = co_await open_on(world, options, env.get());
         EXPECT_TRUE(!opened && opened.error().code == base::Errc::kFull);

@@ -13,8 +13,6 @@
 #include <new>
 
 #include <gtest/gtest.h>
-#include <rocksdb/env.h>
-#include <rocksdb/file_system.h>
 
 #include "base/check.h"
 #include "base/mutant.h"
@@ -27,30 +25,25 @@ namespace distkv::rocks_engine {
 namespace {
 
 using storage::conformance::Ledger;
+using storage::conformance::run_seeds;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-void run(Ledger& ledger, const std::string& root, std::size_t steps, int lives) {
-    RocksStores stores(root, ledger.seed);
+template <class AnyLedger>
+AnyLedger run(AnyLedger ledger, std::size_t steps, int lives, const TemporaryDirectory& root = {}) {
+    RocksStores stores(root.path(), ledger.seed);
     on_one_node([&](World& world) -> Task<void> {
         for (int i = 0; i < lives && ledger.problems.empty(); ++i) {
-            co_await storage::conformance::live(world, stores, ledger, steps);
+            co_await live(world, stores, ledger, steps);
         }
     });
+    return ledger;
 }
 
 TEST(RocksConformance, RandomOperationsMatchTheModel) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 0; seed < base::seeds_here(40); ++seed) {
-        const TemporaryDirectory directory;
-        Ledger ledger{.seed = seed};
-        run(ledger, directory.path(), 300, 2);
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        for (const auto& [what, times] : ledger.done) {
-            done[what] += times;
-        }
-    }
+    auto done = run_seeds(0, base::seeds_here(40),
+                          [](std::uint64_t seed) { return run(Ledger{.seed = seed}, 300, 2); });
     for (const char* what : {"applied", "got", "get would block", "cursor would block", "compared",
                              "walks", "flushed", "compacted", "checkpoints", "batches lost"}) {
         EXPECT_GT(done[what], 3U) << what;
@@ -59,31 +52,18 @@ TEST(RocksConformance, RandomOperationsMatchTheModel) {
 
 // Adjacent values exceed the cache. This once made every second seed hang.
 TEST(RocksConformance, TheLargestValues) {
-    for (std::uint64_t seed = 0; seed < base::seeds_here(12); ++seed) {
-        const TemporaryDirectory directory;
-        Ledger ledger{.seed = seed, .large_values_every = 10};
-        run(ledger, directory.path(), 60, 2);
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-    }
+    run_seeds(0, base::seeds_here(12), [](std::uint64_t seed) {
+        return run(Ledger{.seed = seed, .large_values_every = 10}, 60, 2);
+    });
 }
 
 // Tests the versioned store on RocksDB. It is sometimes reopened without a flush, and so falls back
 // to what RocksDB had flushed by itself.
 TEST(VersionsOnRocks, MatchTheModel) {
-    std::map<std::string, std::uint64_t> done;
-    for (std::uint64_t seed = 0; seed < base::seeds_here(60); ++seed) {
-        const TemporaryDirectory directory;
-        RocksStores stores(directory.path(), seed);
-        storage::versions::Ledger ledger{.seed = seed,
-                                         .plan = storage::versions::make_plan(seed, 400)};
-        on_one_node([&](World& world) -> Task<void> {
-            co_await storage::versions::live(world, stores, ledger, 1200);
-        });
-        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
-        for (const auto& [what, times] : ledger.done) {
-            done[what] += times;
-        }
-    }
+    auto done = run_seeds(0, base::seeds_here(60), [](std::uint64_t seed) {
+        namespace versions = storage::versions;
+        return run(versions::Ledger{.seed = seed, .plan = versions::make_plan(seed, 400)}, 1200, 1);
+    });
     for (const char* what : {"applied", "arrivals lost", "would block", "versions collected",
                              "pasts checked", "scans", "sums checked"}) {
         EXPECT_GT(done[what], 5U) << what;
@@ -91,61 +71,6 @@ TEST(VersionsOnRocks, MatchTheModel) {
 }
 
 // ---- crashes
-
-// Kills this process when so many bytes have been appended to files.
-class DeadlyFileSystem : public rocksdb::FileSystemWrapper {
-public:
-    explicit DeadlyFileSystem(std::int64_t bytes_left)
-        : FileSystemWrapper(rocksdb::FileSystem::Default()), bytes_left_(bytes_left) {}
-
-    const char* Name() const override { return "DeadlyFileSystem"; }
-
-    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
-                                      std::unique_ptr<rocksdb::FSWritableFile>* result,
-                                      rocksdb::IODebugContext* context) override {
-        const auto status = FileSystemWrapper::NewWritableFile(name, options, result, context);
-        if (status.ok()) {
-            *result = std::make_unique<DeadlyFile>(std::move(*result), bytes_left_);
-        }
-        return status;
-    }
-
-private:
-    class DeadlyFile : public rocksdb::FSWritableFileOwnerWrapper {
-    public:
-        DeadlyFile(std::unique_ptr<rocksdb::FSWritableFile> file,
-                   std::atomic<std::int64_t>& bytes_left)
-            : FSWritableFileOwnerWrapper(std::move(file)), bytes_left_(bytes_left) {}
-
-        rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
-                                 rocksdb::IODebugContext* context) override {
-            die_within(data, options, context);
-            return FSWritableFileOwnerWrapper::Append(data, options, context);
-        }
-        rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
-                                 const rocksdb::DataVerificationInfo& verification,
-                                 rocksdb::IODebugContext* context) override {
-            die_within(data, options, context);
-            return FSWritableFileOwnerWrapper::Append(data, options, verification, context);
-        }
-
-    private:
-        void die_within(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
-                        rocksdb::IODebugContext* context) {
-            const auto size = static_cast<std::int64_t>(data.size());
-            const std::int64_t left = bytes_left_.fetch_sub(size);
-            if (left >= 0 && left < size) {
-                const rocksdb::Slice first(data.data(), static_cast<std::size_t>(left));
-                static_cast<void>(FSWritableFileOwnerWrapper::Append(first, options, context));
-                kill(getpid(), SIGKILL);
-            }
-        }
-
-        std::atomic<std::int64_t>& bytes_left_;
-    };
-
-    std::atomic<std::int64_t> bytes_left_;
-};
 
 // The writer's reports to the judge, in shared memory.
 struct Told {
@@ -160,9 +85,18 @@ void write_until_killed(std::uint64_t seed, const std::string& root, Told& told)
     base::Rng rng = base::Rng(seed).fork("crash");
     const bool in_a_write = rng.chance(600'000);
     const std::size_t steps = in_a_write ? 100'000 : 1 + rng.below(150);
-    const auto files = std::make_shared<DeadlyFileSystem>(in_a_write ? rng.between(0, 60'000)
-                                                                     : std::int64_t{1} << 40);
-    const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+    std::atomic<std::int64_t> bytes_left =
+        in_a_write ? rng.between(0, 60'000) : std::int64_t{1} << 40;
+    // Kills this process when so many bytes have been appended to files.
+    const auto env = env_with({.append = [&](rocksdb::FSWritableFile& file, rocksdb::Slice data) {
+        const std::int64_t left = bytes_left.fetch_sub(static_cast<std::int64_t>(data.size()));
+        if (left >= 0 && std::cmp_less(left, data.size())) {
+            static_cast<void>(
+                file.Append({data.data(), static_cast<std::size_t>(left)}, {}, nullptr));
+            kill(getpid(), SIGKILL);
+        }
+        return true;
+    }});
     RocksStores stores(root, seed, env.get());
     // A requested flush ends between two of our batches. RocksDB's own flush may end anywhere.
     Ledger ledger{.seed = seed, .undisturbed = in_a_write && rng.chance(700'000)};
@@ -183,12 +117,12 @@ void write_until_killed(std::uint64_t seed, const std::string& root, Told& told)
 }
 
 // Runs in a child process, and does not return.
-void judge(std::uint64_t seed, const std::string& root, const Told& told) {
+void judge(std::uint64_t seed, const TemporaryDirectory& root, const Told& told) {
     Ledger ledger{.seed = seed, .life = 1'000'000, .floor = told.floor};
     for (std::uint64_t i = 0; i < told.applied; ++i) {
         ledger.lives.push_back(told.lives[i]);
     }
-    run(ledger, root, 20, 1);
+    ledger = run(std::move(ledger), 20, 1, root);
     if (!ledger.problems.empty()) {
         std::printf("%s\n", ledger.problems.front().c_str());
         std::fflush(stdout);
@@ -216,7 +150,7 @@ bool crash_once(std::uint64_t seed) {
     const int killed = in_a_child([&] { write_until_killed(seed, directory.path(), told); });
     bool well = WIFSIGNALED(killed) && WTERMSIG(killed) == SIGKILL;
     if (well) {
-        const int judged = in_a_child([&] { judge(seed, directory.path(), told); });
+        const int judged = in_a_child([&] { judge(seed, directory, told); });
         well = WIFEXITED(judged) && WEXITSTATUS(judged) == 0;
     }
     if (!well) {

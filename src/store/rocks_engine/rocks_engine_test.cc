@@ -8,8 +8,6 @@
 #include <vector>
 
 #include <gtest/gtest.h>
-#include <rocksdb/env.h>
-#include <rocksdb/file_system.h>
 #include <rocksdb/perf_context.h>
 
 #include "base/slowness.h"
@@ -73,7 +71,25 @@ std::vector<std::filesystem::path> files_of(const std::string& directory) {
     return files;
 }
 
-TEST(RocksEngine, RefusesOptionsThatCannotWork) {
+class RocksEngine : public testing::Test {
+protected:
+    // Opens a small store in `directory`. No file can be made there while `full` is set.
+    void with_engine(const std::function<Task<void>(World&, Engine&)>& story) const {
+        on_one_node([&](World& world) -> Task<void> {
+            const auto engine =
+                (co_await open_on(world, small_options(directory), env.get())).value();
+            co_await story(world, *engine);
+        });
+    }
+
+    const TemporaryDirectory root;
+    const std::string directory = root.path() + "/store";
+    std::atomic<bool> full = false;
+    const std::unique_ptr<rocksdb::Env> env = env_with({.create = [this] { return !full; }});
+};
+using LateOnRocks = RocksEngine;
+
+TEST_F(RocksEngine, RefusesOptionsThatCannotWork) {
     on_one_node([](World& world) -> Task<void> {
         RocksOptions relative = small_options("store");
         EXPECT_EQ((co_await open(world, relative)).error().code, Errc::kInvalid);
@@ -83,40 +99,36 @@ TEST(RocksEngine, RefusesOptionsThatCannotWork) {
     });
 }
 
-TEST(RocksEngine, AHeldDatabaseIsNotDamaged) {
-    const TemporaryDirectory root;
+TEST_F(RocksEngine, AHeldDatabaseIsNotDamaged) {
     on_one_node([&](World& world) -> Task<void> {
-        auto first = co_await open(world, small_options(root.path() + "/store"));
+        auto first = co_await open(world, small_options(directory));
         EXPECT_TRUE(first.has_value());
-        const auto second = co_await open(world, small_options(root.path() + "/store"));
+        const auto second = co_await open(world, small_options(directory));
         EXPECT_EQ(second.error().code, Errc::kRetry) << second.error().detail;
     });
 }
 
-TEST(RocksEngine, NobodyStepsOverRemovedRowsBehindTheRange) {
-    const TemporaryDirectory root;
-    on_one_node([&](World& world) -> Task<void> {
-        auto engine = co_await open(world, small_options(root.path() + "/store"));
+TEST_F(RocksEngine, NobodyStepsOverRemovedRowsBehindTheRange) {
+    with_engine([&](World&, Engine& engine) -> Task<void> {
         Batch batch = put(key(100), "stays");
         for (int i = 1; i < 100; ++i) {
             batch.remove(key(i));
         }
-        EXPECT_TRUE((*engine)->apply(batch).has_value());
+        EXPECT_TRUE(engine.apply(batch).has_value());
         rocksdb::SetPerfLevel(rocksdb::kEnableCount);
         rocksdb::get_perf_context()->Reset();
-        EXPECT_EQ((*engine)->first(key(0), key(2))->presence, Presence::kAbsent);
+        EXPECT_EQ(engine.first(key(0), key(2))->presence, Presence::kAbsent);
         EXPECT_EQ(rocksdb::get_perf_context()->internal_delete_skipped_count, 1U);
         std::vector<storage::Range> ranges{{key(0), key(2)}};
-        EXPECT_TRUE((co_await (*engine)->prefetch_ranges(ranges, 1000, nullptr)).has_value());
+        EXPECT_TRUE((co_await engine.prefetch_ranges(ranges, 1000, nullptr)).has_value());
         EXPECT_EQ(rocksdb::get_perf_context()->internal_delete_skipped_count, 2U);
-        EXPECT_EQ((*engine)->first(key(0), key(101))->value, "stays");
+        EXPECT_EQ(engine.first(key(0), key(101))->value, "stays");
     });
 }
 
-TEST(RocksEngine, TheRowsOfARemovedRangeLeaveTheMemory) {
-    const TemporaryDirectory root;
+TEST_F(RocksEngine, TheRowsOfARemovedRangeLeaveTheMemory) {
     on_one_node([&](World& world) -> Task<void> {
-        auto engine = co_await open(world, {.directory = root.path() + "/store"});
+        auto engine = co_await open(world, {.directory = directory});
         Batch batch;
         for (int i = 1; i < 2000; ++i) {
             batch.put(key(i), "goes");
@@ -130,9 +142,7 @@ TEST(RocksEngine, TheRowsOfARemovedRangeLeaveTheMemory) {
     });
 }
 
-TEST(RocksEngine, ToolsTellWhatIsThere) {
-    const TemporaryDirectory root;
-    const std::string directory = root.path() + "/store";
+TEST_F(RocksEngine, ToolsTellWhatIsThere) {
     EXPECT_EQ(describe(directory).error().code, Errc::kNotFound);
     make_store(directory);
     EXPECT_TRUE(verify(directory).empty());
@@ -195,8 +205,7 @@ private:
     }
 };
 
-TEST(RocksEngine, ADamagedDirectoryIsNamedAndNeverCrashes) {
-    const TemporaryDirectory root;
+TEST_F(RocksEngine, ADamagedDirectoryIsNamedAndNeverCrashes) {
     const std::string original = root.path() + "/original";
     make_store(original, true);
     std::set<std::string> kinds;
@@ -224,9 +233,7 @@ TEST(RocksEngine, ADamagedDirectoryIsNamedAndNeverCrashes) {
 
 // RocksDB reads the end of a table when it opens. Damage there keeps the whole database from
 // opening, and the error must still name the table.
-TEST(RocksEngine, DamageAtTheEndOfATableIsNamed) {
-    const TemporaryDirectory root;
-    const std::string directory = root.path() + "/store";
+TEST_F(RocksEngine, DamageAtTheEndOfATableIsNamed) {
     make_store(directory, true);
     const auto files = files_of(directory);
     const auto table = std::ranges::find_if(
@@ -251,9 +258,7 @@ TEST(RocksEngine, DamageAtTheEndOfATableIsNamed) {
     EXPECT_TRUE(verify(directory).empty());
 }
 
-TEST(RocksEngine, WithoutCurrentNothingIsBegunAnew) {
-    const TemporaryDirectory root;
-    const std::string directory = root.path() + "/store";
+TEST_F(RocksEngine, WithoutCurrentNothingIsBegunAnew) {
     make_store(directory);
     std::filesystem::remove(directory + "/CURRENT");
     const auto before = files_of(directory);
@@ -265,25 +270,6 @@ TEST(RocksEngine, WithoutCurrentNothingIsBegunAnew) {
 
 // ---- a full disk
 
-class FullFileSystem : public rocksdb::FileSystemWrapper {
-public:
-    explicit FullFileSystem(const std::atomic<bool>& full)
-        : FileSystemWrapper(rocksdb::FileSystem::Default()), full_(full) {}
-
-    const char* Name() const override { return "FullFileSystem"; }
-    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
-                                      std::unique_ptr<rocksdb::FSWritableFile>* result,
-                                      rocksdb::IODebugContext* context) override {
-        if (full_) {
-            return rocksdb::IOStatus::NoSpace("the test's disk is full");
-        }
-        return FileSystemWrapper::NewWritableFile(name, options, result, context);
-    }
-
-private:
-    const std::atomic<bool>& full_;
-};
-
 // Writes until the engine refuses, and returns the error.
 base::Error refusal(Engine& engine) {
     for (int i = 0;; ++i) {
@@ -294,15 +280,8 @@ base::Error refusal(Engine& engine) {
     }
 }
 
-TEST(RocksEngine, AFullDiskIsToldAndRecoversWithSpace) {
-    const TemporaryDirectory root;
-    std::atomic<bool> full = false;
-    const std::unique_ptr<rocksdb::Env> env =
-        rocksdb::NewCompositeEnv(std::make_shared<FullFileSystem>(full));
-    on_one_node([&](World& world) -> Task<void> {
-        auto opened = co_await open_on(world, small_options(root.path() + "/store"), env.get());
-        EXPECT_TRUE(opened.has_value());
-        Engine& engine = **opened;
+TEST_F(RocksEngine, AFullDiskIsToldAndRecoversWithSpace) {
+    with_engine([&](World&, Engine& engine) -> Task<void> {
         EXPECT_TRUE(engine.apply(put("a", "1")));
         full = true;
         const auto flushed = co_await engine.flush();
@@ -319,14 +298,8 @@ TEST(RocksEngine, AFullDiskIsToldAndRecoversWithSpace) {
     });
 }
 
-TEST(RocksEngine, TakesWritesAgainWithoutAFlushOfOurs) {
-    const TemporaryDirectory root;
-    std::atomic<bool> full = false;
-    const std::unique_ptr<rocksdb::Env> env =
-        rocksdb::NewCompositeEnv(std::make_shared<FullFileSystem>(full));
-    on_one_node([&](World& world) -> Task<void> {
-        auto opened = co_await open_on(world, small_options(root.path() + "/store"), env.get());
-        Engine& engine = **opened;
+TEST_F(RocksEngine, TakesWritesAgainWithoutAFlushOfOurs) {
+    with_engine([&](World& world, Engine& engine) -> Task<void> {
         EXPECT_TRUE(engine.apply(put("a", "1")));
         full = true;
         EXPECT_FALSE(co_await engine.flush());
@@ -340,11 +313,7 @@ TEST(RocksEngine, TakesWritesAgainWithoutAFlushOfOurs) {
     });
 }
 
-TEST(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
-    const TemporaryDirectory root;
-    std::atomic<bool> full = false;
-    const std::unique_ptr<rocksdb::Env> env =
-        rocksdb::NewCompositeEnv(std::make_shared<FullFileSystem>(full));
+TEST_F(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
     on_one_node([&](World& world) -> Task<void> {
         RocksStores stores(root.path(), 1, env.get());
         auto engine = (co_await stores.open(world, "store")).value();
@@ -362,17 +331,16 @@ TEST(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
         EXPECT_EQ(engine->durable(), kept);
     });
     std::string rows;
-    EXPECT_TRUE(for_each_entry(root.path() + "/store",
-                               [&](auto name, auto value) { rows.append(name).append(value); }));
+    EXPECT_TRUE(
+        for_each_entry(directory, [&](auto name, auto value) { rows.append(name).append(value); }));
     EXPECT_EQ(rows, "a1b2");
 }
 
 // A plain prefetch would load only the first rows, which the buffer has removed.
-TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
-    const TemporaryDirectory root;
+TEST_F(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
     on_one_node([&](World& world) -> Task<void> {
         // A large memtable makes one file, so no compaction can replace what was prefetched.
-        auto rocks = (co_await open(world, {.directory = root.path() + "/store"})).value();
+        auto rocks = (co_await open(world, {.directory = directory})).value();
         co_await fill(*rocks);
         const auto engine = write_buffer::write_late(world, std::move(rocks));
         Batch removals;
@@ -388,14 +356,12 @@ TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
     });
 }
 
-TEST(RocksEngine, SaysWhatARangeTakesOnTheDisk) {
-    const TemporaryDirectory root;
-    on_one_node([&](World& world) -> Task<void> {
-        auto opened = co_await open(world, small_options(root.path() + "/store"));
-        co_await fill(**opened);
-        const auto all = co_await (*opened)->disk_bytes({key(0), key(10'000)});
-        const auto half = co_await (*opened)->disk_bytes({key(0), key(5'000)});
-        const auto none = co_await (*opened)->disk_bytes({"x", "y"});
+TEST_F(RocksEngine, SaysWhatARangeTakesOnTheDisk) {
+    with_engine([&](World&, Engine& engine) -> Task<void> {
+        co_await fill(engine);
+        const auto all = co_await engine.disk_bytes({key(0), key(10'000)});
+        const auto half = co_await engine.disk_bytes({key(0), key(5'000)});
+        const auto none = co_await engine.disk_bytes({"x", "y"});
         EXPECT_GT(all.value(), 10'000U);
         EXPECT_GT(half.value(), *all / 4);
         EXPECT_LT(half.value(), *all * 3 / 4);
@@ -434,23 +400,21 @@ Task<void> write_and_read(World& world, std::string directory, bool& ended) {
 }
 
 // Each newer version has a block of its own, which the read must get past.
-TEST(RocksEngine, AnOldVersionBelowManyLargeOnesCanBeRead) {
-    const TemporaryDirectory directory;
-    on_one_node([&](World& world) -> Task<void> {
-        auto engine = co_await open(world, small_options(directory.path()));
+TEST_F(RocksEngine, AnOldVersionBelowManyLargeOnesCanBeRead) {
+    with_engine([&](World&, Engine& engine) -> Task<void> {
         std::vector<std::unique_ptr<storage::Snapshot>> held;
         for (const char each : {'a', 'b', 'c', 'd', 'e', 'f'}) {
             const std::string large(std::size_t{16} << 20, each);
-            EXPECT_TRUE((*engine)->apply(put("key", large)).has_value());
-            EXPECT_TRUE((co_await (*engine)->flush()).has_value());
-            held.push_back((*engine)->snapshot());
+            EXPECT_TRUE(engine.apply(put("key", large)).has_value());
+            EXPECT_TRUE((co_await engine.flush()).has_value());
+            held.push_back(engine.snapshot());
         }
         for (const auto& snapshot : held) {
             storage::Lookup found{.presence = Presence::kWouldBlock};
             for (int tries = 0; tries < 5 && found.presence == Presence::kWouldBlock; ++tries) {
                 const std::vector<base::Bytes> keys(1, "key");
-                EXPECT_TRUE((co_await (*engine)->prefetch(keys, snapshot.get())).has_value());
-                found = (*engine)->get("key", snapshot.get()).value();
+                EXPECT_TRUE((co_await engine.prefetch(keys, snapshot.get())).has_value());
+                found = engine.get("key", snapshot.get()).value();
             }
             EXPECT_EQ(found.presence, Presence::kFound);
         }
@@ -471,21 +435,19 @@ void on_a_real_node(const TemporaryDirectory& root, const sim::Program& program)
     (*node)->join();
 }
 
-TEST(RocksEngine, WorksOnARealReactor) {
-    const TemporaryDirectory root;
+TEST_F(RocksEngine, WorksOnARealReactor) {
     bool ended = false;
-    on_a_real_node(
-        root, [&](World& world) { return write_and_read(world, root.path() + "/store", ended); });
+    on_a_real_node(root, [&](World& world) { return write_and_read(world, directory, ended); });
     EXPECT_TRUE(ended);
 }
 
 // Only here does a thread write while the reactor reads.
-TEST(LateOnRocks, MatchesTheModelOnARealReactor) {
+TEST_F(LateOnRocks, MatchesTheModelOnARealReactor) {
     for (std::uint64_t seed = 0; seed < base::seeds_here(12); ++seed) {
-        const TemporaryDirectory root;
-        RocksStores stores(root.path(), 3 * seed + 1);
+        const TemporaryDirectory own;
+        RocksStores stores(own.path(), 3 * seed + 1);
         storage::conformance::Ledger ledger{.seed = seed, .undisturbed = seed % 2 == 0};
-        on_a_real_node(root, [&](World& world) {
+        on_a_real_node(own, [&](World& world) {
             return storage::conformance::live(world, stores, ledger, 3000);
         });
         ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();

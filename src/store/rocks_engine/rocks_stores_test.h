@@ -3,11 +3,14 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include <gtest/gtest.h>
+#include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
 
 #include "rocks_engine/rocks_store.h"
 #include "sim/one_node.h"
@@ -77,6 +80,62 @@ private:
     std::uint64_t seed_;
     rocksdb::Env* env_;
 };
+
+// Asked before a file is made, and before each append. False means that the disk is full.
+struct DiskHooks {
+    std::function<bool()> create = [] { return true; };
+    std::function<bool(rocksdb::FSWritableFile&, rocksdb::Slice)> append = [](auto&, auto) {
+        return true;
+    };
+};
+
+class HookedFileSystem : public rocksdb::FileSystemWrapper {
+public:
+    explicit HookedFileSystem(DiskHooks hooks)
+        : FileSystemWrapper(rocksdb::FileSystem::Default()), hooks_(std::move(hooks)) {}
+
+    const char* Name() const override { return "HookedFileSystem"; }
+    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSWritableFile>* result,
+                                      rocksdb::IODebugContext* context) override {
+        const auto status = hooks_.create()
+                                ? FileSystemWrapper::NewWritableFile(name, options, result, context)
+                                : full();
+        if (status.ok()) {
+            *result = std::make_unique<File>(std::move(*result), hooks_);
+        }
+        return status;
+    }
+
+private:
+    struct File : rocksdb::FSWritableFileOwnerWrapper {
+        File(std::unique_ptr<rocksdb::FSWritableFile> file, const DiskHooks& its)
+            : FSWritableFileOwnerWrapper(std::move(file)), hooks(its) {}
+
+        rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
+                                 rocksdb::IODebugContext* context) override {
+            return hooks.append(*target(), data) ? target()->Append(data, options, context)
+                                                 : full();
+        }
+        rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
+                                 const rocksdb::DataVerificationInfo& /*verification*/,
+                                 rocksdb::IODebugContext* context) override {
+            return Append(data, options, context);
+        }
+
+        const DiskHooks& hooks;
+    };
+
+    static rocksdb::IOStatus full() {
+        return rocksdb::IOStatus::NoSpace("the test's disk is full");
+    }
+
+    DiskHooks hooks_;
+};
+
+inline std::unique_ptr<rocksdb::Env> env_with(DiskHooks hooks) {
+    return rocksdb::NewCompositeEnv(std::make_shared<HookedFileSystem>(std::move(hooks)));
+}
 
 // Runs `program` once in simulated time, where off-reactor calls run inline.
 inline void on_one_node(const sim::Program& program) {

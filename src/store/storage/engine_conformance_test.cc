@@ -47,10 +47,6 @@ Entries inside(const Range& range, const Entries& entries) {
     return found;
 }
 
-}  // namespace
-
-namespace {
-
 // One life of a store. Killing the node destroys it with all that it holds.
 class Life {
 public:
@@ -454,10 +450,6 @@ private:
 Task<void> live(World& world, Stores& stores, Ledger& ledger, std::size_t steps) {
     Life life(world, stores, ledger);
     co_await life.run(steps);
-}
-
-Task<void> look(World& world, Stores& stores, Ledger& ledger) {
-    co_await live(world, stores, ledger, 0);
 }
 
 }  // namespace distkv::storage::conformance

@@ -17,6 +17,8 @@
 #include <string>
 #include <vector>
 
+#include <gtest/gtest.h>
+
 #include "base/rng.h"
 #include "storage/engine.h"
 #include "world/world.h"
@@ -39,6 +41,7 @@ public:
 };
 
 using Entries = std::map<base::Bytes, base::Bytes>;
+using Counts = std::map<std::string, std::uint64_t>;
 
 // The mark's key lies amid the others, so that range deletes hit it too.
 inline const base::Bytes kMark = "m";
@@ -59,7 +62,7 @@ struct Ledger {
     std::vector<std::uint64_t> lives;  // In which life batch i + 1 was made.
     std::uint64_t floor = 0;           // Up to here batches were acknowledged as durable.
     std::vector<std::string> problems;
-    std::map<std::string, std::uint64_t> done;  // How often each operation happened.
+    Counts done;  // How often each operation happened.
 
     // Reports to a judge in another process. Called before each batch, and when the floor rises.
     std::function<void(const Ledger&)> tell = [](const Ledger&) {};
@@ -75,7 +78,18 @@ struct Ledger {
 // Runs one life of `steps` operations.
 world::Task<void> live(world::World& world, Stores& stores, Ledger& ledger, std::size_t steps);
 
-// Opens and checks the store, without further operations.
-world::Task<void> look(world::World& world, Stores& stores, Ledger& ledger);
+// Calls `run`, which returns a ledger, with each seed until one has a problem. Returns how often
+// each operation happened in all of them.
+Counts run_seeds(std::uint64_t first, std::uint64_t seeds, const auto& run) {
+    Counts sum;
+    for (std::uint64_t seed = first; seed < first + seeds && !testing::Test::HasFailure(); ++seed) {
+        const auto ledger = run(seed);
+        EXPECT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        for (const auto& [what, times] : ledger.done) {
+            sum[what] += times;
+        }
+    }
+    return sum;
+}
 
 }  // namespace distkv::storage::conformance
