@@ -1,5 +1,6 @@
-#include "commands/model_test.h"
-
+// Compares commands with a model of Redis, which maps keys to texts and expiries and has no cells.
+// Two regions take turns. Each has seen all writes of the other, so the answers must be those of a
+// single server.
 #include <array>
 #include <map>
 
@@ -187,14 +188,13 @@ private:
     int hashes_written_ = 0;
 };
 
-}  // namespace
-
-std::string difference_of(std::uint64_t seed, int steps) {
+// Returns the first difference, or an empty text. The same seed gives the same run.
+std::string first_difference(std::uint64_t seed) {
     Rng rng(seed);
     std::array<Twin, 3> keys;
     VersionVector seen;
     std::uint64_t clock = (kStartMs * 1000) << time::Hlc::kCounterBits;
-    for (int i = 0; i < steps; ++i) {
+    for (int i = 0; i < kSteps; ++i) {
         clock += 1 + (rng.chance(300'000) ? rng.below(15'000) << time::Hlc::kCounterBits : 0);
         const Dot dot{{clock}, {RegionId{1 + rng.below(2)}, 1}};
         const VersionVector seen_before = seen;
@@ -206,11 +206,9 @@ std::string difference_of(std::uint64_t seed, int steps) {
     return "";
 }
 
-namespace {
-
 TEST(CommandsModel, AnswersAreThoseOfRedisAndVersionsTellStatesApart) {
     for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
-        ASSERT_EQ(difference_of(seed, kSteps), "");
+        ASSERT_EQ(first_difference(seed), "");
     }
 }
 
@@ -220,7 +218,7 @@ TEST(CommandsModel, AnswersAreThoseOfRedisAndVersionsTellStatesApart) {
 std::string caught(std::string_view bug) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 0; seed < 100; ++seed) {
-        const std::string wrong = difference_of(seed, kSteps);
+        const std::string wrong = first_difference(seed);
         if (!wrong.empty()) {
             return wrong;
         }
