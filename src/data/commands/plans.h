@@ -6,6 +6,25 @@
 namespace distkv::commands::plan {
 
 using Words = wire::RespArguments;
+
+// Plans the action on the command's key.
+inline base::Result<void> one(Words words, model::Action action, SayAnswers how, Plan& plan) {
+    plan.ops.push_back({base::Bytes(words[1]), std::move(action)});
+    plan.say = how;
+    return {};
+}
+
+// Plans the action on each of the command's keys.
+inline base::Result<void> each(Words words, const model::Action& action, SayAnswers how,
+                               Plan& plan) {
+    for (const base::ByteView key : words.subspan(1)) {
+        plan.ops.push_back({base::Bytes(key), action});
+    }
+    plan.say = how;
+    plan.is_split = true;
+    return {};
+}
+
 base::Result<void> set(Words words, Plan& plan);
 base::Result<void> setnx(Words words, Plan& plan);
 base::Result<void> setex(Words words, Plan& plan);

@@ -5,33 +5,11 @@
 
 namespace distkv::commands::plan {
 
-using base::Bytes;
 using base::Result;
 using model::Expire;
 using model::Lifetime;
 
 namespace {
-
-Result<void> each(Words words, const model::Action& action, SayAnswers how, Plan& plan) {
-    for (const base::ByteView key : words.subspan(1)) {
-        plan.ops.push_back({Bytes(key), action});
-    }
-    plan.say = how;
-    plan.is_split = true;
-    return {};
-}
-
-Result<void> look(Words words, SayAnswers how, Plan& plan) {
-    plan.ops.push_back({Bytes(words[1]), model::Look{}});
-    plan.say = how;
-    return {};
-}
-
-Result<void> time_left(Words words, SayAnswers how, Plan& plan) {
-    plan.ops.push_back({Bytes(words[1]), model::GetTimeLeft{}});
-    plan.say = how;
-    return {};
-}
 
 Result<Expire::When> when_of(Words options) {
     bool has_none = false;
@@ -73,9 +51,7 @@ Result<Expire::When> when_of(Words options) {
 Result<void> expire_as(Words words, Lifetime::Kind kind, Unit unit, Plan& plan) {
     const Expire::When when = TRY(when_of(words.subspan(3)));
     const Lifetime lasts = TRY(lifetime(kind, unit, words[2], lower_case(words[0])));
-    plan.ops.push_back({Bytes(words[1]), Expire{.lifetime = lasts, .when = when}});
-    plan.say = say::number;
-    return {};
+    return one(words, Expire{.lifetime = lasts, .when = when}, say::number, plan);
 }
 
 }  // namespace
@@ -89,7 +65,7 @@ Result<void> exists(Words words, Plan& plan) {
 }
 
 Result<void> type(Words words, Plan& plan) {
-    return look(words, say::type, plan);
+    return one(words, model::Look{}, say::type, plan);
 }
 
 Result<void> expire(Words words, Plan& plan) {
@@ -109,25 +85,23 @@ Result<void> pexpireat(Words words, Plan& plan) {
 }
 
 Result<void> persist(Words words, Plan& plan) {
-    plan.ops.push_back({Bytes(words[1]), Expire{.lifetime = {}}});
-    plan.say = say::number;
-    return {};
+    return one(words, Expire{.lifetime = {}}, say::number, plan);
 }
 
 Result<void> ttl(Words words, Plan& plan) {
-    return time_left(words, say::seconds_left, plan);
+    return one(words, model::GetTimeLeft{}, say::seconds_left, plan);
 }
 
 Result<void> pttl(Words words, Plan& plan) {
-    return time_left(words, say::number, plan);
+    return one(words, model::GetTimeLeft{}, say::number, plan);
 }
 
 Result<void> expiretime(Words words, Plan& plan) {
-    return look(words, say::second_of_end, plan);
+    return one(words, model::Look{}, say::second_of_end, plan);
 }
 
 Result<void> pexpiretime(Words words, Plan& plan) {
-    return look(words, say::milli_of_end, plan);
+    return one(words, model::Look{}, say::milli_of_end, plan);
 }
 
 }  // namespace distkv::commands::plan

@@ -42,9 +42,7 @@ struct SetOptions {
 
 Result<void> set_for(Words words, Unit unit, base::ByteView command, Plan& plan) {
     const Lifetime lasts = TRY(positive_lifetime(Lifetime::Kind::kFor, unit, words[2], command));
-    plan.ops.push_back({Bytes(words[1]), Set{.value = Bytes(words[3]), .lifetime = lasts}});
-    plan.say = say::ok;
-    return {};
+    return one(words, Set{.value = Bytes(words[3]), .lifetime = lasts}, say::ok, plan);
 }
 
 // GETEX with an invalid time. Redis looks at the key first, and accepts it if the key is missing.
@@ -75,10 +73,8 @@ Result<void> set(Words words, Plan& plan) {
 }
 
 Result<void> setnx(Words words, Plan& plan) {
-    plan.ops.push_back(
-        {Bytes(words[1]), Set{.value = Bytes(words[2]), .when = Set::When::kAbsent}});
-    plan.say = say::one_if_done;
-    return {};
+    return one(words, Set{.value = Bytes(words[2]), .when = Set::When::kAbsent}, say::one_if_done,
+               plan);
 }
 
 Result<void> setex(Words words, Plan& plan) {
@@ -90,16 +86,12 @@ Result<void> psetex(Words words, Plan& plan) {
 }
 
 Result<void> getset(Words words, Plan& plan) {
-    plan.ops.push_back({Bytes(words[1]), Set{.value = Bytes(words[2]), .wants_old = true}});
-    plan.say = say::value;
-    return {};
+    return one(words, Set{.value = Bytes(words[2]), .wants_old = true}, say::value, plan);
 }
 
 Result<void> getex(Words words, Plan& plan) {
-    plan.say = say::value;
     if (words.size() == 2) {
-        plan.ops.push_back({Bytes(words[1]), model::Get{}});
-        return {};
+        return get(words, plan);
     }
     LifetimeOptions options;
     for (std::size_t at = 2; at < words.size();) {
@@ -111,13 +103,12 @@ Result<void> getex(Words words, Plan& plan) {
     }
     const auto lifetime = options.value("getex");
     if (!lifetime) {
-        plan.ops.push_back({Bytes(words[1]), model::Get{}});
-        plan.say =
-            integer_in(options.amount()) ? wrong_time_if_there<true> : wrong_time_if_there<false>;
-        return {};
+        return one(
+            words, model::Get{},
+            integer_in(options.amount()) ? wrong_time_if_there<true> : wrong_time_if_there<false>,
+            plan);
     }
-    plan.ops.push_back({Bytes(words[1]), model::GetAndExpire{*lifetime}});
-    return {};
+    return one(words, model::GetAndExpire{*lifetime}, say::value, plan);
 }
 
 }  // namespace distkv::commands::plan

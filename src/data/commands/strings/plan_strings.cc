@@ -10,16 +10,6 @@ namespace distkv::commands::plan {
 using base::Bytes;
 using base::Result;
 
-namespace {
-
-Result<void> one(Words words, model::Action action, SayAnswers how, Plan& plan) {
-    plan.ops.push_back({Bytes(words[1]), std::move(action)});
-    plan.say = how;
-    return {};
-}
-
-}  // namespace
-
 Result<void> get(Words words, Plan& plan) {
     return one(words, model::Get{}, say::value, plan);
 }
@@ -29,12 +19,7 @@ Result<void> getdel(Words words, Plan& plan) {
 }
 
 Result<void> mget(Words words, Plan& plan) {
-    for (const base::ByteView key : words.subspan(1)) {
-        plan.ops.push_back({Bytes(key), model::Get{}});
-    }
-    plan.say = say::values;
-    plan.is_split = true;
-    return {};
+    return each(words, model::Get{}, say::values, plan);
 }
 
 Result<void> mset(Words words, Plan& plan) {
