@@ -277,6 +277,21 @@ Result<bool> Collection::remove(ByteView element) {
         }));
 }
 
+Result<std::int64_t> Collection::remove_each(std::span<const ByteView> elements, char kind,
+                                             ByteView event) {
+    std::int64_t removed = 0;
+    for (const ByteView element : elements) {
+        removed += TRY(remove(element)) ? 1 : 0;
+    }
+    if (removed > 0) {
+        keys_->notify(kind, event, key_->name.key);
+    }
+    if (removed > 0 && empty()) {
+        keys_->notify('g', "del", key_->name.key);
+    }
+    return removed;
+}
+
 Result<void> Collection::add(ByteView field, std::int64_t by) {
     const auto make = [&](const KeyState& cells, const crdt::Writer& writer,
                           Effects& effects) -> Result<void> {

@@ -64,6 +64,11 @@ public:
     base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
     base::Result<bool> remove(base::ByteView element);
 
+    // Returns how many existed. If any did, notifies of the event, and of the key's deletion if
+    // they were the last.
+    base::Result<std::int64_t> remove_each(std::span<const base::ByteView> elements, char kind,
+                                           base::ByteView event);
+
     // Writes a list position that was just made, without loading it. A load could never succeed:
     // each new attempt would make another position, and miss that one.
     base::Result<void> put_fresh(base::ByteView position, base::ByteView value);

@@ -60,18 +60,7 @@ Result<void> hsetnx(Invocation& call) {
 }
 
 Result<void> hdel(Invocation& call) {
-    Collection hash = TRY(open_hash(call));
-    std::int64_t removed = 0;
-    for (const ByteView field : call.words.subspan(2)) {
-        removed += TRY(hash.remove(field)) ? 1 : 0;
-    }
-    if (removed > 0) {
-        call.keys.notify('h', "hdel", call.words[1]);
-    }
-    if (removed > 0 && hash.empty()) {
-        call.keys.notify('g', "del", call.words[1]);
-    }
-    call.out.integer(removed);
+    call.out.integer(TRY(TRY(open_hash(call)).remove_each(call.words.subspan(2), 'h', "hdel")));
     return {};
 }
 

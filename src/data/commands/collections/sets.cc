@@ -38,29 +38,13 @@ Result<std::int64_t> add_members(Workspace& keys, ByteView key, wire::RespArgume
     return added;
 }
 
-// Removes from the command's first key.
-Result<std::int64_t> remove_members(Invocation& call, ByteView event, const auto& members) {
-    Collection set = TRY(open_set(call));
-    std::int64_t removed = 0;
-    for (const ByteView member : members) {
-        removed += TRY(set.remove(member)) ? 1 : 0;
-    }
-    if (removed > 0) {
-        call.keys.notify('s', event, call.words[1]);
-    }
-    if (removed > 0 && set.empty()) {
-        call.keys.notify('g', "del", call.words[1]);
-    }
-    return removed;
-}
-
 Result<void> sadd(Invocation& call) {
     call.out.integer(TRY(add_members(call.keys, call.words[1], call.words.subspan(2))));
     return {};
 }
 
 Result<void> srem(Invocation& call) {
-    call.out.integer(TRY(remove_members(call, "srem", call.words.subspan(2))));
+    call.out.integer(TRY(TRY(open_set(call)).remove_each(call.words.subspan(2), 's', "srem")));
     return {};
 }
 
@@ -71,7 +55,7 @@ Result<void> smove(Invocation& call) {
     }
     const bool is_member = TRY(from.get(call.words[3])).has_value();
     if (is_member && call.words[1] != call.words[2]) {
-        static_cast<void>(TRY(remove_members(call, "srem", call.words.subspan(3))));
+        static_cast<void>(TRY(TRY(open_set(call)).remove_each(call.words.subspan(3), 's', "srem")));
         static_cast<void>(TRY(add_members(call.keys, call.words[2], call.words.subspan(3))));
     }
     call.out.integer(is_member ? 1 : 0);
@@ -94,7 +78,8 @@ Result<void> spop(Invocation& call) {
         call.out.null();
     }
     TRY(say_bulks(call.out, members));
-    static_cast<void>(TRY(remove_members(call, "spop", members)));
+    const std::vector<ByteView> popped(members.begin(), members.end());
+    static_cast<void>(TRY(TRY(open_set(call)).remove_each(popped, 's', "spop")));
     return {};
 }
 

@@ -58,13 +58,8 @@ Result<void> zadd(Invocation& call) {
 
 Result<void> zrem(Invocation& call) {
     Collection set = TRY(kSortedSet.open(call, call.words[1]));
-    std::int64_t removed = 0;
-    for (const ByteView member : call.words.subspan(2)) {
-        removed += TRY(set.remove(member)) ? 1 : 0;
-    }
-    call.out.integer(removed);
-    return removed == 0 ? Result<void>()
-                        : kSortedSet.notify_of_removal(call, "zrem", call.words[1]);
+    call.out.integer(TRY(set.remove_each(call.words.subspan(2), 'z', "zrem")));
+    return {};
 }
 
 Result<void> zcard(Invocation& call) {
