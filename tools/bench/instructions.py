@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""How many instructions and allocations a SET takes: one node, durable, under callgrind.
+"""How many instructions and allocations a SET and a GET take: one node, durable, under callgrind.
 
 Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another distkv than build/distkv.
 16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
-counts; what the node does when nobody asks is taken off. FOLDER gets callgrind.set, for
-`callgrind_annotate`. Needs valgrind (Debian's package), and two minutes of an idle machine.
+counts. Then they get keys in the same way. What an idle node does is subtracted. FOLDER gets
+callgrind.set and callgrind.get, for `callgrind_annotate`. Needs valgrind (Debian's package), and
+two minutes of an idle machine.
 """
+import functools
 import pathlib
 import random
 import re
@@ -17,26 +19,30 @@ import time
 
 import real_nodes
 
-KEYS, CLIENTS, PIPELINE, SETS = 30_000, 16, 16, 38_400
+KEYS, CLIENTS, PIPELINE, REQUESTS = 30_000, 16, 16, 38_400
+VALUE = b"$100\r\n" + b"v" * 100 + b"\r\n"
 REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
 
 
-def a_set(key, value):
-    return b"*3\r\n$3\r\nSET\r\n$16\r\n%016d\r\n$100\r\n%s\r\n" % (key, value)
-
-
-def run(clients, keys, value):
-    """Each client sends its share, then all wait for the answers."""
+def run(clients, keys, request, answer):
+    """Each client sends its share, then all wait for the answers. `request` has room for a key."""
     for at in range(0, len(keys), CLIENTS * PIPELINE):
         shares = [keys[at + i * PIPELINE:at + (i + 1) * PIPELINE] for i in range(CLIENTS)]
         for client, share in zip(clients, shares):
-            client.write(b"".join(a_set(key, value) for key in share))
+            client.write(b"".join(request % key for key in share))
             client.flush()
         for client, share in zip(clients, shares):
-            for _ in share:
-                answer = client.readline()
-                if answer != b"+OK\r\n":
-                    sys.exit(f"a SET failed: {answer}")
+            if (heard := client.read(len(answer) * len(share))) != answer * len(share):
+                sys.exit(f"a request failed: {heard}")
+
+
+def set_all(clients, keys):
+    run(clients, keys, b"*3\r\n$3\r\nSET\r\n$16\r\n%016d\r\n" + VALUE, b"+OK\r\n")
+    time.sleep(REPLACED_GOES)
+
+
+def get_all(clients, keys):
+    run(clients, keys, b"*2\r\n$3\r\nGET\r\n$16\r\n%016d\r\n", VALUE)
 
 
 def counted(node, folder, name, work):
@@ -77,16 +83,15 @@ def main():
         node.wait_until_ready()
         clients = [socket.create_connection(("127.0.0.1", node.resp)).makefile("rwb")
                    for _ in range(CLIENTS)]
-        run(clients, range(KEYS), b"a" * 100)
-        time.sleep(REPLACED_GOES)
+        set_all(clients, range(KEYS))
         *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
-        keys = random.Random(1).choices(range(KEYS), k=SETS)
-        *sets, took = counted(node, folder, "set", lambda: (run(clients, keys, b"b" * 100),
-                                                            time.sleep(REPLACED_GOES)))
-        instructions, allocations = ((busy - anyway / idle_took * took) / SETS
-                                     for busy, anyway in zip(sets, idle))
-        print(f"{instructions:,.0f} instructions and {allocations:.1f} allocations a SET; "
-              f"{SETS:,} SETs, {took:.0f} s")
+        keys = random.Random(1).choices(range(KEYS), k=REQUESTS)
+        for name, work in ("set", set_all), ("get", get_all):
+            *used, took = counted(node, folder, name, functools.partial(work, clients, keys))
+            instructions, allocations = ((busy - anyway / idle_took * took) / REQUESTS
+                                         for busy, anyway in zip(used, idle))
+            print(f"{name.upper()}: {instructions:,.0f} instructions and {allocations:.1f} "
+                  f"allocations; {REQUESTS:,} requests, {took:.0f} s")
     finally:
         node.kill()
 
