@@ -115,7 +115,7 @@ public:
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           resp_(running.service, options.resp),
-          cluster_(running.service, options.cluster, resp::Clients::kWhoChooseNodes),
+          cluster_(running.service, options.cluster, resp::Clients::kClusterAware),
           http_(running.service, options.http,
                 {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running] { return warning(running); },
@@ -191,7 +191,8 @@ private:
 // Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
 // wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
 // are answered. The groups are needed for all of that.
-Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Duration farewell) {
+Task<void> leave(Running& running, peer::Calls& calls, Front& front,
+                 time::Duration shutdown_grace) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
     meanwhile.spawn("see_off", redirect_clients_when_drained(running));
@@ -207,7 +208,7 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     world.log().info("leaving", {{"node", world.node()}});
     running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
-    const time::MonoTime due = world.mono_now() + farewell;
+    const time::MonoTime due = world.mono_now() + shutdown_grace;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
     const auto flushed =
@@ -300,7 +301,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     plane.start(actors);
     actors.spawn("room", room.run());
     services.start(actors, running);
-    actors.spawn("leave", leave(running, storage.calls, front, options.farewell));
+    actors.spawn("leave", leave(running, storage.calls, front, options.shutdown_grace));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));
     }

@@ -66,7 +66,7 @@ struct AssemblyOptions {
     std::function<void()> start_again;
 
     // The time allowed for leaving: handing over, answering clients, flushing.
-    time::Duration farewell = std::chrono::seconds(5);
+    time::Duration shutdown_grace = std::chrono::seconds(5);
 
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;  // See room.h.
 

@@ -160,14 +160,15 @@ private:
 };
 
 // Polls until `left` says 0; its first answer is what the progress counts from.
-Task<Result<void>> wait_until_none(const Asker& asker, const Output& output, std::string what,
+Task<Result<void>> wait_until_none(const AdminClient& client, const Output& output,
+                                   std::string what,
                                    std::function<std::uint64_t(const ClusterInfo&)> left) {
     const Stopwatch since;
     std::optional<Progress> progress;
     std::uint64_t most = 0;
     Trouble trouble(output);
-    for (;; co_await asker.world().sleep_for(kPollClusterEvery)) {
-        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    for (;; co_await client.world().sleep_for(kPollClusterEvery)) {
+        const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
         trouble.look(status, since.elapsed());
         const std::uint64_t now = left(status);
         if (now == 0) {
@@ -185,17 +186,17 @@ Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
 }
 
-Task<Result<void>> cluster_status(const Asker& asker, const Output& output) {
-    const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
+    const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
     co_return show(status, print_status, output);
 }
 
-Task<Result<void>> cluster_add(const Asker& asker, const Output& output) {
-    const ClusterInfo before = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+Task<Result<void>> cluster_add(const AdminClient& client, const Output& output) {
+    const ClusterInfo before = CO_TRY(co_await client.ask(admin::kClusterStatus));
     (output.json ? output.err : output.out)
         << "On the new machine, write node.toml:\n\n"
         << "  [node]\n  data = \"/var/lib/distkv\"\n\n"
-        << "  [cluster]\n  join = [\"" << asker.at() << "\"]\n"
+        << "  [cluster]\n  join = [\"" << client.at() << "\"]\n"
         << "  secret_file = \"...\"   # if the cluster has one\n\n"
         << "and start it: distkv server --config node.toml\n\n"
         << "Waiting for it; Control-C only stops the waiting.\n"
@@ -203,24 +204,24 @@ Task<Result<void>> cluster_add(const Asker& asker, const Output& output) {
     const auto is_missing = [&before](const ClusterInfo& now) {
         return now.nodes.size() <= before.nodes.size();
     };
-    CO_TRY(co_await wait_until_none(asker, output, "waiting for a new node", is_missing));
-    co_await asker.world().sleep_for(2s);  // Until its share has been planned.
-    CO_TRY(co_await wait_until_none(asker, output, "moving partitions to it",
+    CO_TRY(co_await wait_until_none(client, output, "waiting for a new node", is_missing));
+    co_await client.world().sleep_for(2s);  // Until its share has been planned.
+    CO_TRY(co_await wait_until_none(client, output, "moving partitions to it",
                                     &ClusterInfo::changes_in_all));
     co_return report_done("The new node has its share of replicas.", output);
 }
 
-Task<Result<void>> cluster_drain(const Asker& asker, const ClusterOptions& options,
+Task<Result<void>> cluster_drain(const AdminClient& client, const ClusterOptions& options,
                                  const Output& output) {
     const base::NodeId id = options.node.node;
-    CO_TRY(co_await asker.ask(admin::kDrainNode, {id}));
+    CO_TRY(co_await client.ask(admin::kDrainNode, {id}));
     std::optional<std::string> stays;
     const auto replicas_left = [&](const ClusterInfo& status) -> std::uint64_t {
         const NodeInfo* const node = find_node(status, id);
         stays = node == nullptr ? std::nullopt : node->stays_because;
         return node == nullptr || stays ? 0 : node->replicas + node->leaving;
     };
-    CO_TRY(co_await wait_until_none(asker, output, "moving replicas away", replicas_left));
+    CO_TRY(co_await wait_until_none(client, output, "moving replicas away", replicas_left));
     if (stays) {
         co_return base::fail(Errc::kRetry, *stays);
     }
@@ -228,38 +229,38 @@ Task<Result<void>> cluster_drain(const Asker& asker, const ClusterOptions& optio
         fmt::format("Node {0} is drained; `distkv cluster remove {0}` removes it.", id), output);
 }
 
-Task<Result<void>> cluster_undrain(const Asker& asker, const ClusterOptions& options,
+Task<Result<void>> cluster_undrain(const AdminClient& client, const ClusterOptions& options,
                                    const Output& output) {
     const admin::Changed done =
-        CO_TRY(co_await asker.ask(admin::kUndrainNode, {options.node.node}));
+        CO_TRY(co_await client.ask(admin::kUndrainNode, {options.node.node}));
     co_return report_done(fmt::format("Node {} {}.", options.node.node,
                                       done.changed ? "stays, and gets its share of replicas again"
                                                    : "was not being drained"),
                           output);
 }
 
-Task<Result<void>> cluster_remove(const Asker& asker, const ClusterOptions& options,
+Task<Result<void>> cluster_remove(const AdminClient& client, const ClusterOptions& options,
                                   const Output& output) {
     // A node that has just died counts as alive for a few seconds, and cannot be removed yet.
     for (const Stopwatch since; options.node.forced && since.elapsed() < 10s;) {
-        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+        const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
         if (const NodeInfo* node = find_node(status, options.node.node);
             node == nullptr || !node->up) {
             break;
         }
-        co_await asker.world().sleep_for(kPollClusterEvery);
+        co_await client.world().sleep_for(kPollClusterEvery);
     }
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kRemoveNode, options.node));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kRemoveNode, options.node));
     co_return report_done(fmt::format("Node {} {}.", options.node.node,
                                       done.changed ? "is removed" : "was already removed"),
                           output);
 }
 
-Task<Result<void>> cluster_move(const Asker& asker, const ClusterOptions& options,
+Task<Result<void>> cluster_move(const AdminClient& client, const ClusterOptions& options,
                                 const Output& output) {
     const admin::MoveReplica& move = options.move;
-    CO_TRY(co_await asker.ask(admin::kMoveReplica, move));
-    CO_TRY(co_await wait_until_none(asker, output, "moving the replica",
+    CO_TRY(co_await client.ask(admin::kMoveReplica, move));
+    CO_TRY(co_await wait_until_none(client, output, "moving the replica",
                                     &ClusterInfo::changes_in_all));
     co_return report_done(fmt::format("Partition {} has moved from node {} to node {}.",
                                       move.partition, move.from, move.to),
@@ -300,19 +301,19 @@ void print_moves(const admin::RebalancePlan& plan, const Output& output) {
 }
 
 // The cluster balances itself: this only shows it, and waits.
-Task<Result<void>> cluster_rebalance(const Asker& asker, const ClusterOptions& options,
+Task<Result<void>> cluster_rebalance(const AdminClient& client, const ClusterOptions& options,
                                      const Output& output) {
-    admin::RebalancePlan plan = CO_TRY(co_await asker.ask(admin::kRebalancePlan));
+    admin::RebalancePlan plan = CO_TRY(co_await client.ask(admin::kRebalancePlan));
     CO_TRY(show(plan, print_moves, output));
     const auto left = [&plan] { return plan.replicas.size() + plan.leaders.size(); };
     const std::uint64_t all = left();
     const Stopwatch since;
     Progress progress(output, "moving partitions", all);
     Trouble trouble(output);
-    for (; !options.dry_run; co_await asker.world().sleep_for(kPollClusterEvery)) {
-        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    for (; !options.dry_run; co_await client.world().sleep_for(kPollClusterEvery)) {
+        const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
         trouble.look(status, since.elapsed());
-        plan = CO_TRY(co_await asker.ask(admin::kRebalancePlan));
+        plan = CO_TRY(co_await client.ask(admin::kRebalancePlan));
         if (left() == 0 && status.changes_in_all == 0) {
             break;
         }

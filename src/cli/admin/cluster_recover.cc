@@ -251,13 +251,13 @@ Task<Result<void>> await_recovery(world::World& world, const node::Recovery& rec
 
 }  // namespace
 
-Task<Result<void>> cluster_recover(const Asker& asker, const std::string& confirm,
+Task<Result<void>> cluster_recover(const AdminClient& client, const std::string& confirm,
                                    const Output& output) {
-    world::World& world = asker.world();
-    const SurvivorStates found = CO_TRY(co_await find_survivors(world, asker.at()));
+    world::World& world = client.world();
+    const SurvivorStates found = CO_TRY(co_await find_survivors(world, client.at()));
     std::vector<node::SurvivorState> survivors;
     for (const auto& [at, survivor] : found) {
-        survivors.insert(at == asker.at() ? survivors.begin() : survivors.end(), survivor);
+        survivors.insert(at == client.at() ? survivors.begin() : survivors.end(), survivor);
     }
     const node::Recovery recovery = CO_TRY(node::plan_recovery(
         std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
@@ -272,12 +272,12 @@ Task<Result<void>> cluster_recover(const Asker& asker, const std::string& confir
     std::ostream& notes = output.json ? output.err : output.out;
     if (confirm.empty()) {
         notes << "This is only the plan. It cannot be undone once you run:\n"
-              << "  distkv cluster recover --at " << asker.at() << " --confirm " << code << "\n";
+              << "  distkv cluster recover --at " << client.at() << " --confirm " << code << "\n";
         co_return Result<void>();
     }
     CO_TRY(co_await hand_out(world, recovery, found));
     notes << "The survivors restart. Lost homes fail over after that.\n" << std::flush;
-    CO_TRY(co_await await_recovery(world, recovery, usable, asker.at()));
+    CO_TRY(co_await await_recovery(world, recovery, usable, client.at()));
     notes << "The cluster is recovered. `distkv cluster status` says what is left to do.\n";
     co_return Result<void>();
 }

@@ -3,12 +3,12 @@
 
 #include <string>
 
-#include "cli/admin/asker.h"
+#include "cli/admin/admin_client.h"
 
 namespace distkv::cli {
 
 // Only shows the plan, unless `confirm` is its code.
-world::Task<base::Result<void>> cluster_recover(const Asker& asker, const std::string& confirm,
-                                                const Output& output);
+world::Task<base::Result<void>> cluster_recover(const AdminClient& client,
+                                                const std::string& confirm, const Output& output);
 
 }  // namespace distkv::cli

@@ -164,11 +164,12 @@ bool has_way(const FailoverPlan& plan, FailoverWay way) {
 }
 
 // A region that died a moment ago is neither up nor silent yet.
-Task<Result<FailoverPlan>> decided_plan(const Asker& asker, const admin::RegionScope& scope) {
-    const auto budget = time::Budget::starting(asker.world().mono_now(), kDecidedWithin);
-    for (;; co_await asker.world().sleep_for(kPollEvery)) {
-        FailoverPlan plan = CO_TRY(co_await asker.ask(admin::kPlanFailover, scope));
-        if (!has_way(plan, FailoverWay::kUndecided) || budget.spent(asker.world().mono_now())) {
+Task<Result<FailoverPlan>> decided_plan(const AdminClient& client,
+                                        const admin::RegionScope& scope) {
+    const auto budget = time::Budget::starting(client.world().mono_now(), kDecidedWithin);
+    for (;; co_await client.world().sleep_for(kPollEvery)) {
+        FailoverPlan plan = CO_TRY(co_await client.ask(admin::kPlanFailover, scope));
+        if (!has_way(plan, FailoverWay::kUndecided) || budget.spent(client.world().mono_now())) {
             co_return plan;
         }
     }
@@ -195,11 +196,11 @@ FailoverReport failovers_for(const FailoverPlan& plan, const admin::FailoverList
 }
 
 // Shows progress, and returns the failovers when none is under way. Fails if one is stopped.
-Task<Result<FailoverReport>> await_failovers(const Asker& asker, const FailoverPlan& plan,
+Task<Result<FailoverReport>> await_failovers(const AdminClient& client, const FailoverPlan& plan,
                                              std::ostream& progress) {
-    const auto budget = time::Budget::starting(asker.world().mono_now(), kMovedWithin);
-    for (std::uint64_t before = 0;; co_await asker.world().sleep_for(kPollEvery)) {
-        const admin::FailoverList list = CO_TRY(co_await asker.ask(admin::kListFailovers));
+    const auto budget = time::Budget::starting(client.world().mono_now(), kMovedWithin);
+    for (std::uint64_t before = 0;; co_await client.world().sleep_for(kPollEvery)) {
+        const admin::FailoverList list = CO_TRY(co_await client.ask(admin::kListFailovers));
         FailoverReport ours = failovers_for(plan, list);
         std::uint64_t left = 0;
         for (const FailoverInfo& each : ours.failovers) {
@@ -214,7 +215,7 @@ Task<Result<FailoverReport>> await_failovers(const Asker& asker, const FailoverP
         if (std::exchange(before, left) != left) {
             progress << counted(left, "partition") << " to go" << std::endl;
         }
-        if (budget.spent(asker.world().mono_now())) {
+        if (budget.spent(client.world().mono_now())) {
             co_return base::fail(Errc::kRetry,
                                  fmt::format("the failover has not ended within {}, and continues; "
                                              "if the region has died meanwhile, run this again",
@@ -223,15 +224,15 @@ Task<Result<FailoverReport>> await_failovers(const Asker& asker, const FailoverP
     }
 }
 
-Task<Result<void>> failover_plan(const Asker& asker, const admin::RegionScope& scope,
+Task<Result<void>> failover_plan(const AdminClient& client, const admin::RegionScope& scope,
                                  const Output& output) {
-    const FailoverPlan plan = CO_TRY(co_await decided_plan(asker, scope));
+    const FailoverPlan plan = CO_TRY(co_await decided_plan(client, scope));
     co_return show(plan, print_plan, output);
 }
 
-Task<Result<void>> failover_run(const Asker& asker, const admin::RegionScope& scope,
+Task<Result<void>> failover_run(const AdminClient& client, const admin::RegionScope& scope,
                                 const Output& output) {
-    const FailoverPlan plan = CO_TRY(co_await decided_plan(asker, scope));
+    const FailoverPlan plan = CO_TRY(co_await decided_plan(client, scope));
     std::ostream& notes = output.json ? output.err : output.out;
     if (plan.keyspaces.empty() && !output.json) {
         notes << "There is no home to move out of " << shown(plan.region) << ".\n";
@@ -243,7 +244,7 @@ Task<Result<void>> failover_run(const Asker& asker, const admin::RegionScope& sc
     }
     const admin::RunFailover request{scope.region, scope.keyspace,
                                      has_way(plan, FailoverWay::kForced)};
-    if (auto begun = co_await asker.ask(admin::kRunFailover, request); !begun) {
+    if (auto begun = co_await client.ask(admin::kRunFailover, request); !begun) {
         if (!plan.directory.keeps_majority) {
             begun.error().detail +=
                 "; a failover needs a majority of the directory, and this node reaches none in the "
@@ -251,8 +252,8 @@ Task<Result<void>> failover_run(const Asker& asker, const admin::RegionScope& sc
         }
         co_return std::unexpected(begun.error());
     }
-    const FailoverReport done = CO_TRY(co_await await_failovers(asker, plan, output.err));
-    const FailoverPlan left = CO_TRY(co_await asker.ask(admin::kPlanFailover, scope));
+    const FailoverReport done = CO_TRY(co_await await_failovers(client, plan, output.err));
+    const FailoverPlan left = CO_TRY(co_await client.ask(admin::kPlanFailover, scope));
     if (!left.keyspaces.empty()) {
         co_return base::fail(
             Errc::kRetry,
@@ -263,11 +264,11 @@ Task<Result<void>> failover_run(const Asker& asker, const admin::RegionScope& sc
     co_return show(done, print_failovers, output);
 }
 
-Task<Result<void>> failover_report(const Asker& asker, const Output& output) {
+Task<Result<void>> failover_report(const AdminClient& client, const Output& output) {
     // A node that has just started needs a moment to find the directory's leader.
-    const time::MonoTime due = asker.world().mono_now() + 6s;
-    for (; asker.world().mono_now() < due; co_await asker.world().sleep_for(kPollEvery)) {
-        const admin::FailoverList list = CO_TRY(co_await asker.ask(admin::kListFailovers));
+    const time::MonoTime due = client.world().mono_now() + 6s;
+    for (; client.world().mono_now() < due; co_await client.world().sleep_for(kPollEvery)) {
+        const admin::FailoverList list = CO_TRY(co_await client.ask(admin::kListFailovers));
         if (list.current) {
             co_return show(FailoverReport{list.failovers}, print_failovers, output);
         }

@@ -90,22 +90,22 @@ void print_keyspace(const admin::KeyspaceDetails& details, const Output& output)
     }
 }
 
-Task<Result<void>> keyspace_list(const Asker& asker, const Output& output) {
-    const admin::KeyspaceList list = CO_TRY(co_await asker.ask(admin::kListKeyspaces));
+Task<Result<void>> keyspace_list(const AdminClient& client, const Output& output) {
+    const admin::KeyspaceList list = CO_TRY(co_await client.ask(admin::kListKeyspaces));
     co_return show(list, print_keyspaces, output);
 }
 
-Task<Result<void>> keyspace_describe(const Asker& asker, const KeyspaceOptions& options,
+Task<Result<void>> keyspace_describe(const AdminClient& client, const KeyspaceOptions& options,
                                      const Output& output) {
     const admin::KeyspaceDetails details =
-        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+        CO_TRY(co_await client.ask(admin::kDescribeKeyspace, {options.name}));
     co_return show(details, print_keyspace, output);
 }
 
-Task<Result<void>> keyspace_create(const Asker& asker, const KeyspaceOptions& options,
+Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOptions& options,
                                    const Output& output) {
     const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kCreateKeyspace, request));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
     co_return report(to_json(done),
                      fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
                                  options.name),
@@ -128,13 +128,13 @@ Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const
                : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
-Task<Result<void>> keyspace_set(const Asker& asker, const KeyspaceOptions& options,
+Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
                                 const Output& output) {
     for (const std::string& word : options.settings) {
         admin::ChangeSetting request{.name = options.name};
         request.setting = CO_TRY(request.values.take(word, false))->name;
         const auto send = [&] {
-            return asker.send(question_for(admin::kChangeSetting, request, asker.at()));
+            return client.send(question_for(admin::kChangeSetting, request, client.at()));
         };
         admin::HttpCallResult said = CO_TRY(co_await send());
         if (said.is_problem(http::Problem::kLowersProtection)) {
@@ -153,17 +153,17 @@ Task<Result<void>> keyspace_set(const Asker& asker, const KeyspaceOptions& optio
     co_return Result<void>();
 }
 
-Task<Result<void>> keyspace_drop(const Asker& asker, const KeyspaceOptions& options,
+Task<Result<void>> keyspace_drop(const AdminClient& client, const KeyspaceOptions& options,
                                  const Output& output) {
     const admin::KeyspaceDetails found =
-        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+        CO_TRY(co_await client.ask(admin::kDescribeKeyspace, {options.name}));
     if (!options.yes) {
         co_return base::fail(
             Errc::kInvalid,
             fmt::format("this deletes keyspace {} with {} for good; add --yes to confirm",
                         options.name, found.keys ? counted(*found.keys, "key") : "all its keys"));
     }
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kDropKeyspace, {options.name}));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kDropKeyspace, {options.name}));
     co_return report(to_json(done), fmt::format("Keyspace {} is dropped.", options.name), output);
 }
 

@@ -52,8 +52,8 @@ public:
               const std::function<bool(const admin::HttpCallResult&)>& is_wanted) {
         bool found = false;
         std::string last = "nothing";
-        auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-        (*asker)->start([&](world::World& world) -> world::Task<void> {
+        auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
+        (*client)->start([&](world::World& world) -> world::Task<void> {
             const time::MonoTime end = world.mono_now() + 60s;
             while (!found && world.mono_now() < end) {
                 admin::HttpQuestion asked = question;
@@ -65,7 +65,7 @@ public:
                 co_await world.sleep_for(20ms);
             }
         });
-        (*asker)->join();
+        (*client)->join();
         EXPECT_TRUE(found) << "node " << node << " said last: " << last;
         return found;
     }

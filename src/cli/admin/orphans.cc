@@ -65,17 +65,17 @@ void print_orphan(const admin::OrphanInfo& orphan, const Output& output) {
     }
 }
 
-Task<Result<void>> orphans_list(const Asker& asker, const OrphansOptions& options,
+Task<Result<void>> orphans_list(const AdminClient& client, const OrphansOptions& options,
                                 const Output& output) {
     admin::ListOrphans request = options.list;
     request.state = options.only_open ? admin::OrphanFilter::kOpen : admin::OrphanFilter::kAll;
-    const admin::OrphanList list = CO_TRY(co_await asker.ask(admin::kListOrphans, request));
+    const admin::OrphanList list = CO_TRY(co_await client.ask(admin::kListOrphans, request));
     co_return show(list, print_orphans, output);
 }
 
-Task<Result<void>> orphans_show(const Asker& asker, const admin::ListOrphans& request,
+Task<Result<void>> orphans_show(const AdminClient& client, const admin::ListOrphans& request,
                                 const Output& output) {
-    const admin::OrphanList list = CO_TRY(co_await asker.ask(admin::kListOrphans, request));
+    const admin::OrphanList list = CO_TRY(co_await client.ask(admin::kListOrphans, request));
     if (list.orphans.empty()) {
         co_return base::fail(Errc::kNotFound,
                              "no orphan has that id; distkv orphans list shows the ids");
@@ -83,13 +83,13 @@ Task<Result<void>> orphans_show(const Asker& asker, const admin::ListOrphans& re
     co_return show(list.orphans.front(), print_orphan, output);
 }
 
-Task<Result<void>> orphans_resolve(const Asker& asker, const admin::ResolveOrphans& given,
+Task<Result<void>> orphans_resolve(const AdminClient& client, const admin::ResolveOrphans& given,
                                    const Output& output) {
     admin::ResolveOrphans request = given;
     admin::ResolvedOrphans all;
     do {
         const admin::ResolvedOrphans some =
-            CO_TRY(co_await asker.ask(admin::kResolveOrphans, request));
+            CO_TRY(co_await client.ask(admin::kResolveOrphans, request));
         all.applied += some.applied;
         all.discarded += some.discarded;
         all.open += some.open;

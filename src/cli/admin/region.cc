@@ -90,16 +90,16 @@ void print_regions(const RegionStatus& status, const Output& output) {
     print_lag(status.lag, output);
 }
 
-Task<Result<void>> region_status(const Asker& asker, const Output& output) {
+Task<Result<void>> region_status(const AdminClient& client, const Output& output) {
     RegionStatus status;
-    status.list = CO_TRY(co_await asker.ask(admin::kListRegions));
-    status.lag = CO_TRY(co_await asker.ask(admin::kReplicationLag));
+    status.list = CO_TRY(co_await client.ask(admin::kListRegions));
+    status.lag = CO_TRY(co_await client.ask(admin::kReplicationLag));
     co_return show(status, print_regions, output);
 }
 
-Task<Result<void>> region_add(const Asker& asker, const admin::AddRegion& request,
+Task<Result<void>> region_add(const AdminClient& client, const admin::AddRegion& request,
                               const Output& output) {
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kAddRegion, request));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kAddRegion, request));
     co_return report(
         to_json(done),
         done.changed
@@ -109,9 +109,9 @@ Task<Result<void>> region_add(const Asker& asker, const admin::AddRegion& reques
         output);
 }
 
-Task<Result<void>> region_pause(const Asker& asker, const admin::RegionScope& scope,
+Task<Result<void>> region_pause(const AdminClient& client, const admin::RegionScope& scope,
                                 const Output& output) {
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kPauseRegion, scope));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kPauseRegion, scope));
     co_return report(
         to_json(done),
         fmt::format(
@@ -120,9 +120,9 @@ Task<Result<void>> region_pause(const Asker& asker, const admin::RegionScope& sc
         output);
 }
 
-Task<Result<void>> region_resume(const Asker& asker, const admin::RegionScope& scope,
+Task<Result<void>> region_resume(const AdminClient& client, const admin::RegionScope& scope,
                                  const Output& output) {
-    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kResumeRegion, scope));
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kResumeRegion, scope));
     co_return report(to_json(done),
                      fmt::format("Replication to {} {}; distkv region status shows its lag.",
                                  scope.region, done.changed ? "is resumed" : "was not paused"),

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "admin/api/failover.h"
-#include "cli/admin/asker.h"
+#include "cli/admin/admin_client.h"
 #include "cli/options.h"
 
 namespace distkv::cli {
@@ -52,10 +52,12 @@ public:
 
     template <class Options>
     Verb add(const char* name, const char* one_line, const Options& options,
-             world::Task<base::Result<void>> (*run)(const Asker&, const Options&, const Output&)) {
-        return add(name, one_line, [&options, run](const Asker& asker, const Output& output) {
-            return run(asker, options, output);
-        });
+             world::Task<base::Result<void>> (*run)(const AdminClient&, const Options&,
+                                                    const Output&)) {
+        return add(name, one_line,
+                   [&options, run](const AdminClient& client, const Output& output) {
+                       return run(client, options, output);
+                   });
     }
     Verb add(const char* name, const char* one_line, Conversation talk);
 

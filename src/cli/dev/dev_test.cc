@@ -106,14 +106,14 @@ Dev free_ports() {
 
 admin::HttpCallResult ask(const admin::HttpQuestion& question) {
     admin::HttpCallResult answer;
-    auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-    (*asker)->start([&](world::World& world) -> world::Task<void> {
+    auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
+    (*client)->start([&](world::World& world) -> world::Task<void> {
         auto said = co_await admin::http_call(world, question,
                                               time::Budget::starting(world.mono_now(), 40s));
         EXPECT_TRUE(said.has_value()) << question.target << ": " << said.error().detail;
         answer = std::move(said).value_or(admin::HttpCallResult());
     });
-    (*asker)->join();
+    (*client)->join();
     return answer;
 }
 

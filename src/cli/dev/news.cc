@@ -8,7 +8,7 @@
 
 #include "admin/api/keyspaces.h"
 #include "base/format.h"
-#include "cli/admin/asker.h"
+#include "cli/admin/admin_client.h"
 #include "cli/dev/planet.h"
 #include "cli/text/table.h"
 #include "world/scope.h"
@@ -49,13 +49,13 @@ std::string failover_news(const admin::FailoverInfo& failover) {
 }
 
 // Fails if the node reaches no majority of the directory: it would call all the others silent.
-Task<Result<Facts>> facts_at(const Asker& asker) {
-    const auto failovers = CO_TRY(co_await asker.ask(admin::kListFailovers));
+Task<Result<Facts>> facts_at(const AdminClient& client) {
+    const auto failovers = CO_TRY(co_await client.ask(admin::kListFailovers));
     if (!failovers.current) {
         co_return base::fail(base::Errc::kRetry, "the node is cut off");
     }
-    const auto keyspaces = CO_TRY(co_await asker.ask(admin::kListKeyspaces, {.rpo = false}));
-    const auto regions = CO_TRY(co_await asker.ask(admin::kListRegions));
+    const auto keyspaces = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
+    const auto regions = CO_TRY(co_await client.ask(admin::kListRegions));
     Facts facts;
     for (const admin::RegionInfo& region : regions.regions) {
         if (!region.healthy && region.nodes > 0) {
@@ -93,8 +93,8 @@ public:
     Task<void> follow(const DevPlan& plan) {
         std::optional<Facts> known;
         for (std::size_t node = 0;; co_await world_.sleep_for(kLookAtClusterEvery)) {
-            const Asker asker(world_, plan.nodes[node].advertise_http);
-            Result<Facts> now = co_await facts_at(asker);
+            const AdminClient client(world_, plan.nodes[node].advertise_http);
+            Result<Facts> now = co_await facts_at(client);
             if (!now) {
                 node = (node + 1) % plan.nodes.size();
             } else if (known) {

@@ -77,7 +77,7 @@ Result<void> DevNodes::start_node(std::size_t number) {
                                             .together = &together_,
                                             .read_again = {},
                                             .memtable_bytes = std::size_t{8} << 20,
-                                            .farewell = 1s,
+                                            .shutdown_grace = 1s,
                                             .distance_share = std::min(plan_.wan, 1.0),
                                             .extra_delay = faults_.ways_from(plan_, settings),
                                             .wall_ahead = faults_.clock_of(settings),

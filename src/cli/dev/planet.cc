@@ -32,14 +32,14 @@ void print_faults(const FaultList& list, const Output& output) {
     }
 }
 
-Task<Result<void>> planet_status(const Asker& asker, const Output& output) {
-    const FaultList list = CO_TRY(co_await asker.ask(kListFaults));
+Task<Result<void>> planet_status(const AdminClient& client, const Output& output) {
+    const FaultList list = CO_TRY(co_await client.ask(kListFaults));
     co_return show(list, print_faults, output);
 }
 
-Task<Result<void>> inject(const Asker& asker, Fault fault, const Output& output) {
+Task<Result<void>> inject(const AdminClient& client, Fault fault, const Output& output) {
     std::erase(fault.regions, "");
-    const FaultList list = CO_TRY(co_await asker.ask(kInjectFault, fault));
+    const FaultList list = CO_TRY(co_await client.ask(kInjectFault, fault));
     co_return show(list, print_faults, output);
 }
 
@@ -77,8 +77,8 @@ void add_planet_verbs(AdminVerbs& verbs) {
     const auto add = [&](const char* name, const char* one_line) {
         return verbs
             .add(name, one_line,
-                 [name, &options](const Asker& asker, const Output& output) {
-                     return inject(asker, {name, {options.region, options.other}, options.by},
+                 [name, &options](const AdminClient& client, const Output& output) {
+                     return inject(client, {name, {options.region, options.other}, options.by},
                                    output);
                  })
             .option({"region", "REGION"}, options.region, "The region");

@@ -30,7 +30,7 @@ Task<void> DevProxy::run(world::World& world) {
                          .at = place ? place->at : geo::Coordinates(),
                          .endpoint = node.advertise_http});
     }
-    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .farewell = 1s},
+    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s},
                             std::move(nodes), plan_.nodes.front().client_networks,
                             [this] { return is_ready_.load(); });
     outcome_ = co_await proxy.start();

@@ -34,14 +34,14 @@ std::optional<Entry> of_default(const std::vector<Entry>& all, std::string Entry
 }
 
 // A planet that starts again is as its users left it: async perhaps, paused, or in fewer regions.
-Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
+Task<Result<void>> check_planet(const AdminClient& client, std::size_t nodes) {
     using enum admin::SafetyState;
-    const auto cluster = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    const auto cluster = CO_TRY(co_await client.ask(admin::kClusterStatus));
     CO_TRY(
         expect_that(cluster.nodes.size() >= nodes &&
                         std::ranges::count(cluster.nodes, "joining", &admin::NodeInfo::state) == 0,
                     "not all nodes have joined"));
-    const auto list = CO_TRY(co_await asker.ask(admin::kListKeyspaces, {.rpo = false}));
+    const auto list = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
     const auto keyspace = of_default(list.keyspaces, &admin::KeyspaceInfo::name);
     CO_TRY(expect_that(keyspace && keyspace->safety &&
                            (!keyspace->spreads || keyspace->regions.size() >= kDevRegions.size()),
@@ -50,7 +50,7 @@ Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
     CO_TRY(expect_that(state == kProtected || state == kAsync || state == kOneRegion ||
                            (state == kDegraded && !keyspace->paused.empty()),
                        "the keyspace default is " + shown(state)));
-    const auto lags = CO_TRY(co_await asker.ask(admin::kReplicationLag));
+    const auto lags = CO_TRY(co_await client.ask(admin::kReplicationLag));
     const auto lag =
         of_default(lags.keyspaces, &admin::KeyspaceLag::keyspace).value_or(admin::KeyspaceLag());
     for (const admin::RegionLag& region : lag.regions) {
@@ -58,7 +58,7 @@ Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
                                (region.state == admin::LagState::kFollowing && region.age_ms),
                            region.region + " does not follow the home"));
     }
-    const auto plan = CO_TRY(co_await asker.ask(admin::kPlanFailover, {shown(keyspace->home)}));
+    const auto plan = CO_TRY(co_await client.ask(admin::kPlanFailover, {shown(keyspace->home)}));
     CO_TRY(expect_that(plan.voters_settled, "the directory is choosing its voters"));
     const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
     const bool can_move =
@@ -66,12 +66,14 @@ Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
     co_return expect_that(can_move || state != kProtected, "no region could take over");
 }
 
-Task<Result<void>> check_node(const Asker& asker, const Asker& shared, const DevPlan& plan) {
-    const auto health = CO_TRY(co_await asker.send({.endpoint = asker.at(), .target = "/health"}));
+Task<Result<void>> check_node(const AdminClient& client, const AdminClient& shared,
+                              const DevPlan& plan) {
+    const auto health =
+        CO_TRY(co_await client.send({.endpoint = client.at(), .target = "/health"}));
     CO_TRY(expect_that(health.status == 200, health.problem()));
     CO_TRY(co_await shared.ask(admin::kListKeyspaces, {.rpo = false}));
     if (plan.is_planet()) {
-        CO_TRY(co_await check_planet(asker, plan.nodes.size()));
+        CO_TRY(co_await check_planet(client, plan.nodes.size()));
     }
     co_return Result<void>();
 }
@@ -80,13 +82,13 @@ Task<Result<void>> check_node(const Asker& asker, const Asker& shared, const Dev
 Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
     const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
     Result<void> outcome;
-    const Asker shared(world, plan.http);
+    const AdminClient shared(world, plan.http);
     const auto await_one = [&](const node::Settings& node) -> Task<void> {
-        const Asker asker(world, node.advertise_http);
-        Result<void> checked = co_await check_node(asker, shared, plan);
+        const AdminClient client(world, node.advertise_http);
+        Result<void> checked = co_await check_node(client, shared, plan);
         while (!checked && !budget.spent(world.mono_now())) {
             co_await world.sleep_for(kAskIfReadyEvery);
-            checked = co_await check_node(asker, shared, plan);
+            checked = co_await check_node(client, shared, plan);
         }
         if (!checked) {
             outcome = base::fail(base::Errc::kRetry,
@@ -104,12 +106,12 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
 }  // namespace
 
 Result<void> wait_until_ready(const DevPlan& plan, os::Together& together) {
-    const auto asker = TRY(os::Node::make(
+    const auto client = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
     Result<void> outcome = base::fail(base::Errc::kRetry, "it was stopped");
-    asker->start(
+    client->start(
         [&](world::World& world) -> Task<void> { outcome = co_await await_nodes(world, plan); });
-    asker->join();
+    client->join();
     return outcome;
 }
 

@@ -19,7 +19,7 @@
 #include "world/deadline.h"
 #include "world/endpoint.h"
 #include "world/off_reactor.h"
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 namespace distkv::cli {
 
@@ -42,7 +42,7 @@ constexpr time::Duration kSaveAgainAfter = 5s;
 Task<Result<std::unique_ptr<storage::Engine>>> open_store(World& world,
                                                           rocks_engine::RocksOptions options) {
     auto rocks = CO_TRY(co_await rocks_engine::open(world, std::move(options)));
-    co_return write_buffer::write_late(world, std::move(rocks));
+    co_return write_buffer::add_write_buffer(world, std::move(rocks));
 }
 
 std::string without_blanks_behind(std::string text) {
@@ -281,7 +281,7 @@ public:
         return {};
     }
 
-    void wait_until_listening(time::Duration patience) { listens_.wait_for(patience); }
+    void wait_until_listening(time::Duration timeout) { listens_.wait_for(timeout); }
     void stop() { node_->stop(); }
     void kill() { node_->kill(); }
     Result<void> join() {
@@ -330,9 +330,9 @@ private:
             std::chrono::seconds(settings.idle_seconds);
         // HTTP clients expect idle connections to be closed.
         assembly.http.silence_max = 2min;
-        assembly.resp.farewell = assembly.http.farewell = assembly.cluster.farewell =
-            std::min<time::Duration>(2s, options_.farewell);
-        assembly.farewell = options_.farewell;
+        assembly.resp.shutdown_grace = assembly.http.shutdown_grace =
+            assembly.cluster.shutdown_grace = std::min<time::Duration>(2s, options_.shutdown_grace);
+        assembly.shutdown_grace = options_.shutdown_grace;
         assembly.distance_share = options_.distance_share;
         assembly.advertised = [settings, peer = node_->port({0})](node::Ports ports) {
             ports.peer = peer;
@@ -450,8 +450,8 @@ Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
 }
 
-void ServerNode::wait_until_listening(time::Duration patience) {
-    parts_->wait_until_listening(patience);
+void ServerNode::wait_until_listening(time::Duration timeout) {
+    parts_->wait_until_listening(timeout);
 }
 void ServerNode::kill() {
     parts_->kill();

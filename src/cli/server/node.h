@@ -30,8 +30,8 @@ struct ServerOptions {
     // Needs `start_again`.
     bool checks_for_other_clusters = false;
     std::size_t memtable_bytes = std::size_t{64} << 20;
-    time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
-    double distance_share = 1;                          // Likewise.
+    time::Duration shutdown_grace = std::chrono::seconds(5);  // See node::AssemblyOptions.
+    double distance_share = 1;                                // Likewise.
     // See os::NetworkOptions and os::NodeOptions.
     std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
@@ -51,7 +51,7 @@ public:
     ServerNode& operator=(const ServerNode&) = delete;
 
     // Returns when its ports for clients are open, or after that time.
-    void wait_until_listening(time::Duration patience);
+    void wait_until_listening(time::Duration timeout);
 
     void stop();
     // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.

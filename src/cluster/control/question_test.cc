@@ -11,7 +11,7 @@ using base::Bytes;
 
 const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
-const Question kExcused = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
+const Question kWithCondition = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
 const Reply kReply{.ask_instead = {2},
                    .answer = {.changed = true, .node = {3}, .replica = {9}, .number = 5},
                    .seats = {{.node = {2}, .replica = {4}, .endpoint = "a:1"}},
@@ -23,7 +23,7 @@ const Reply kReply{.ask_instead = {2},
 TEST(ControlQuestion, GoldenBytes) {
     EXPECT_EQ(encode(kSubmit), Bytes("\x01\x01\x01\x05\x03", 5));
     EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0\0", 11));
-    EXPECT_EQ(encode(kExcused), Bytes("\x01\x02\x01\x00\x01", 5));
+    EXPECT_EQ(encode(kWithCondition), Bytes("\x01\x02\x01\x00\x01", 5));
     EXPECT_EQ(encode(kReply), Bytes("\x01\x02\x01\x03\0\x09\x05\x01\x02\x04\x03", 11) + "a:1" +
                                   Bytes("\x01\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"
                                         "\x03\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0",
@@ -47,7 +47,7 @@ TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
 TEST(ControlQuestion, RoundTrip) {
     EXPECT_EQ(decode_question(encode(kSubmit)).value(), kSubmit);
     EXPECT_EQ(decode_question(encode(kProbe)).value(), kProbe);
-    EXPECT_EQ(decode_question(encode(kExcused)).value(), kExcused);
+    EXPECT_EQ(decode_question(encode(kWithCondition)).value(), kWithCondition);
     EXPECT_EQ(decode_reply(encode(kReply)).value(), kReply);
 }
 
@@ -59,7 +59,7 @@ TEST(ControlQuestion, WhatIsWrongIsNamed) {
     Bytes reply = encode(kReply);
     reply[2] = 2;
     EXPECT_EQ(decode_reply(reply).error().detail, "a flag: 2 is above 1");
-    for (const Bytes& whole : {encode(kSubmit), encode(kProbe), encode(kExcused)}) {
+    for (const Bytes& whole : {encode(kSubmit), encode(kProbe), encode(kWithCondition)}) {
         for (std::size_t size = 0; size < whole.size(); ++size) {
             EXPECT_FALSE(decode_question(whole.substr(0, size))) << size;
         }

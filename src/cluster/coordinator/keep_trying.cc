@@ -267,8 +267,9 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
         const Route where =
             CO_TRY(nearby ? route_nearby(context, query.slot) : route(query.keyspace, query.slot));
         query.policy_version = where.policy_version;
-        answer = co_await attempt(likely_leader(where.group), where.group, query,
-                                  time::Budget::starting(parts_.world.mono_now(), time::kPatience));
+        answer = co_await attempt(
+            likely_leader(where.group), where.group, query,
+            time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
         if (answer) {
             break;
         }

@@ -14,7 +14,7 @@ constexpr std::size_t kRoundTripsMin = 8;
 
 // A round trip above this multiple of what the distance suggests is implausible. One below
 // kPlausibleMin is always plausible. One above kPlausibleMax never is: no route on earth takes that
-// much time, there and back.
+// much time.
 constexpr int kPlausibleFactor = 4;
 constexpr time::Duration kPlausibleMin = std::chrono::milliseconds(100);
 constexpr time::Duration kPlausibleMax = std::chrono::seconds(1);

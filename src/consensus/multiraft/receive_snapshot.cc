@@ -34,7 +34,7 @@ constexpr std::uint64_t kWindow = 4;
 constexpr std::size_t kIncomingMax = 64;
 
 // The receiver gives up after this many maximal election timeouts without an offer.
-constexpr int kPatience = 5;
+constexpr int kOfferTimeouts = 5;
 
 // The largest burst that the rate limit for snapshots allows.
 constexpr time::Duration kBurst = 50ms;
@@ -157,7 +157,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     }
     while (incoming.have < offer.size) {
         if (host_.world.mono_now() - incoming.offered >
-            kPatience * sleep_.timeouts_to(incoming.from).election_max) {
+            kOfferTimeouts * sleep_.timeouts_to(incoming.from).election_max) {
             co_return base::fail(Errc::kRetry, "the sender has gone silent");
         }
         incoming.arrived.erase(incoming.arrived.begin(),

@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kChunksMax = 16;
 
 // The sender gives up after this many maximal election timeouts without a request for a piece.
-constexpr int kPatience = 5;
+constexpr int kRequestTimeouts = 5;
 
 // How long a snapshot file is kept after it was last wanted.
 constexpr time::Duration kKeptFor = 10s;
@@ -150,7 +150,7 @@ Task<bool> Snapshots::offer(Group& group, raft::ReplicaId to, SnapshotOffer what
             co_return true;
         }
         if (!where || now - group.snapshots.outgoing->wanted >
-                          kPatience * sleep_.timeouts_to(*where).election_max) {
+                          kRequestTimeouts * sleep_.timeouts_to(*where).election_max) {
             break;
         }
         what.term = group.core.term();

@@ -168,7 +168,7 @@ TEST(HttpServer, DoesNotWaitForEverWhenItStops) {
             EXPECT_LT(stage.world.mono_now() - begin, 4s);
             EXPECT_EQ(co_await client.rest(), "");
         },
-        {.farewell = 3s});
+        {.shutdown_grace = 3s});
 }
 
 // ---- the table of routes

@@ -39,13 +39,13 @@ bool is_foreign(const HttpRequest& request) {
 Result<time::Duration> timeout_in(const HttpRequest& request) {
     const auto said = wire::find_field(request.fields, "X-DistKV-Timeout");
     if (!said) {
-        return time::kPatience;
+        return time::kDefaultTimeout;
     }
     const auto timeout = time::parse_duration(*said);
-    if (!timeout || *timeout <= time::Duration::zero() || *timeout > time::kPatience) {
+    if (!timeout || *timeout <= time::Duration::zero() || *timeout > time::kDefaultTimeout) {
         return base::fail(base::Errc::kInvalid,
                           "X-DistKV-Timeout must be a duration above 0, at most " +
-                              time::to_text(time::kPatience) + ", like 250ms or 1.5s");
+                              time::to_text(time::kDefaultTimeout) + ", like 250ms or 1.5s");
     }
     return *timeout;
 }

@@ -14,7 +14,7 @@ RespServer::RespServer(RespService& service, Options options, Clients clients)
               .begin =
                   [&service, clients](world::Stream& stream, std::uint64_t /*id*/) {
                       return std::make_unique<RespSession>(service, stream,
-                                                           clients == Clients::kWhoChooseNodes);
+                                                           clients == Clients::kClusterAware);
                   }}) {}
 
 }  // namespace distkv::resp

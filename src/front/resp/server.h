@@ -8,7 +8,7 @@ namespace distkv::resp {
 
 // The clients that an endpoint is for. Any node can answer for any key, so most clients need to
 // know nothing. Redis Cluster clients save a hop, and want to hear when a key is led elsewhere.
-enum class Clients : std::uint8_t { kAny, kWhoChooseNodes };
+enum class Clients : std::uint8_t { kAny, kClusterAware };
 
 class RespServer : public service::Server {
 public:

@@ -32,7 +32,7 @@ struct RespSessions {
 class RespService : public service::Service {
 public:
     RespService(world::World& world, service::Cluster& cluster,
-                time::Duration timeout = time::kPatience)
+                time::Duration timeout = time::kDefaultTimeout)
         : Service(world, cluster, timeout),
           departure_(world.scheduler()),
           interpreter_([&world] { return world.mono_now(); }),

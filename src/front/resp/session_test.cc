@@ -227,7 +227,7 @@ TEST(RespServer, DoesNotWaitForEverWhenItStops) {
             EXPECT_LT(stage.world.mono_now() - begin, 4s);
             EXPECT_EQ(co_await client.rest(), "");
         },
-        {.farewell = 3s});
+        {.shutdown_grace = 3s});
 }
 
 // "foo" is in slot 12182, "bar" in 5061; this node is the first of two.
@@ -253,7 +253,7 @@ TEST(RespSession, WhoChoosesNodesHearsWhoLeads) {
             EXPECT_EQ(co_await client.reply(), "(error) MOVED 12182 10.0.0.2:7001");
             EXPECT_EQ(co_await client.reply(), "3");
         },
-        {}, Clients::kWhoChooseNodes);
+        {}, Clients::kClusterAware);
     play([&](Stage& stage) -> Task<void> {
         lead_apart(stage);
         Client client = co_await stage.connect();
@@ -289,7 +289,7 @@ TEST(RespSession, AfterReadonlyAnyReplicaAnswers) {
             EXPECT_EQ(co_await client.reply(), "\"12\"");
             EXPECT_EQ(co_await client.reply(), "13");
         },
-        {}, Clients::kWhoChooseNodes);
+        {}, Clients::kClusterAware);
 }
 
 TEST(RespSession, WhoIsSilentForTooLongIsSentAway) {

@@ -117,7 +117,7 @@ Task<void> Server::stop() {
             served->session->leave();
         }
     }
-    const auto due = world_.mono_now() + options_.farewell;
+    const auto due = world_.mono_now() + options_.shutdown_grace;
     const auto left = co_await world::with_deadline(world_.scheduler(), due, all_left());
     if (!left) {
         world_.log().warn("sessions_cut",

@@ -28,7 +28,7 @@ public:
         // A client that neither sends nor reads for this long is disconnected. Zero: never.
         time::Duration silence_max{};
         // How long sessions that are answering may take when the server stops.
-        time::Duration farewell = std::chrono::seconds(5);
+        time::Duration shutdown_grace = std::chrono::seconds(5);
     };
     struct Protocol {
         base::ByteView name;  // For log lines.

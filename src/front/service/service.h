@@ -23,7 +23,7 @@ using AskProcess = std::function<std::optional<ProcessFacts>()>;
 
 class Service {
 public:
-    Service(world::World& world, Cluster& cluster, time::Duration timeout = time::kPatience)
+    Service(world::World& world, Cluster& cluster, time::Duration timeout = time::kDefaultTimeout)
         : world_(world), cluster_(cluster), timeout_(timeout), since_(world.mono_now()) {}
 
     [[nodiscard]] world::World& world() { return world_; }

@@ -20,9 +20,9 @@ Task<Result<void>> drain(world::Stream& stream) {
 }  // namespace
 
 Task<void> send_away(world::World& world, world::Stream& stream) {
-    constexpr time::Duration kPatience = std::chrono::seconds(2);
-    static_cast<void>(co_await world::with_deadline(world.scheduler(), world.mono_now() + kPatience,
-                                                    drain(stream)));
+    constexpr time::Duration kLingerTimeout = std::chrono::seconds(2);
+    static_cast<void>(co_await world::with_deadline(
+        world.scheduler(), world.mono_now() + kLingerTimeout, drain(stream)));
 }
 
 }  // namespace distkv::service

@@ -152,7 +152,7 @@ base::Result<Path> RouteGraph::shortest(std::string_view a, std::string_view b) 
             return fail(Errc::kNotFound, "there is no region " + quoted(name));
         }
     }
-    // Always searched from the first name, so that there and back are the same path.
+    // Always searched from the first name, so that both directions take the same path.
     const auto paths = paths_from(std::min(a, b));
     const auto found = paths.find(std::max(a, b));
     if (found == paths.end()) {

@@ -35,7 +35,7 @@ struct Service {
 };
 
 struct ServiceTreeOptions {
-    time::Duration patience = time::kPatience;
+    time::Duration patience = time::kDefaultTimeout;
     double safety = 2.0;
     std::int64_t child_percent_max = time::kChildPercentMax;
     // Where the requests come from. If unset, the trip to the root takes no time.

@@ -125,8 +125,8 @@ TEST(Cancel, ADeadlineCutsAnOperationShort) {
                                                        (*file)->sync());
         EXPECT_EQ(cut.error().code, base::Errc::kUnknown);
         release.count_down();
-        EXPECT_TRUE(co_await world::with_deadline(world.scheduler(), world.mono_now() + kPatience,
-                                                  (*file)->sync()));
+        EXPECT_TRUE(co_await world::with_deadline(
+            world.scheduler(), world.mono_now() + kTestTimeout, (*file)->sync()));
     });
 }
 

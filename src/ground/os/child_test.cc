@@ -12,7 +12,7 @@ using base::Errc;
 using namespace std::chrono_literals;
 
 // Far beyond what any of the waits need, also under a sanitizer on a busy machine.
-constexpr time::Duration kPatience = 20s;
+constexpr time::Duration kTestTimeout = 20s;
 
 Child started(const std::vector<std::string>& words) {
     return Child::start(words).value();
@@ -27,7 +27,7 @@ Child speaking_twice(const std::string& first, const std::string& second) {
     const std::string script =
         R"(trap 'printf "$1"' USR1; printf "ready\n$0"; while :; do sleep 0.01; done)";
     Child child = started({"sh", "-c", script, first, second});
-    EXPECT_EQ(child.hear(kPatience).value(), "ready");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "ready");
     return child;
 }
 
@@ -38,14 +38,14 @@ bool is_there(pid_t pid) {
 TEST(Child, LinesAreHeardOneByOne) {
     const std::string longer(20'000, 'x');  // More than one read takes.
     Child child = started({"printf", "%s\n", "two words", "", longer});
-    EXPECT_EQ(child.hear(kPatience).value(), "two words");
-    EXPECT_EQ(child.hear(kPatience).value(), "");
-    EXPECT_EQ(child.hear(kPatience).value(), longer);
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "two words");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), longer);
 }
 
 TEST(Child, ArgumentsAreWordsAsTheyAre) {
     Child echo = started({"printf", "%s|", "a b", "$HOME", "\n"});
-    EXPECT_EQ(echo.hear(kPatience).value(), "a b|$HOME|");
+    EXPECT_EQ(echo.hear(kTestTimeout).value(), "a b|$HOME|");
 }
 
 TEST(Child, AProgramThatDoesNotExistIsNamed) {
@@ -58,26 +58,26 @@ TEST(Child, AProgramThatDoesNotExistIsNamed) {
     }
 }
 
-TEST(Child, PatienceEnds) {
+TEST(Child, TheTimeoutEndsTheWait) {
     Child child = speaking_twice("", "later\n");
     const time::MonoTime begun = mono_now();
     EXPECT_EQ(child.hear(20ms).error().code, Errc::kRetry);
     EXPECT_GE(mono_now() - begun, 20ms);
     EXPECT_EQ(child.hear(0ms).error().code, Errc::kRetry);
     ::kill(child.pid(), SIGUSR1);
-    EXPECT_EQ(child.hear(kPatience).value(), "later");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "later");
 }
 
 TEST(Child, HalfALineIsKept) {
     Child child = speaking_twice("half", " whole\n");
     EXPECT_EQ(child.hear(20ms).error().code, Errc::kRetry);
     ::kill(child.pid(), SIGUSR1);
-    EXPECT_EQ(child.hear(kPatience).value(), "half whole");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "half whole");
 }
 
-TEST(Child, WhatItSaidAlreadyNeedsNoPatience) {
+TEST(Child, WhatItSaidAlreadyNeedsNoWait) {
     Child echo = started({"echo", "one"});
-    const time::MonoTime end = mono_now() + kPatience;
+    const time::MonoTime end = mono_now() + kTestTimeout;
     auto heard = echo.hear(0ms);
     while (!heard && mono_now() < end) {
         EXPECT_EQ(heard.error().code, Errc::kRetry);
@@ -88,10 +88,10 @@ TEST(Child, WhatItSaidAlreadyNeedsNoPatience) {
 
 TEST(Child, OneThatGoesIsHeardToTheEnd) {
     Child child = shell("echo first; echo last; printf unfinished");
-    EXPECT_EQ(child.hear(kPatience).value(), "first");
-    EXPECT_EQ(child.hear(kPatience).value(), "last");
-    EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
-    EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "first");
+    EXPECT_EQ(child.hear(kTestTimeout).value(), "last");
+    EXPECT_EQ(child.hear(kTestTimeout).error().code, Errc::kNotFound);
+    EXPECT_EQ(child.hear(kTestTimeout).error().code, Errc::kNotFound);
 }
 
 TEST(Child, KilledItIsGone) {
@@ -101,7 +101,7 @@ TEST(Child, KilledItIsGone) {
     child.kill();
     EXPECT_FALSE(is_there(pid));
     EXPECT_EQ(child.pid(), -1);
-    EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
+    EXPECT_EQ(child.hear(kTestTimeout).error().code, Errc::kNotFound);
     child.kill();
 }
 
@@ -113,7 +113,7 @@ TEST(Child, GoesWithItsObject) {
         Child moved = std::move(child);
         EXPECT_EQ(moved.pid(), pid);
         ::kill(pid, SIGUSR1);
-        EXPECT_EQ(moved.hear(kPatience).value(), "one");
+        EXPECT_EQ(moved.hear(kTestTimeout).value(), "one");
     }
     EXPECT_FALSE(is_there(pid));
 }
@@ -123,7 +123,7 @@ TEST(Child, ABrokenPipeEndsChildrenAsEver) {
     const auto before = std::signal(SIGPIPE, SIG_IGN);
     Child child = shell("kill -PIPE $$; echo alive");
     std::signal(SIGPIPE, before);
-    EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
+    EXPECT_EQ(child.hear(kTestTimeout).error().code, Errc::kNotFound);
 }
 
 }  // namespace

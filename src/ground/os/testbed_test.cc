@@ -79,7 +79,7 @@ void introduce(Node& a, std::uint64_t a_id, Node& b, std::uint64_t b_id) {
 }
 
 bool wait_until(const std::function<bool()>& condition) {
-    const auto end = std::chrono::steady_clock::now() + kPatience;
+    const auto end = std::chrono::steady_clock::now() + kTestTimeout;
     while (!condition()) {
         if (std::chrono::steady_clock::now() > end) {
             return false;
@@ -143,7 +143,7 @@ Stranger::Stranger(std::uint16_t port) {
     to.sin_port = htons(port);
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     CHECK(::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0);
-    const timeval limit{.tv_sec = kPatience / std::chrono::seconds(1), .tv_usec = 0};
+    const timeval limit{.tv_sec = kTestTimeout / std::chrono::seconds(1), .tv_usec = 0};
     CHECK(::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0);
 }
 

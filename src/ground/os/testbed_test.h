@@ -21,7 +21,7 @@ namespace distkv::os::test {
 inline constexpr base::ClusterId kCluster{42};
 
 // Much longer than any wait needs, even under a sanitizer on a busy machine.
-inline constexpr time::Duration kPatience = 20s;
+inline constexpr time::Duration kTestTimeout = 20s;
 
 class Lines {
 public:
@@ -97,7 +97,7 @@ public:
     void say_hello(base::ClusterId cluster, std::uint64_t from, std::uint64_t to);
     base::Bytes receive(std::size_t bytes);
 
-    // Returns whether the other side closes within kPatience.
+    // Returns whether the other side closes within kTestTimeout.
     bool is_thrown_out();
     void close() { socket_.reset(); }
 

@@ -14,7 +14,7 @@ namespace distkv::time {
 inline constexpr std::int64_t kChildPercentMax = 95;
 
 // The timeout for a caller that gave none.
-inline constexpr Duration kPatience = 30s;
+inline constexpr Duration kDefaultTimeout = 30s;
 
 struct Hop {
     Duration round_trip{0};  // To the callee and back; the light floor at least.
@@ -25,7 +25,7 @@ class Budget {
 public:
     Budget() = default;  // A budget that was never set has no time left.
 
-    // `left` comes from a message, or is kPatience. A negative value means that no time is left.
+    // `left` comes from a message, or is kDefaultTimeout. A negative value means that no time is left.
     static Budget starting(MonoTime now, Duration left) { return Budget(shifted(now, left)); }
 
     [[nodiscard]] MonoTime deadline() const { return deadline_; }

@@ -299,7 +299,7 @@ Task<Result<bool>> as_result(Task<void> work) {
 }
 
 Task<void> within_patience(World& world, const char* name, Task<void> work) {
-    const auto done = co_await with_deadline(world.scheduler(), world.mono_now() + kPatience,
+    const auto done = co_await with_deadline(world.scheduler(), world.mono_now() + kTestTimeout,
                                              as_result(std::move(work)));
     EXPECT_TRUE(done.has_value()) << name << " hangs";
 }

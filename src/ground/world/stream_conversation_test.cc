@@ -7,7 +7,7 @@
 namespace distkv::world::conformance {
 
 Task<bool> eventually(World& world, std::function<bool()> condition) {
-    const time::MonoTime end = world.mono_now() + kPatience;
+    const time::MonoTime end = world.mono_now() + kTestTimeout;
     while (!condition()) {
         if (world.mono_now() > end) {
             co_return false;

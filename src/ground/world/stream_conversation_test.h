@@ -18,7 +18,7 @@ using base::Result;
 using namespace std::chrono_literals;
 
 // Much longer than any case needs, even under a sanitizer on a busy machine.
-constexpr time::Duration kPatience = 60s;
+constexpr time::Duration kTestTimeout = 60s;
 
 // Polls the condition every millisecond. Returns false if it does not come true in time.
 Task<bool> eventually(World& world, std::function<bool()> condition);

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAnswerPatience = 2s;
+constexpr time::Duration kAnswerTimeout = 2s;
 constexpr time::Duration kLearnEvery = 1s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
 
@@ -41,7 +41,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes) {
     for (std::size_t i = 0; i < routes.endpoints(); ++i) {
         const std::string endpoint = routes.endpoint(i);
         const auto slots = co_await world::with_deadline(
-            world.scheduler(), world.mono_now() + kAnswerPatience, ask_for_slots(world, endpoint));
+            world.scheduler(), world.mono_now() + kAnswerTimeout, ask_for_slots(world, endpoint));
         if (slots && routes.learn(*slots, i)) {
             co_return Result<void>();
         }

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatience = 2s;
+constexpr time::Duration kEtcdTimeout = 2s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
 
 Task<Result<bool>> ask(world::World& world, std::string endpoint) {
@@ -49,7 +49,7 @@ Task<Result<std::string>> find_etcd_leader(world::World& world,
     std::string trouble = "no etcd endpoint is the leader; list all endpoints of the cluster";
     for (const std::string& endpoint : endpoints) {
         const auto leads = co_await world::with_deadline(
-            world.scheduler(), world.mono_now() + kPatience, ask(world, endpoint));
+            world.scheduler(), world.mono_now() + kEtcdTimeout, ask(world, endpoint));
         if (leads && *leads) {
             co_return endpoint;
         }

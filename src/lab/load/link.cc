@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kConnectPatience = 5s;
+constexpr time::Duration kConnectTimeout = 5s;
 constexpr time::Duration kPauseMin = 10ms;
 constexpr time::Duration kPauseMax = 1s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
@@ -27,7 +27,7 @@ Task<void> Link::run() {
     time::Duration pause = kPauseMin;
     for (bool first = true;; first = false) {
         auto stream = co_await world::with_deadline(
-            world.scheduler(), world.mono_now() + kConnectPatience,
+            world.scheduler(), world.mono_now() + kConnectTimeout,
             world.streams().connect(stage_.routes.endpoint(endpoint_)));
         stage_.tried += first ? 1 : 0;
         if (stream) {

@@ -18,9 +18,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kConnectPatience = 10s;
-constexpr time::Duration kAnswerPatience = 10s;
-constexpr time::Duration kStopPatience = 1s;
+constexpr time::Duration kConnectTimeout = 10s;
+constexpr time::Duration kAnswerTimeout = 10s;
+constexpr time::Duration kStopTimeout = 1s;
 constexpr time::Duration kWatchEvery = 1s;
 
 class Run {
@@ -74,7 +74,7 @@ Task<Result<Outcome>> Run::go() {
                     .took = ended - begun_,
                     .processor_time = options_.processor_time() - processor_time};
     stage_.end = std::min(stage_.end, ended);
-    co_await wait_for(ended + (world_.stopping() ? kStopPatience : kAnswerPatience),
+    co_await wait_for(ended + (world_.stopping() ? kStopTimeout : kAnswerTimeout),
                       [this] { return all_have_finished(); });
     give_up();
     outcome.tally = std::move(stage_.tally);
@@ -89,7 +89,7 @@ Task<Result<void>> Run::gather() {
     }
     scope_.spawn("load_stop", pass_on_stop());
     make_clients();
-    co_await wait_for(world_.mono_now() + kConnectPatience,
+    co_await wait_for(world_.mono_now() + kConnectTimeout,
                       [this] { return stage_.tried >= clients_.size() || world_.stopping(); });
     if (stage_.connected == 0) {
         co_return fail(Errc::kRetry, stage_.trouble);

@@ -7,7 +7,7 @@
 #include "sim/planet.h"
 #include "storage/engine_conformance_test.h"
 #include "storage/versions_model_test.h"
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 namespace distkv::memory_engine {
 namespace {
@@ -37,7 +37,7 @@ public:
         options.directory = std::move(name);
         auto engine = CO_TRY(co_await MemoryEngine::open(world, std::move(options)));
         if (late_) {
-            co_return write_buffer::write_late(world, std::move(engine), *late_);
+            co_return write_buffer::add_write_buffer(world, std::move(engine), *late_);
         }
         co_return std::move(engine);
     }
@@ -45,7 +45,7 @@ public:
 
 private:
     MemoryEngineOptions options_;
-    std::optional<write_buffer::LateOptions> late_;
+    std::optional<write_buffer::BufferOptions> late_;
 };
 
 // Crashes the one node soon after each of its starts, half of the time in the middle of a write.
@@ -159,7 +159,7 @@ TEST(MemoryEngineConformance, TheLargestValues) {
     ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
 }
 
-TEST(LateEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
+TEST(BufferedEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
     auto done = run_seeds(3000, base::seeds_here(400), [](std::uint64_t seed) {
         const bool fails = seed % 3 == 0;
         return run(Ledger{.seed = seed, .faults = fails},
@@ -219,7 +219,7 @@ TEST(MemoryEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_loses_range"));
 }
 
-TEST(LateEngineConformance, CatchesPlantedBugs) {
+TEST(BufferedEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_flush_forgets_the_buffer", true));
     EXPECT_TRUE(is_caught("engine_drops_a_refused_buffer", true));
     EXPECT_TRUE(is_caught("engine_reads_past_the_buffer", true));

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/format.h"
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 namespace distkv::scenario {
 
@@ -36,8 +36,8 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
 OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options) {
     auto below = CO_TRY(co_await memory_engine::MemoryEngine::open(world, std::move(options)));
     const std::size_t bytes = std::size_t{1} << world.rng().between(8, 16);
-    co_return write_buffer::write_late(world, std::move(below),
-                                       {.write_bytes = bytes, .bytes_max = 8 * bytes});
+    co_return write_buffer::add_write_buffer(world, std::move(below),
+                                             {.write_bytes = bytes, .bytes_max = 8 * bytes});
 }
 
 }  // namespace distkv::scenario

@@ -28,8 +28,8 @@ constexpr Duration kFedAhead = 100ms;
 constexpr Duration kSentAgainAfter = 200ms;  // Doubled each time, as TCP does.
 constexpr int kSentAgainMost = 6;
 constexpr Duration kTriedAgainAfter = 500ms;  // Over a link that is cut.
-constexpr Duration kPatienceMin = 1s;
-constexpr Duration kPatienceMax = 30s;
+constexpr Duration kGiveUpAfterMin = 1s;
+constexpr Duration kGiveUpAfterMax = 30s;
 
 constexpr std::uint64_t kNanosPerSecond = 1'000'000'000;
 
@@ -201,7 +201,8 @@ bool Pipe::passes(base::NodeId from, base::NodeId to, TrueTime& at, Deadline& gi
         return true;
     }
     if (!gives_up_at) {
-        gives_up_at = stage_.now() + kPatienceMin + stage_.up_to(kPatienceMax - kPatienceMin);
+        gives_up_at =
+            stage_.now() + kGiveUpAfterMin + stage_.up_to(kGiveUpAfterMax - kGiveUpAfterMin);
     }
     at = stage_.now() + 1ns + stage_.up_to(kTriedAgainAfter);
     return false;

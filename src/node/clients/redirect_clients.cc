@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kStopNotice = 2s;    // With the farewell, less than the ten seconds of a stop.
+constexpr auto kStopNotice = 2s;    // With the grace period, less than the ten seconds of a stop.
 constexpr auto kDrainNotice = 15s;  // Clients that are still here are then told again.
 constexpr auto kSuccessorsEvery = 250ms;
 

@@ -164,7 +164,7 @@ private:
         question.host = wire::find_field(request.fields, "Host").value_or("");
         co_return co_await admin::http_call(
             world_, std::move(question),
-            time::Budget::starting(world_.mono_now(), time::kPatience));
+            time::Budget::starting(world_.mono_now(), time::kDefaultTimeout));
     }
 
     Task<bool> refuse(const http::HttpReply& reply, const wire::HttpManner& manner) {

@@ -68,9 +68,9 @@ Task<void> serve(world::World& world, Behind& behind) {
     }
 }
 
-class Asker {
+class TestClient {
 public:
-    explicit Asker(world::World& world) : world_(world) {}
+    explicit TestClient(world::World& world) : world_(world) {}
 
     Task<std::string> ask(std::string method, std::string region = "") {
         admin::HttpQuestion question{
@@ -104,7 +104,7 @@ TEST(RegionProxy, TheNearestThatLivesServes) {
         RegionProxy proxy(world, {.endpoint = kProxy}, {us.node, at("eu-west", 8011), asia.node},
                           {});
         EXPECT_TRUE((co_await proxy.start()).has_value());
-        Asker client(world);
+        TestClient client(world);
         EXPECT_EQ(co_await client.ask("PUT"), "us-east: PUT /a x");
         EXPECT_EQ(co_await client.ask("PUT", "ap-tokyo"), "asia-pac: PUT /a x");
         EXPECT_EQ(co_await client.ask("PUT", "sydney"), "asia-pac: PUT /a x");

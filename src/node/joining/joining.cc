@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatienceOfOne = 5s;
+constexpr time::Duration kJoinAttemptTimeout = 5s;
 constexpr time::Duration kAskAgainAfter = 500ms;
 constexpr time::Duration kTellAgainAfter = 30s;
 
@@ -181,7 +181,8 @@ Task<Result<Membership>> ask_to_join(world::World& world, std::vector<std::strin
     time::MonoTime told_at{};
     for (std::size_t n = 0; !budget.spent(world.mono_now()); ++n) {
         const std::string& endpoint = endpoints[n % endpoints.size()];
-        const time::Duration patience = std::min(kPatienceOfOne, budget.left(world.mono_now()));
+        const time::Duration patience =
+            std::min(kJoinAttemptTimeout, budget.left(world.mono_now()));
         const auto said =
             co_await admin::http_call(world, admin::question_for(kJoin, {ask}, endpoint),
                                       time::Budget::starting(world.mono_now(), patience));

@@ -342,7 +342,7 @@ TEST_F(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
         // A large memtable makes one file, so no compaction can replace what was prefetched.
         auto rocks = (co_await open(world, {.directory = directory})).value();
         co_await fill(*rocks);
-        const auto engine = write_buffer::write_late(world, std::move(rocks));
+        const auto engine = write_buffer::add_write_buffer(world, std::move(rocks));
         Batch removals;
         for (int i = 0; i < 9000; ++i) {
             removals.remove(key(i));

@@ -15,7 +15,7 @@
 #include "rocks_engine/rocks_store.h"
 #include "sim/one_node.h"
 #include "storage/engine_conformance_test.h"
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 namespace distkv::rocks_engine {
 
@@ -68,8 +68,8 @@ public:
             co_return std::move(rocks);
         }
         const std::size_t bytes = std::size_t{1} << (8 + seed_ % 8);
-        co_return write_buffer::write_late(world, std::move(rocks),
-                                           {.write_bytes = bytes, .bytes_max = 8 * bytes});
+        co_return write_buffer::add_write_buffer(world, std::move(rocks),
+                                                 {.write_bytes = bytes, .bytes_max = 8 * bytes});
     }
     [[nodiscard]] std::string directory(const std::string& name) const override {
         return root_ + "/" + name;

@@ -1,1 +1,1 @@
-distkv_module(write_buffer LIBS xxhash PUBLIC late_engine.h)
+distkv_module(write_buffer LIBS xxhash PUBLIC buffered_engine.h)

@@ -70,7 +70,8 @@ Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
 }
 
 Task<void> HealthChecks::ask_nodes() {
-    reports_ = co_await watch_.ask_all(time::Budget::starting(world_.mono_now(), time::kPatience));
+    reports_ =
+        co_await watch_.ask_all(time::Budget::starting(world_.mono_now(), time::kDefaultTimeout));
     reported_ = world_.mono_now();
 }
 

@@ -87,8 +87,8 @@ KeyspaceHealth keyspace_health(const directory::State& directory,
 ClusterInfo cluster_info(const directory::State& directory, const control::Probes& probes) {
     const directory::Overview overview = directory::describe(directory, kChangesMax);
     const directory::Cluster& cluster = directory.cluster();
-    const ClusterStatus status = look(directory, probes);
-    const Verdict verdict = judge(status);
+    const ClusterStatus status = gather_status(directory, probes);
+    const Verdict verdict = verdict_on(status);
     ClusterInfo info{.healthy = verdict.healthy,
                      .verdict = verdict.text,
                      .cluster = {.id = to_string(cluster.id),

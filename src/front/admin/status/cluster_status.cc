@@ -276,7 +276,7 @@ bool ClusterStatus::is_up(NodeId node) const {
            });
 }
 
-ClusterStatus look(const directory::State& directory, const control::Probes& probes) {
+ClusterStatus gather_status(const directory::State& directory, const control::Probes& probes) {
     const NodeId here = probes.here();
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
     status.directory_group = probes.directory_group();
@@ -330,7 +330,7 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
     return "";
 }
 
-Verdict judge(const ClusterStatus& status) {
+Verdict verdict_on(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),

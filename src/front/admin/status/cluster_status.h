@@ -33,13 +33,13 @@ struct ClusterStatus {
     [[nodiscard]] bool is_up(base::NodeId node) const;
 };
 
-ClusterStatus look(const directory::State& directory, const control::Probes& probes);
+ClusterStatus gather_status(const directory::State& directory, const control::Probes& probes);
 
 struct Verdict {
     bool healthy = true;
     std::string text;  // A sentence or two: what is wrong, and what to do.
 };
-Verdict judge(const ClusterStatus& status);
+Verdict verdict_on(const ClusterStatus& status);
 
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const ClusterStatus& status, base::NodeId node);

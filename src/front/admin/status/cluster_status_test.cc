@@ -49,7 +49,7 @@ void silence(ClusterStatus& status, NodeId node) {
 
 TEST(ClusterStatus, HealthyIsWhoLacksNothing) {
     const State state = cluster_of(3, 3, 3);
-    const Verdict verdict = judge(status_of(state));
+    const Verdict verdict = verdict_on(status_of(state));
     EXPECT_TRUE(verdict.healthy);
     EXPECT_TRUE(verdict.text.starts_with("Healthy: 3 nodes up")) << verdict.text;
 }
@@ -57,24 +57,24 @@ TEST(ClusterStatus, HealthyIsWhoLacksNothing) {
 TEST(ClusterStatus, BranchesAreNoPartitions) {
     const State state = test::planet();
     ClusterStatus status = status_of(state);
-    EXPECT_EQ(judge(status).text, "Healthy: 3 nodes up; 2 partitions are moving.");
+    EXPECT_EQ(verdict_on(status).text, "Healthy: 3 nodes up; 2 partitions are moving.");
     status.leaderless_branches = 4;
-    EXPECT_FALSE(judge(status).healthy);
+    EXPECT_FALSE(verdict_on(status).healthy);
 }
 
 TEST(ClusterStatus, WhoIsSilentIsNamedWithWhatToDo) {
     const State state = cluster_of(3, 3, 3);
     ClusterStatus status = status_of(state);
     silence(status, {2});
-    EXPECT_EQ(judge(status).text,
+    EXPECT_EQ(verdict_on(status).text,
               "Node 2 is silent. Start it again; if a disk is lost for good: distkv cluster remove "
               "2 --dead.");
     silence(status, {3});
     status.leaderless = 2;
-    EXPECT_TRUE(judge(status).text.starts_with(
+    EXPECT_TRUE(verdict_on(status).text.starts_with(
         "Nodes 2 and 3 are silent, and 2 partitions have no leader: keys there cannot be written"))
-        << judge(status).text;
-    EXPECT_FALSE(judge(status).healthy);
+        << verdict_on(status).text;
+    EXPECT_FALSE(verdict_on(status).healthy);
 }
 
 TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
@@ -82,9 +82,10 @@ TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
     ASSERT_TRUE(state.apply(directory::SetDirectoryVoters{{NodeId{1}, NodeId{2}}}));
     ClusterStatus status = status_of(state);
     silence(status, {2});
-    EXPECT_TRUE(judge(status).text.ends_with("--dead.")) << "it does not vote yet";
+    EXPECT_TRUE(verdict_on(status).text.ends_with("--dead.")) << "it does not vote yet";
     status.directory_group = test::first_voters(state, 2);
-    EXPECT_TRUE(judge(status).text.ends_with("distkv cluster recover.")) << judge(status).text;
+    EXPECT_TRUE(verdict_on(status).text.ends_with("distkv cluster recover."))
+        << verdict_on(status).text;
 }
 
 TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
@@ -95,7 +96,7 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
         status.here = {3};
         status.directory_group = test::first_voters(state, 3);
         silence(status, {1});
-        const std::string text = judge(status).text;
+        const std::string text = verdict_on(status).text;
         EXPECT_TRUE(text.contains(words) && !text.contains("--dead")) << text;
     };
     expect("distkv failover run us-east");
@@ -118,10 +119,11 @@ TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
                                              &directory::Policy::protection,
                                              {.acknowledge = directory::Acknowledge::kSync}));
     for (const base::GroupId home : state.branches_in(test::kDefault)) {
-        EXPECT_TRUE(judge(status_of(state)).text.contains("until another region has caught up"));
+        EXPECT_TRUE(
+            verdict_on(status_of(state)).text.contains("until another region has caught up"));
         test::protect(state, home);
     }
-    EXPECT_TRUE(judge(status_of(state)).healthy) << judge(status_of(state)).text;
+    EXPECT_TRUE(verdict_on(status_of(state)).healthy) << verdict_on(status_of(state)).text;
 }
 
 TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
@@ -132,10 +134,10 @@ TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
                                        .said = {1}});
     ClusterStatus status = status_of(state);
     silence(status, {2});
-    EXPECT_TRUE(judge(status).text.starts_with(
+    EXPECT_TRUE(verdict_on(status).text.starts_with(
         "Node 4 has joined with an empty disk at the address of node 2"))
-        << judge(status).text;
-    EXPECT_TRUE(judge(status).text.contains("distkv cluster remove 2 --dead"));
+        << verdict_on(status).text;
+    EXPECT_TRUE(verdict_on(status).text.contains("distkv cluster remove 2 --dead"));
 }
 
 TEST(ClusterStatus, ALostCopyWaitsForANodeAndALostHomeForAFailoverToo) {
@@ -143,7 +145,7 @@ TEST(ClusterStatus, ALostCopyWaitsForANodeAndALostHomeForAFailoverToo) {
         State state = test::planet();
         test::apply(state, directory::SetDirectoryVoters{{NodeId{1}, NodeId{3}}});
         test::apply(state, directory::Remove{.node = {node}, .forced = true});
-        const std::string text = judge(status_of(state)).text;
+        const std::string text = verdict_on(status_of(state)).text;
         EXPECT_TRUE(text.contains("a node is up there")) << text;
         EXPECT_EQ(text.contains("distkv failover run us-east"), node == 1) << text;
     }
@@ -156,10 +158,10 @@ TEST(ClusterStatus, ACutLinkIsNoSilentNode) {
         status.nodes.at(NodeId{static_cast<std::uint64_t>(one)})
             .hears.erase(NodeId{static_cast<std::uint64_t>(other)});
         const std::string names = one + other == 3 ? "Nodes 1 and 2" : "Nodes 2 and 3";
-        EXPECT_TRUE(judge(status).text.starts_with(names + " do not hear each other"))
-            << judge(status).text;
+        EXPECT_TRUE(verdict_on(status).text.starts_with(names + " do not hear each other"))
+            << verdict_on(status).text;
         status.nodes.at({2}).hears_for = {};
-        EXPECT_TRUE(judge(status).healthy) << "it has only just been started";
+        EXPECT_TRUE(verdict_on(status).healthy) << "it has only just been started";
     }
 }
 
@@ -167,16 +169,16 @@ TEST(ClusterStatus, WhatANodeSuffersFromIsSaid) {
     const State state = cluster_of(3, 3, 3);
     ClusterStatus status = status_of(state);
     status.nodes.at({2}).clock_is_off = true;
-    EXPECT_TRUE(judge(status).text.starts_with("The clock of node 2 disagrees"));
+    EXPECT_TRUE(verdict_on(status).text.starts_with("The clock of node 2 disagrees"));
     status.nodes.at({3}).disk = control::DiskUse{.is_short = true};
-    EXPECT_TRUE(judge(status).text.starts_with("Node 3 has too little disk space"));
+    EXPECT_TRUE(verdict_on(status).text.starts_with("Node 3 has too little disk space"));
 }
 
 TEST(ClusterStatus, TooFewNodesForTheReplicasIsSaidWhileItMatters) {
     const State state = cluster_of(2, 3, 2);
-    EXPECT_TRUE(judge(status_of(state))
+    EXPECT_TRUE(verdict_on(status_of(state))
                     .text.starts_with("Keyspace 'shop' needs 3 replicas, and there are 2 nodes"))
-        << judge(status_of(state)).text;
+        << verdict_on(status_of(state)).text;
 }
 
 TEST(ClusterStatus, WhoCannotBeDrainedIsToldWhyAndWhatHelps) {

@@ -3,7 +3,7 @@
 //
 //     byte    version, 1
 //     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
-//             to there and back
+//             of the round trip
 //     varint  count, then of each branch that it leads and that follows another region's,
 //             ascending: varint group; byte 1 if it has all of a copy, else 0; varint 1 + how many
 //             microseconds old it is at most, or 0: that is not known

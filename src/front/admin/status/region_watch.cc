@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // Nodes that do not answer within this time are left out of the overview.
-constexpr time::Duration kReportPatience = 1s;
+constexpr time::Duration kReportTimeout = 1s;
 
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
@@ -204,7 +204,7 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
             leaders.insert(parts_.probes.leader_of(home));
         }
     }
-    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportPatience / 2);
+    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportTimeout / 2);
     RegionReport& report = reports[parts_.world.node()] = own();
     std::size_t bytes_left = kCountedBytesMax;
     for (const directory::KeyspaceId id : keyspaces) {
@@ -246,15 +246,15 @@ Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
 Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
     const auto nodes = std::views::keys(parts_.copy.state().contents().members);
     return ask({nodes.begin(), nodes.end()}, question,
-               std::min(kReportPatience, budget.left(parts_.world.mono_now())));
+               std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
 }
 
 Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
-                                     time::Duration patience) {
+                                     time::Duration timeout) {
     RegionReports reports;
     const auto ask_one = [&](NodeId node) -> Task<void> {
         const auto answer = co_await parts_.calls.ask(world::control_address(node),
-                                                      peer::Service::kRegions, question, patience);
+                                                      peer::Service::kRegions, question, timeout);
         if (auto report =
                 answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
             reports[node] = *std::move(report);

@@ -43,7 +43,7 @@ public:
 private:
     world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
     world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
-                                   time::Duration patience);
+                                   time::Duration timeout);
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                             partition::Progress progress,

@@ -98,7 +98,7 @@ TEST(Departure, RefusesWhatItCannotDo) {
             }
             EXPECT_TRUE((co_await client.ask(command + "ON")).contains("MOVED"));
         },
-        {}, Clients::kWhoChooseNodes);
+        {}, Clients::kClusterAware);
 }
 
 }  // namespace

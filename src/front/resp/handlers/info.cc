@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // Clients ask when they connect, and must not hang while keys cannot be counted.
-constexpr Duration kPatience = 500ms;
+constexpr Duration kInfoTimeout = 500ms;
 
 // Facts that are gathered once for all sections.
 struct Facts {
@@ -203,7 +203,8 @@ bool is_wanted(const Turn& turn, ByteView section) {
 Task<void> count_keys(Facts& facts) {
     Turn& turn = facts.turn;
     service::Cluster& all = turn.service.cluster();
-    const auto budget = distkv::time::Budget::starting(turn.service.world().mono_now(), kPatience);
+    const auto budget =
+        distkv::time::Budget::starting(turn.service.world().mono_now(), kInfoTimeout);
     const auto selected = context_of(turn);
     const auto count_in = [&](const service::Keyspace& keyspace) {
         model::Context context = selected.value_or(model::Context());

@@ -51,7 +51,7 @@ TEST(Scripts, WithoutKeysAreNotSentElsewhere) {
             co_await speak(client, {{"EVAL 'return 1' 0", "1"},
                                     {"EVAL 'return 1' 1 bar", "(error) MOVED 5061 10.0.0.2:7001"}});
         },
-        {}, Clients::kWhoChooseNodes);
+        {}, Clients::kClusterAware);
 }
 
 TEST(ScriptCache, ForgetsWhatIsNotUsed) {

@@ -196,8 +196,8 @@ private:
         // A large write of an owner must fit, or it is evaluated hundreds of times.
         options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
         options.audit_every = 15s;
-        options.resp.farewell = 1s;
-        options.farewell = 2s;
+        options.resp.shutdown_grace = 1s;
+        options.shutdown_grace = 2s;
         for (const auto& workload : workloads_) {
             workload->configure(node, options);
         }

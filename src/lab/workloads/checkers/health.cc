@@ -18,7 +18,7 @@ namespace {
 constexpr time::Duration kHealthLiesAfter = 15s;
 
 admin::Verdict verdict_of(const node::Running& running) {
-    return admin::judge(admin::look(running.directory.state(), running.probes));
+    return admin::verdict_on(admin::gather_status(running.directory.state(), running.probes));
 }
 
 class Health final : public Workload {

@@ -19,7 +19,7 @@
 
 namespace distkv::write_buffer {
 
-struct LateOptions {
+struct BufferOptions {
     // A buffer is written when it has grown to this, and within a second anyway. Larger ones are
     // cheaper to write; but a scan of many keys first puts the whole buffer in order.
     std::size_t write_bytes = std::size_t{4} << 20;
@@ -29,8 +29,8 @@ struct LateOptions {
     std::size_t bytes_max = std::size_t{32} << 20;
 };
 
-std::unique_ptr<storage::Engine> write_late(world::World& world,
-                                            std::unique_ptr<storage::BulkEngine> below,
-                                            LateOptions options = {});
+std::unique_ptr<storage::Engine> add_write_buffer(world::World& world,
+                                                  std::unique_ptr<storage::BulkEngine> below,
+                                                  BufferOptions options = {});
 
 }  // namespace distkv::write_buffer

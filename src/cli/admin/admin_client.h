@@ -11,9 +11,9 @@
 
 namespace distkv::cli {
 
-class Asker {
+class AdminClient {
 public:
-    Asker(world::World& world, std::string at) : world_(world), at_(std::move(at)) {}
+    AdminClient(world::World& world, std::string at) : world_(world), at_(std::move(at)) {}
 
     // An error is the node's own, or says that it did not answer, or not as the operation declares.
     template <class Request, class Answer>
@@ -33,7 +33,8 @@ private:
     std::string at_;
 };
 
-using Conversation = std::function<world::Task<base::Result<void>>(const Asker&, const Output&)>;
+using Conversation =
+    std::function<world::Task<base::Result<void>>(const AdminClient&, const Output&)>;
 
 // Runs `talk` until it ends. `at` is the node's HTTP endpoint.
 Exit converse(const std::string& at, const Output& output, const Conversation& talk);

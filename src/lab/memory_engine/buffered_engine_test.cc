@@ -1,5 +1,5 @@
 // Tests what the late-writing engine promises beyond the conformance suite.
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 #include <gtest/gtest.h>
 
@@ -14,10 +14,10 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-Task<std::unique_ptr<Engine>> open_late(World& world, MemoryEngineOptions options) {
+Task<std::unique_ptr<Engine>> open_buffered(World& world, MemoryEngineOptions options) {
     auto below = co_await MemoryEngine::open(world, std::move(options));
-    co_return write_buffer::write_late(world, std::move(below).value(),
-                                       {.write_bytes = 1000, .bytes_max = 4000});
+    co_return write_buffer::add_write_buffer(world, std::move(below).value(),
+                                             {.write_bytes = 1000, .bytes_max = 4000});
 }
 
 base::Result<Sequence> put(Engine& engine, base::ByteView key) {
@@ -26,9 +26,9 @@ base::Result<Sequence> put(Engine& engine, base::ByteView key) {
     return engine.apply(batch);
 }
 
-TEST(LateEngine, AStallFillsTheBufferUpToItsBoundAndLosesNothing) {
+TEST(BufferedEngine, AStallFillsTheBufferUpToItsBoundAndLosesNothing) {
     EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
-        const auto engine = co_await open_late(world, {.stall_ppm = 1'000'000});
+        const auto engine = co_await open_buffered(world, {.stall_ppm = 1'000'000});
         int taken = 0;
         while (taken < 1000 && put(*engine, std::to_string(taken))) {
             ++taken;
@@ -45,9 +45,9 @@ TEST(LateEngine, AStallFillsTheBufferUpToItsBoundAndLosesNothing) {
     }));
 }
 
-TEST(LateEngine, WritersOfAKeyNeverHoldUpItsReaders) {
+TEST(BufferedEngine, WritersOfAKeyNeverHoldUpItsReaders) {
     EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
-        const auto engine = co_await open_late(world, {});
+        const auto engine = co_await open_buffered(world, {});
         const Range rows = storage::everything_below(storage::key_prefix({{1}, {0}, "hot"}));
         for (int i = 0; i < 200; ++i) {
             const base::Bytes name = rows.from + std::to_string(999 - i);

@@ -1,4 +1,4 @@
-#include "write_buffer/late_engine.h"
+#include "write_buffer/buffered_engine.h"
 
 #include <array>
 #include <deque>
@@ -116,9 +116,10 @@ std::unique_ptr<Cursor> lay_over(std::unique_ptr<Cursor> cursor, const Layers& l
     return cursor;
 }
 
-class LateEngine : public Engine {
+class BufferedEngine : public Engine {
 public:
-    LateEngine(world::World& world, std::unique_ptr<storage::BulkEngine> below, LateOptions options)
+    BufferedEngine(world::World& world, std::unique_ptr<storage::BulkEngine> below,
+                   BufferOptions options)
         : world_(world),
           below_(std::move(below)),
           options_(options),
@@ -350,7 +351,7 @@ private:
 
     world::World& world_;
     std::unique_ptr<storage::BulkEngine> below_;
-    LateOptions options_;
+    BufferOptions options_;
     std::shared_ptr<Buffer> filling_;  // Null, or it has taken a batch.
     std::shared_ptr<Buffer> writing_;
     std::optional<base::Error> trouble_;  // What the last try was refused with, unless a stall.
@@ -369,9 +370,10 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Engine> write_late(world::World& world, std::unique_ptr<storage::BulkEngine> below,
-                                   LateOptions options) {
-    return std::make_unique<LateEngine>(world, std::move(below), options);
+std::unique_ptr<Engine> add_write_buffer(world::World& world,
+                                         std::unique_ptr<storage::BulkEngine> below,
+                                         BufferOptions options) {
+    return std::make_unique<BufferedEngine>(world, std::move(below), options);
 }
 
 }  // namespace distkv::write_buffer

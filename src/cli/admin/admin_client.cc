@@ -1,4 +1,4 @@
-#include "cli/admin/asker.h"
+#include "cli/admin/admin_client.h"
 
 #include "os/node.h"
 
@@ -15,7 +15,7 @@ constexpr time::Duration kAnswersWithin = 10s;
 
 }  // namespace
 
-Task<Result<admin::HttpCallResult>> Asker::send(admin::HttpQuestion question) const {
+Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion question) const {
     auto said = co_await admin::http_call(
         world_, std::move(question), time::Budget::starting(world_.mono_now(), kAnswersWithin));
     if (!said && said.error().code != Errc::kInvalid) {
@@ -31,8 +31,8 @@ Exit converse(const std::string& at, const Output& output, const Conversation& t
     }
     Result<void> outcome;
     (*node)->start([&](world::World& world) -> Task<void> {
-        const Asker asker(world, at);
-        outcome = co_await talk(asker, output);
+        const AdminClient client(world, at);
+        outcome = co_await talk(client, output);
     });
     (*node)->join();
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
