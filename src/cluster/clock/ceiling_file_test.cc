@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "sim/one_node.h"
 
 namespace distkv::clock {
@@ -14,16 +15,6 @@ using sim::Planet;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
-
-std::string hex(base::ByteView bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text.push_back(kDigits[static_cast<unsigned char>(c) >> 4U]);
-        text.push_back(kDigits[static_cast<unsigned char>(c) & 15U]);
-    }
-    return text;
-}
 
 TEST(CeilingFile, AfterACrashAtAnyMomentItHoldsWhatWasPromisedOrLater) {
     for (std::uint64_t seed = 0; seed < 300; ++seed) {
@@ -134,12 +125,12 @@ TEST(CeilingFile, TwoDamagedCopiesAreReportedAndNeverGuessed) {
 
 TEST(CeilingBytes, GoldenAndDamaged) {
     const base::Bytes bytes = encode_ceiling({0x0123456789abcdef});
-    EXPECT_EQ(hex(bytes),
+    EXPECT_EQ(base::hex(bytes),
               "01"
               "efcdab8967452301" +
-                  hex(bytes.substr(9)));
+                  base::hex(bytes.substr(9)));
     EXPECT_EQ(bytes.size(), 13U);
-    EXPECT_EQ(hex(bytes.substr(9)), "42d443a6");
+    EXPECT_EQ(base::hex(bytes.substr(9)), "42d443a6");
     EXPECT_EQ(decode_ceiling(bytes).value().word, 0x0123456789abcdefU);
     for (std::size_t i = 0; i < bytes.size() * 8; ++i) {
         base::Bytes damaged = bytes;

@@ -3,20 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "directory/check.h"
 #include "directory/history_test.h"
 
 namespace distkv::directory::test {
 namespace {
-
-std::string hex(base::ByteView bytes) {
-    std::string text;
-    for (const char byte : bytes) {
-        text += fmt::format("{:02x}", static_cast<std::uint8_t>(byte));
-    }
-    return text;
-}
 
 MemberInfo short_info() {
     return {.endpoints = {.peer = "a:1", .resp = "", .http = "b:2"},
@@ -60,9 +53,9 @@ constexpr std::string_view kFullContents =
 
 TEST(DirectoryBytes, OfTheWholeState) {
     const Contents contents = full_contents();
-    EXPECT_EQ(hex(contents.encode()), kFullContents);
+    EXPECT_EQ(base::hex(contents.encode()), kFullContents);
     EXPECT_EQ(Contents::decode(contents.encode()).value(), contents);
-    EXPECT_EQ(hex(Contents{}.encode()),
+    EXPECT_EQ(base::hex(Contents{}.encode()),
               "010000000000000000000000000000000000000000000000000000000000000000000000000000000000"
               "0000000102010100000000000000");
 }
@@ -126,13 +119,13 @@ TEST(DirectoryBytes, OfEachCommand) {
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
-        EXPECT_EQ(hex(encode(command)), bytes) << name_of(command);
+        EXPECT_EQ(base::hex(encode(command)), bytes) << name_of(command);
         EXPECT_EQ(decode_command(encode(command)).value(), command) << name_of(command);
     }
 }
 
 TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenOnlyWhenUsed) {
-    EXPECT_EQ(hex(encode(Rehearse{false})), "0109");
+    EXPECT_EQ(base::hex(encode(Rehearse{false})), "0109");
     EXPECT_TRUE(decode_command(encode(Rehearse{false}), 1).has_value());
     const auto refused = decode_command(encode(Rehearse{true}), 1);
     EXPECT_TRUE(refused.error().detail.contains("level 200, and this program knows 1"));
@@ -168,7 +161,7 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     branch.cut = {6};
     branch.standbys = {7, {GroupId{8}}, {GroupId{9}}};
     branch.deposed = Deposed::kAtAnyCost;
-    const std::string bytes = hex(contents.encode());
+    const std::string bytes = base::hex(contents.encode());
     EXPECT_TRUE(
         bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"
                        "010d000000000000000e"));
@@ -190,7 +183,7 @@ TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     for (const std::string_view wrong :
          {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01", "\x01\x0c\x02\x04\x40\x01",
           "\xc8\x09\x02", "\x02\x05\x01"}) {
-        EXPECT_FALSE(decode_command(wrong).has_value()) << hex(wrong);
+        EXPECT_FALSE(decode_command(wrong).has_value()) << base::hex(wrong);
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
+
 namespace distkv::memory_engine::journal {
 namespace {
 
@@ -17,19 +19,9 @@ Batch sample() {
     return batch;
 }
 
-std::string hex(const Bytes& bytes) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string out;
-    for (const char byte : bytes) {
-        out += kDigits[static_cast<unsigned char>(byte) >> 4U];
-        out += kDigits[static_cast<unsigned char>(byte) & 15U];
-    }
-    return out;
-}
-
 // The first four bytes are the checksum. It is checked only once; crc32c_test.cc has the rest.
 TEST(MemoryJournal, RecordsHaveFixedBytes) {
-    EXPECT_EQ(hex(batch_record(5, sample())).substr(8),
+    EXPECT_EQ(base::hex(batch_record(5, sample())).substr(8),
               "1900000000000000"  // length
               "0101"              // version, batch
               "0500000000000000"  // sequence
@@ -37,21 +29,21 @@ TEST(MemoryJournal, RecordsHaveFixedBytes) {
               "00016b027631"      // put k v1
               "010000"            // remove the empty key
               "02016101ff");      // remove a to ff
-    EXPECT_EQ(hex(mark_record(0x1234)).substr(8),
+    EXPECT_EQ(base::hex(mark_record(0x1234)).substr(8),
               "1200000000000000"
               "0102"
               "535963644d61726b"
               "3412000000000000");
-    EXPECT_EQ(hex(header_record(3, 9)).substr(8),
+    EXPECT_EQ(base::hex(header_record(3, 9)).substr(8),
               "1200000000000000"
               "0103"
               "0300000000000000"
               "0900000000000000");
-    EXPECT_EQ(hex(end_record(2)).substr(8),
+    EXPECT_EQ(base::hex(end_record(2)).substr(8),
               "0a00000000000000"
               "0104"
               "0200000000000000");
-    EXPECT_EQ(hex(end_record(2)).substr(0, 8), "f29b5e2b");
+    EXPECT_EQ(base::hex(end_record(2)).substr(0, 8), "f29b5e2b");
 }
 
 TEST(MemoryJournal, ReadsWhatItWrote) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "crdt/header.h"
 #include "crdt/merge.h"
 #include "crdt/summary.h"
@@ -12,16 +13,6 @@ namespace {
 constexpr model::Origin kOne{model::RegionId{1}, 1};
 constexpr model::Origin kTwo{model::RegionId{2}, 3};
 constexpr model::Dot kDot{{0x5000}, kOne};
-
-std::string hex(base::ByteView bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string text;
-    for (const char c : bytes) {
-        text += kDigits[static_cast<unsigned char>(c) >> 4U];
-        text += kDigits[static_cast<unsigned char>(c) & 15U];
-    }
-    return text;
-}
 
 model::VersionVector vector(std::initializer_list<model::Dot> dots) {
     model::VersionVector made;
@@ -73,7 +64,7 @@ std::vector<Golden> golden() {
 
 TEST(Cell, GoldenBytes) {
     for (const auto& [name, cell, bytes] : golden()) {
-        EXPECT_EQ(hex(encode_cell(cell)), bytes) << name;
+        EXPECT_EQ(base::hex(encode_cell(cell)), bytes) << name;
         const auto back = decode_cell(encode_cell(cell), kDot);
         ASSERT_TRUE(back.has_value()) << name;
         EXPECT_EQ(*back, cell) << name;
@@ -102,7 +93,7 @@ TEST(Cell, UnknownVersionsKindsAndBitsAreRefused) {
     for (const base::ByteView bytes :
          {base::ByteView("\x02\x00", 2), base::ByteView("\x00\x00", 2), base::ByteView("\x01\x03"),
           base::ByteView("\x01\x21"), base::ByteView("\x01\x80"), base::ByteView("\x01\x00z", 3)}) {
-        EXPECT_FALSE(decode_cell(bytes, kDot).has_value()) << hex(bytes);
+        EXPECT_FALSE(decode_cell(bytes, kDot).has_value()) << base::hex(bytes);
     }
 }
 
@@ -150,7 +141,7 @@ TEST(Header, GoldenBytesOfSettings) {
     };
     for (const auto& [setting, bytes] : cases) {
         const base::Bytes whole = encode_setting(setting);
-        EXPECT_EQ(hex(whole), bytes);
+        EXPECT_EQ(base::hex(whole), bytes);
         EXPECT_EQ(*decode_setting(whole), setting);
         for (std::size_t size = 0; size < whole.size(); ++size) {
             EXPECT_FALSE(decode_setting(base::ByteView(whole).substr(0, size)).has_value());
@@ -164,16 +155,16 @@ TEST(Summary, GoldenBytes) {
     summary.live[static_cast<std::size_t>(Type::kMap)] = 300;
     summary.written = vector({{{0x2000}, kTwo}});
     const base::Bytes whole = encode_summary(summary);
-    EXPECT_EQ(hex(whole),
+    EXPECT_EQ(base::hex(whole),
               "01000203010aac020102030020000000"
               "000000");
     EXPECT_EQ(*decode_summary(whole), summary);
     for (std::size_t size = 0; size < whole.size(); ++size) {
         EXPECT_FALSE(decode_summary(base::ByteView(whole).substr(0, size)).has_value());
     }
-    EXPECT_EQ(hex(encode_summary({})), "01000000");
+    EXPECT_EQ(base::hex(encode_summary({})), "01000000");
     summary.uncounted = true;
-    EXPECT_EQ(hex(encode_summary(summary)).substr(0, 4), "0101");
+    EXPECT_EQ(base::hex(encode_summary(summary)).substr(0, 4), "0101");
     EXPECT_EQ(*decode_summary(encode_summary(summary)), summary);
 }
 
