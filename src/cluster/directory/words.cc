@@ -1,9 +1,9 @@
 #include "directory/words.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
+#include "base/digits.h"
 #include "directory/contents.h"
 
 namespace distkv::directory {
@@ -33,10 +33,7 @@ bool is_endpoint(std::string_view text) {
         !std::ranges::all_of(text, is_visible)) {
         return false;
     }
-    const std::string_view port = text.substr(colon + 1);
-    std::uint16_t number = 0;
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-    return error == std::errc() && end == port.data() + port.size() && number != 0;
+    return base::to_number<std::uint16_t>(text.substr(colon + 1)).value_or(0) != 0;
 }
 
 }  // namespace distkv::directory

@@ -1,7 +1,6 @@
 #include "commands/scan.h"
 
-#include <charconv>
-
+#include "base/digits.h"
 #include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
@@ -94,12 +93,11 @@ Result<void> keep_matching(Workspace& keys, ByteView pattern, std::vector<Item>&
 }  // namespace
 
 Result<std::uint64_t> cursor_in(ByteView word) {
-    std::uint64_t cursor = 0;
-    const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), cursor);
-    if (problem != std::errc() || end != word.data() + word.size()) {
+    const auto cursor = base::to_number<std::uint64_t>(word);
+    if (!cursor) {
         return refuse("ERR invalid cursor");
     }
-    return cursor;
+    return *cursor;
 }
 
 Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type) {

@@ -1,7 +1,6 @@
 #include "commands/streams/words.h"
 
-#include <charconv>
-
+#include "base/digits.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -13,13 +12,11 @@ using wire::RespArguments;
 namespace {
 
 Result<std::uint64_t> part_of_id_in(ByteView text) {
-    std::uint64_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, number);
-    if (error != std::errc() || stopped != end) {
+    const auto number = base::to_number<std::uint64_t>(text);
+    if (!number) {
         return refuse("ERR Invalid stream ID specified as stream command argument");
     }
-    return number;
+    return *number;
 }
 
 Result<EntryId> end_in(ByteView word) {
