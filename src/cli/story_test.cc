@@ -1,12 +1,11 @@
 // Checks the exact output of the command lines in testdata/*.txt. DISTKV_REWRITE=1 rewrites the
 // files; review the difference.
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {
@@ -35,21 +34,13 @@ std::string told_again(const std::string& story) {
 }
 
 TEST(Story, CommandsPrintWhatTheyDid) {
-    const bool rewrite = std::getenv("DISTKV_REWRITE") != nullptr;
     std::size_t stories = 0;
     for (const auto& entry : std::filesystem::directory_iterator(DISTKV_TESTDATA)) {
         if (entry.path().extension() != ".txt") {
             continue;
         }
         ++stories;
-        std::ostringstream text;
-        text << std::ifstream(entry.path()).rdbuf();
-        const std::string told = told_again(text.str());
-        if (rewrite) {
-            std::ofstream(entry.path()) << told;
-        } else {
-            EXPECT_EQ(text.str(), told) << entry.path() << ": ./dev rewrite refreshes it";
-        }
+        base::expect_file_holds(entry.path(), told_again(base::file_text(entry.path())));
     }
     EXPECT_EQ(stories, 3U);
 }

@@ -8,11 +8,11 @@
 #include <iterator>
 #include <optional>
 #include <set>
-#include <sstream>
 
 #include <gtest/gtest.h>
 
 #include "admin/http_call.h"
+#include "base/files_test.h"
 #include "cli/dev/plan.h"
 #include "cli/verb_test.h"
 #include "model/session_token.h"
@@ -224,10 +224,9 @@ public:
             EXPECT_TRUE(heard.has_value()) << heard.error().detail;
             line = heard.value_or("Control-C");
         }
-        std::ostringstream text;
-        text << std::ifstream(ready).rdbuf();
-        said_ = wire::parse_json(text.str()).value_or(wire::Json());
-        EXPECT_NE(said_.find("nodes"), nullptr) << text.str();
+        const std::string text = base::file_text(ready);
+        said_ = wire::parse_json(text).value_or(wire::Json());
+        EXPECT_NE(said_.find("nodes"), nullptr) << text;
     }
 
     [[nodiscard]] std::string proxy() const { return *said_.find("http")->text(); }

@@ -1,25 +1,18 @@
 // Runs each example of docs/internals/raft-replay.md, and checks that it prints what the page says.
 // DISTKV_REWRITE=1 rewrites the page.
-#include <cstdlib>
-#include <fstream>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "cli/verb_test.h"
 #include "raft_lab/lab.h"
 
 namespace distkv::cli {
 namespace {
 
-constexpr std::string_view kPage = "docs/internals/raft-replay.md";
+constexpr const char* kPage = "docs/internals/raft-replay.md";
 constexpr std::string_view kFence = "```replay";
-
-std::string page() {
-    std::ostringstream text;
-    text << std::ifstream(std::string(kPage)).rdbuf();
-    return text.str();
-}
 
 std::string replayed(const std::string& lines, bool trace) {
     std::istringstream in(lines);
@@ -73,18 +66,13 @@ Page with_fresh_answers(const std::string& text) {
 }
 
 TEST(RaftReplayPage, EveryExampleSaysWhatItPrints) {
-    const std::string text = page();
-    const Page fresh = with_fresh_answers(text);
-    if (std::getenv("DISTKV_REWRITE") != nullptr) {
-        std::ofstream(std::string(kPage)) << fresh.text;
-    } else {
-        EXPECT_EQ(text, fresh.text) << kPage << ": ./dev rewrite refreshes it";
-    }
+    const Page fresh = with_fresh_answers(base::file_text(kPage));
+    base::expect_file_holds(kPage, fresh.text);
     EXPECT_GT(fresh.examples, 40U);
 }
 
 TEST(RaftReplayPage, EveryVerbIsExplained) {
-    const std::string text = page();
+    const std::string text = base::file_text(kPage);
     for (const std::string_view verb : raft_lab::Lab::verb_names()) {
         const std::size_t at = text.find("\n### `" + std::string(verb) + " ");
         const std::size_t bare = text.find("\n### `" + std::string(verb) + "`");

@@ -3,13 +3,13 @@
 
 #include <unistd.h>
 
-#include <fstream>
 #include <sstream>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "cli/sim/raft.h"
 #include "cli/sim/report.h"
 #include "cli/verb_test.h"
@@ -19,13 +19,6 @@ namespace {
 
 namespace json = boost::json;
 using namespace std::chrono_literals;
-
-std::string contents(const std::string& path) {
-    std::ifstream file(path);
-    std::ostringstream text;
-    text << file.rdbuf();
-    return text.str();
-}
 
 // A file of this process alone.
 std::string scratch(const std::string& name) {
@@ -58,9 +51,9 @@ TEST(Swarm, TheHashListDoesNotDependOnTheJobs) {
     const Ran first = run_line(line + one + " --jobs 1");
     const Ran second = run_line(line + two + " --jobs 2");
     EXPECT_EQ(first.code, Exit::kFine) << first.out;
-    EXPECT_EQ(contents(one), contents(two));
-    EXPECT_EQ(std::ranges::count(contents(one), '\n'), 6);
-    EXPECT_TRUE(contents(one).starts_with("40 ")) << contents(one);
+    EXPECT_EQ(base::file_text(one), base::file_text(two));
+    EXPECT_EQ(std::ranges::count(base::file_text(one), '\n'), 6);
+    EXPECT_TRUE(base::file_text(one).starts_with("40 ")) << base::file_text(one);
     ::unlink(one.c_str());
     ::unlink(two.c_str());
 }

@@ -3,14 +3,13 @@
 //
 // Times differ from run to run. So each time on the page is mapped to the one of this run, wherever
 // it appears again, even in later commands.
-#include <cstdlib>
-#include <fstream>
 #include <map>
 #include <regex>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "http/problem.h"
 #include "http/routes/planet.h"
 #include "http/server.h"
@@ -26,14 +25,8 @@ namespace {
 using world::Task;
 using namespace std::chrono_literals;
 
-constexpr std::string_view kPage = "docs/reference/http.md";
+constexpr const char* kPage = "docs/reference/http.md";
 constexpr std::string_view kAddress = "localhost:8009";
-
-std::string page() {
-    std::ostringstream text;
-    text << std::ifstream(std::string(kPage)).rdbuf();
-    return text.str();
-}
 
 std::string replaced(std::string text, std::string_view what, std::string_view by) {
     for (std::size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size()) {
@@ -141,7 +134,7 @@ std::string with_fresh_table(std::string text) {
 }
 
 TEST(HttpPage, EveryExampleSaysWhatItPrints) {
-    const std::string text = page();
+    const std::string text = base::file_text(kPage);
     std::string fresh;
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
     ASSERT_TRUE(node.has_value());
@@ -166,11 +159,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
         co_await server.stop();
     });
     (*node)->join();
-    if (std::getenv("DISTKV_REWRITE") != nullptr) {
-        std::ofstream(std::string(kPage)) << fresh;
-    } else {
-        EXPECT_EQ(text, fresh) << kPage << ": ./dev rewrite refreshes it";
-    }
+    base::expect_file_holds(kPage, fresh);
 }
 
 }  // namespace

@@ -12,15 +12,14 @@
 //
 // Moments are named t1, t2, ... in the order in which they are first seen, tokens of sessions s1,
 // s2, ..., also in requests.
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <regex>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "http/conversation_test.h"
 
 namespace distkv::http {
@@ -162,14 +161,7 @@ TEST(HttpStories, WhatIsAnsweredIsWhatIsTold) {
             continue;
         }
         ++stories;
-        std::ostringstream text;
-        text << std::ifstream(entry.path()).rdbuf();
-        const std::string told = told_again(text.str());
-        if (std::getenv("DISTKV_REWRITE") != nullptr) {
-            std::ofstream(entry.path()) << told;
-        } else {
-            EXPECT_EQ(text.str(), told) << entry.path() << ": ./dev rewrite refreshes it";
-        }
+        base::expect_file_holds(entry.path(), told_again(base::file_text(entry.path())));
     }
     EXPECT_EQ(stories, 5U);
 }

@@ -1,11 +1,12 @@
 // Settings: good ones, every way to get them wrong, and the example that documents them.
 #include "node/settings/settings.h"
 
-#include <fstream>
 #include <regex>
 #include <sstream>
 
 #include <gtest/gtest.h>
+
+#include "base/files_test.h"
 
 namespace distkv::node {
 namespace {
@@ -20,10 +21,7 @@ std::string error_of(const std::string& toml, const Environment& environment = {
 }
 
 std::string example() {
-    std::ifstream file(std::string(DISTKV_TESTDATA) + "/../../../docs/examples/node.toml");
-    std::stringstream text;
-    text << file.rdbuf();
-    return text.str();
+    return base::file_text(std::string(DISTKV_TESTDATA) + "/../../../docs/examples/node.toml");
 }
 
 // Uncomments each setting. A setting has no blank after its '#', and a sentence has one.
