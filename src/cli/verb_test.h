@@ -21,10 +21,11 @@ struct Ran {
     }
 };
 
-inline Ran run_words(std::vector<std::string> words) {
+// `in` is what the file "-" reads.
+inline Ran run_words(std::vector<std::string> words, std::istream* in = nullptr) {
     std::ostringstream out;
     std::ostringstream err;
-    const Exit code = run_command_line(std::move(words), {.out = out, .err = err});
+    const Exit code = run_command_line(std::move(words), {.out = out, .err = err, .in = in});
     return {code, out.str(), err.str()};
 }
 

@@ -15,12 +15,9 @@ namespace {
 
 Ran replay_typed(const std::string& lines, const std::vector<std::string>& options = {}) {
     std::istringstream in(lines);
-    std::ostringstream out;
-    std::ostringstream err;
     std::vector<std::string> words = {"raft", "replay", "-"};
     words.insert(words.end(), options.begin(), options.end());
-    const Exit code = run_command_line(words, {.out = out, .err = err, .in = &in});
-    return {code, out.str(), err.str()};
+    return run_words(words, &in);
 }
 
 std::ptrdiff_t lines_in(const std::string& text) {
