@@ -35,6 +35,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
+// Forward jumps of the wall clock up to this are believed at once.
+constexpr time::Duration kLeapBelieved = 500ms;
+
 // Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
@@ -244,7 +247,7 @@ Task<void> accompany(Running& running, const Companion& companion) {
 Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion) {
     clock::CeilingFile file(world, "clock");
     const time::Hlc floor = CO_TRY(co_await file.load());
-    clock::DurableClock clock(world, std::move(file), floor, options.leap_believed);
+    clock::DurableClock clock(world, std::move(file), floor, kLeapBelieved);
     co_await clock.catch_up();
     clock.ask_first();
     Bulletin bulletin(world);

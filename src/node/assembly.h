@@ -41,9 +41,6 @@ struct AssemblyOptions {
     multiraft::HostOptions host;
     std::size_t tier_bytes = std::size_t{256} << 20;
 
-    // Forward jumps of the wall clock up to this are believed at once.
-    time::Duration leap_believed = std::chrono::milliseconds(500);
-
     double distance_share = 1;  // See coordinator::Coordinator::Parts.
 
     // A server without an endpoint is not started.
