@@ -48,7 +48,7 @@ void write_groups(const Running& node, MetricsText& text) {
         "Times that a replica on this node became the leader of its group.", host.elections_won);
     text.family("distkv_elections_seconds_total", Kind::kCounter,
                 "How long these groups had no leader before, together.");
-    text.sample({}, std::chrono::duration<double>(host.elections_took).count());
+    text.sample({}, time::to_seconds(host.elections_took));
     one(text, "distkv_leaderships_lost_total", Kind::kCounter,
         "Times that a replica on this node lost the leadership of its group.",
         host.leaderships_lost);
@@ -136,10 +136,8 @@ void write_clocks(const Running& node, MetricsText& text) {
     for (const base::NodeId other : node.directory.addresses().others()) {
         if (const auto offset = node.probes.clocks().offset_of(other)) {
             const std::string name = to_string(other);
-            text.sample({{"node", name}, {"bound", "low"}},
-                        std::chrono::duration<double>(offset->low).count());
-            text.sample({{"node", name}, {"bound", "high"}},
-                        std::chrono::duration<double>(offset->high).count());
+            text.sample({{"node", name}, {"bound", "low"}}, time::to_seconds(offset->low));
+            text.sample({{"node", name}, {"bound", "high"}}, time::to_seconds(offset->high));
         }
     }
     one(text, "distkv_clocks_off", Kind::kGauge, "Nodes whose clock is provably off.",

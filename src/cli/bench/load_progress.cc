@@ -22,7 +22,7 @@ void LoadProgress::show(const load::Tally& tally, time::Duration since_begin) {
     }
     load::Latencies latest = all;
     latest.subtract(latencies_);
-    const double seconds = std::chrono::duration<double>(since_begin - looked_).count();
+    const double seconds = time::to_seconds(since_begin - looked_);
     const double rate = static_cast<double>(tally.done() - done_) / seconds;
     output_.err << "\r\x1b[K" << what_ << ", " << short_text(since_begin) << ": "
                 << grouped(static_cast<std::uint64_t>(rate)) << " a second, p99 "

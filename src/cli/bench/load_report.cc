@@ -23,22 +23,18 @@ constexpr double kBusyShare = 0.9;
 constexpr std::pair<const char*, double> kShares[] = {
     {"p50", 0.5}, {"p95", 0.95}, {"p99", 0.99}, {"p99.9", 0.999}};
 
-double seconds(time::Duration span) {
-    return std::chrono::duration<double>(span).count();
-}
-
 double rate_of(const Outcome& outcome) {
-    return static_cast<double>(outcome.done) / seconds(outcome.took);
+    return static_cast<double>(outcome.done) / time::to_seconds(outcome.took);
 }
 
 double busy_share(const Outcome& outcome) {
-    return seconds(outcome.processor_time) / seconds(outcome.took);
+    return time::to_seconds(outcome.processor_time) / time::to_seconds(outcome.took);
 }
 
 // Failed operations count too: they cost the client as well.
 double client_us(const Outcome& outcome) {
     const std::uint64_t answered = outcome.done + outcome.tally.errors();
-    return 1e6 * seconds(outcome.processor_time) /
+    return 1e6 * time::to_seconds(outcome.processor_time) /
            static_cast<double>(std::max<std::uint64_t>(1, answered));
 }
 
@@ -159,7 +155,7 @@ void print_load_json(const LoadReport& report, const Output& output) {
                         {"clients", options.clients},
                         {"pipeline", options.pipeline},
                         {"rate", options.rate},
-                        {"seconds", seconds(outcome.took)},
+                        {"seconds", time::to_seconds(outcome.took)},
                         {"per_second", rate_of(outcome)},
                         {"operations", std::move(operations)},
                         {"errors", std::move(errors)},

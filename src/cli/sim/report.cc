@@ -22,12 +22,8 @@ constexpr std::size_t kViolationsShown = 10;
 // The width of the names in front of figures.
 constexpr std::size_t kFigureWidth = 20;
 
-double seconds(time::Duration duration) {
-    return std::chrono::duration<double>(duration).count();
-}
-
 double per_second(double amount, time::Duration wall) {
-    return amount / std::max(seconds(wall), 1e-6);
+    return amount / std::max(time::to_seconds(wall), 1e-6);
 }
 
 double seeds_per_hour(const SwarmSummary& summary) {
@@ -236,9 +232,9 @@ Exit print_summary_json(const SwarmSummary& summary, const Output& output) {
         {"trace_hash", sim::hash_text(hash_of(summary))},
         {"violations", swarm.violations()},
         {"events", swarm.events()},
-        {"seconds", seconds(summary.wall)},
+        {"seconds", time::to_seconds(summary.wall)},
         {"seeds", static_cast<std::uint64_t>(swarm.seeds().size())},
-        {"simulated_seconds", seconds(swarm.simulated())},
+        {"simulated_seconds", time::to_seconds(swarm.simulated())},
         {"events_per_second", per_second(static_cast<double>(swarm.events()), summary.wall)},
         {"seeds_per_hour", seeds_per_hour(summary)},
         {"operations", Json::Object{{"definite", swarm.operations().definite},

@@ -29,5 +29,8 @@ constexpr std::int64_t to_micros(Duration d) {
 constexpr double to_millis(Duration d) {
     return std::chrono::duration<double, std::milli>(d).count();
 }
+constexpr double to_seconds(Duration d) {
+    return std::chrono::duration<double>(d).count();
+}
 
 }  // namespace distkv::time
