@@ -25,14 +25,14 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
     return all;
 }
 
-base::Bytes refusal(world::World& world) {
+}  // namespace
+
+base::Bytes too_many_clients(world::World& world) {
     base::Bytes out;
     append_http_reply(out, http_problem(Problem::kTooManyClients, {}), {.keep_alive = false},
                       world.wall_now());
     return out;
 }
-
-}  // namespace
 
 HttpServer::HttpServer(service::Service& service, service::Server::Options options, NodeHooks node,
                        std::vector<HttpRoute> more_routes)
@@ -40,7 +40,7 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
       server_(service.world(), std::move(options),
               {.name = "http",
                .counters = service.http_counters(),
-               .refusal = [&service] { return refusal(service.world()); },
+               .refusal = [&service] { return too_many_clients(service.world()); },
                .begin =
                    [this, &service](world::Stream& stream, std::uint64_t /*id*/) {
                        return std::make_unique<HttpSession>(service, routes_, stream);

@@ -38,4 +38,7 @@ private:
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        time::WallTime now);
 
+// The answer to a connection for which there is no room.
+base::Bytes too_many_clients(world::World& world);
+
 }  // namespace distkv::http

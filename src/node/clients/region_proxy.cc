@@ -189,13 +189,6 @@ private:
     bool leaving_ = false;
 };
 
-base::Bytes refusal(world::World& world) {
-    base::Bytes out;
-    http::append_http_reply(out, http::http_problem(Problem::kTooManyClients, {}),
-                            {.keep_alive = false}, world.wall_now());
-    return out;
-}
-
 }  // namespace
 
 RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
@@ -207,7 +200,7 @@ RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
       server_(world, std::move(options),
               {.name = "door",
                .counters = counters_,
-               .refusal = [&world] { return refusal(world); },
+               .refusal = [&world] { return http::too_many_clients(world); },
                .begin =
                    [this, &world](world::Stream& stream, std::uint64_t /*id*/) {
                        return std::make_unique<ProxySession>(
