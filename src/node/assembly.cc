@@ -14,7 +14,6 @@
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
 #include "node/clients/redirect_clients.h"
-#include "node/clients/served_cluster.h"
 #include "node/clients/served_regions.h"
 #include "node/hang_watch.h"
 #include "node/joining/joining.h"

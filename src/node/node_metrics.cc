@@ -2,9 +2,7 @@
 
 #include <limits>
 #include <map>
-#include <set>
 
-#include "directory/branch.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {

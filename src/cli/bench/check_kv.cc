@@ -7,7 +7,6 @@
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
 #include "os/node.h"
-#include "time/duration_text.h"
 #include "wire/json.h"
 #include "workloads/support/kv_users.h"
 #include "world/scope.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ostream>
 
-#include "cli/arguments.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "wire/json.h"

@@ -2,7 +2,6 @@
 #include "cli/bench/load.h"
 
 #include <cstdlib>
-#include <filesystem>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -11,9 +10,6 @@
 
 #include "cli/servers_test.h"
 #include "cli/verb_test.h"
-#include "os/child.h"
-#include "os/endpoint.h"
-#include "os/node.h"
 #include "os/run_program.h"
 
 namespace distkv::cli {

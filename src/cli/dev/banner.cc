@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 #include <ostream>
-#include <span>
 #include <utility>
 
 #include "base/format.h"

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <set>
-#include <utility>
 
 #include "base/format.h"
 #include "os/endpoint.h"

@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <memory>
-#include <vector>
 
 #include "cli/dev/plan.h"
 #include "node/clients/region_proxy.h"

@@ -13,7 +13,6 @@ namespace distkv::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using wal::Place;
 
 // A data directory with a log of two groups, as a node leaves it.
 class LogFiles : public testing::Test {

@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <ostream>
 
-#include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "rocks_engine/rocks_engine.h"
 #include "storage/inspect.h"

@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 #include <span>
-#include <sstream>
 #include <vector>
 
 #include <toml++/toml.h>

@@ -5,7 +5,6 @@
 #include <future>
 #include <utility>
 
-#include "base/limits.h"
 #include "base/version.h"
 #include "cli/read_file.h"
 #include "cli/server/founder.h"

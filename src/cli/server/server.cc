@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <string_view>
-#include <utility>
 
 #include "cli/dev/faults.h"
 #include "cli/read_file.h"

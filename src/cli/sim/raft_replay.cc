@@ -4,7 +4,6 @@
 #include <ostream>
 #include <sstream>
 
-#include "base/limits.h"
 #include "cli/read_file.h"
 #include "raft_lab/script.h"
 

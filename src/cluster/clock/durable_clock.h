@@ -7,7 +7,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
 #include "clock/ceiling_file.h"
 #include "time/agreed_time.h"

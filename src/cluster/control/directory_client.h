@@ -3,7 +3,6 @@
 #pragma once
 
 #include <functional>
-#include <vector>
 
 #include "clock/durable_clock.h"
 #include "control/directory_copy.h"

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <vector>
 
 #include "control/directory_client.h"
 #include "control/probes/probes.h"

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "crdt/key_state.h"

@@ -18,7 +18,6 @@
 #include "time/budget.h"
 #include "world/network.h"
 #include "world/scope.h"
-#include "world/signal.h"
 #include "world/switchboard.h"
 #include "world/world.h"
 

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "raft/core.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {

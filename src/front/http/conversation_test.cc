@@ -4,7 +4,6 @@
 
 #include "http/routes/planet.h"
 #include "sim/one_node.h"
-#include "wire/http/http_writer.h"
 
 namespace distkv::http {
 

@@ -1,7 +1,6 @@
 #include "http/date.h"
 
 #include <string_view>
-#include <utility>
 
 #include "base/format.h"
 

@@ -7,7 +7,6 @@
 
 #include "base/result.h"
 #include "model/op.h"
-#include "model/request.h"
 #include "service/consistency.h"
 #include "wire/http/http_target.h"
 

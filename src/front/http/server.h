@@ -12,7 +12,6 @@
 #include "http/route_table.h"
 #include "http/routes/node.h"
 #include "service/server.h"
-#include "wire/http/http_request.h"
 
 namespace distkv::http {
 

@@ -6,7 +6,6 @@
 
 #include <optional>
 #include <span>
-#include <vector>
 
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"

@@ -4,7 +4,6 @@
 #include <array>
 #include <charconv>
 #include <cstdio>
-#include <utility>
 
 #include "base/crc32c.h"
 #include "base/format.h"

@@ -1,7 +1,6 @@
 #include "node/recovery/recovery.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/fields.h"
 #include "base/format.h"

@@ -1,6 +1,5 @@
 #include "control/probes/peer_clocks.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/check.h"

@@ -1,7 +1,5 @@
 #include "control/reconcile/better_leader.h"
 
-#include <algorithm>
-
 namespace distkv::control {
 namespace {
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "directory/branch.h"
 #include "directory/feature_level.h"
 #include "directory/spread.h"
 #include "directory/voters.h"

@@ -1,6 +1,5 @@
 #include "http/routes/keys.h"
 
-#include <algorithm>
 #include <charconv>
 
 #include "commands/plan.h"

@@ -1,6 +1,5 @@
 #include "http/routes/kv.h"
 
-#include <algorithm>
 #include <expected>
 #include <utility>
 
