@@ -12,7 +12,6 @@
 #include "http/route_table.h"
 #include "http/routes/node.h"
 #include "service/server.h"
-#include "wire/http/http_request.h"
 
 namespace distkv::http {
 
@@ -37,5 +36,8 @@ private:
 // Appends an answer of this server, dated `now`.
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        time::WallTime now);
+
+// The answer to a connection for which there is no room.
+base::Bytes too_many_clients(world::World& world);
 
 }  // namespace distkv::http
