@@ -2,8 +2,6 @@
 // has the defaults, unless a test says async.
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
-#include "admin/status/cluster_status.h"
 #include "base/mutant.h"
 #include "orphans/search.h"
 #include "scenario/nodes/three_nodes_test.h"
@@ -19,14 +17,6 @@ constexpr time::Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
 constexpr time::Duration kDiskFailsAt = 40s;
 constexpr time::Duration kTakesOverWithin = 15s;
 constexpr std::uint64_t kSimulatedFreeBytes = std::uint64_t{1} << 40U;
-
-Regions regions_of(std::uint64_t each) {
-    Regions all;
-    for (const std::string_view region : three_continents()) {
-        all.insert(all.end(), each, region);
-    }
-    return all;
-}
 
 // Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
 class Disks : public ThreeNodes {
@@ -50,14 +40,8 @@ public:
     [[nodiscard]] const directory::State& state() { return running(far())->directory.state(); }
     [[nodiscard]] const directory::Keyspace& keyspace() { return *state().find(kDefault); }
 
-    void in_tokyo(time::Duration when, std::function<Task<void>(node::Running&)> what) {
-        at(when, [this, what = std::move(what)](ThreeNodes&) {
-            ASSERT_NE(running(far()), nullptr);
-            spawn(far(), what(*running(far())));
-        });
-    }
     void order(time::Duration when, std::function<directory::Command()> command) {
-        in_tokyo(when, [command = std::move(command)](node::Running& running) {
+        spawn_at(when, far(), [command = std::move(command)](node::Running& running) {
             return submit(running, command(), 5s);
         });
     }
@@ -95,10 +79,11 @@ public:
     // Returns what is wrong with the answers.
     std::vector<std::string> run_with_ledger(time::Duration reads_from = kDiskFailsAt) {
         for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
-            in_tokyo(when, [this](node::Running& running) { return write(running); });
+            spawn_at(when, far(), [this](node::Running& running) { return write(running); });
         }
         for (time::Duration when = reads_from; when < ends_; when += 1s) {
-            in_tokyo(when, [this](node::Running& running) { return ledger_.read_back(running); });
+            spawn_at(when, far(),
+                     [this](node::Running& running) { return ledger_.read_back(running); });
         }
         run();
         for (const workloads::Ledger::Write& write : ledger_.writes()) {
@@ -111,22 +96,11 @@ public:
         const auto& all = keyspace().failovers;
         return all.empty() ? std::nullopt : std::optional(all.front().cause);
     }
-    [[nodiscard]] admin::Verdict status_at(std::uint64_t node) {
-        return admin::judge(admin::look(running(node)->directory.state(), running(node)->probes));
-    }
-    [[nodiscard]] int health_of(std::uint64_t node, time::Duration when) const {
-        return std::ranges::find_if(healths(),
-                                    [&](const Health& one) {
-                                        return one.node.value == node &&
-                                               one.at >= sim::TrueTime(when);
-                                    })
-            ->status;
-    }
 
     // Every replica has what any had a moment ago, and every node has the whole directory.
     void expect_all_is_well() {
         for (std::uint64_t node = 1; node <= far(); ++node) {
-            EXPECT_TRUE(status_at(node).healthy) << status_at(node).text;
+            EXPECT_TRUE(verdict_at(node).healthy) << verdict_at(node).text;
             EXPECT_EQ(running(node)->directory.state().revision(), state().revision()) << node;
             for (const auto& [group, machine] : running(node)->store.machines()) {
                 const partition::Record& record = machine->now();
@@ -137,9 +111,7 @@ public:
     }
     void expect_writes_go_on() {
         EXPECT_LE(noticed(far(), kDiskFailsAt, 1h).longest / 1ms, kTakesOverWithin / 1ms);
-        const Noticed since = noticed(far(), kDiskFailsAt + kTakesOverWithin, 1h);
-        EXPECT_GT(since.writes, 4);
-        EXPECT_EQ(since.failed, 0) << since.problem;
+        expect_writes(far(), 4, kDiskFailsAt + kTakesOverWithin);
     }
 
 private:
@@ -258,23 +230,20 @@ TEST(OldDisk, AStandbyThatTakesOverAfterARestartIsUnverified) {
 // position in the home's first log lies beyond the end of the second.
 TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
     Disks planet(1, 20s);
-    const auto set_links = [&planet](void (sim::Fabric::*set)(base::NodeId, base::NodeId)) {
-        for (const std::uint64_t other : {1, 2}) {
-            (planet.planet().fabric().*set)({3}, {other});
-            (planet.planet().fabric().*set)({other}, {3});
-        }
-    };
     for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 1s; when += 5ms) {
-        planet.in_tokyo(when, [&planet](node::Running& running) { return planet.write(running); });
+        planet.spawn_at(when, planet.far(),
+                        [&planet](node::Running& running) { return planet.write(running); });
     }
-    planet.at(kDiskFailsAt, [&](ThreeNodes&) { set_links(&sim::Fabric::cut); });
-    planet.go_back({1}, 100ms);
-    planet.at(kDiskFailsAt + 8s, [](ThreeNodes& its) {
-        its.spawn(2, ThreeNodes::set_regions(*its.running(2), three_continents()));
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) {
+        its.cut({3}, {1});
+        its.cut({3}, {2});
     });
+    planet.go_back({1}, 100ms);
+    planet.set_regions_at(kDiskFailsAt + 8s, 2, three_continents());
     planet.at(kDiskFailsAt + 16s, [&](ThreeNodes& its) {
         its.planet().node({1}).crash();
-        set_links(&sim::Fabric::mend);
+        its.mend({3}, {1});
+        its.mend({3}, {2});
     });
     std::size_t compared = 0;
     const auto compare = [&compared](ThreeNodes& its) {
@@ -310,7 +279,7 @@ void expect_takeover_from_hanging_disks(std::uint64_t each) {
     hang(planet, planet.region(0), 20s);
     planet.at(kDiskFailsAt + 6s, [&planet](ThreeNodes&) {
         for (const std::uint64_t asked : {std::uint64_t{1}, planet.far()}) {
-            const admin::Verdict verdict = planet.status_at(asked);
+            const admin::Verdict verdict = planet.verdict_at(asked);
             EXPECT_TRUE(!verdict.healthy && verdict.text.contains(" hangs")) << verdict.text;
         }
     });
@@ -360,16 +329,11 @@ TEST(FullDisk, AnOperatorMovesAnAsyncHome) {
     Disks planet(1, 18s);
     planet.make_async();
     fill(planet, 4 * kSimulatedFreeBytes);
-    planet.in_tokyo(kDiskFailsAt + 2s, [](node::Running& running) -> Task<void> {
-        const auto begun =
-            co_await admin::http_call(running.world,
-                                      {.endpoint = "node-3:8009",
-                                       .method = "POST",
-                                       .target = "/v1/regions/us-east/failover?forced=true"},
-                                      time::Budget::starting(running.world.mono_now(), 5s));
-        EXPECT_TRUE(begun && begun->status == 200);
-    });
+    const auto& begun =
+        planet.ask_at(kDiskFailsAt + 2s, 3,
+                      {.method = "POST", .target = "/v1/regions/us-east/failover?forced=true"});
     EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    EXPECT_EQ(begun.status, 200);
     planet.expect_writes_go_on();
 }
 

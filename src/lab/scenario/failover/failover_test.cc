@@ -39,11 +39,7 @@ public:
     }
 
     // Returns the longest write from Tokyo around the fault. No write may fail.
-    [[nodiscard]] std::int64_t pause_ms() const {
-        const Noticed seen = noticed(3, kStruckAt, 1h);
-        EXPECT_EQ(seen.failed, 0) << seen.problem;
-        return seen.longest / 1ms;
-    }
+    [[nodiscard]] std::int64_t pause_ms() const { return expect_writes(3, 0, kStruckAt); }
 };
 
 TEST(Failover, WritesGoOnWithinSecondsWhenTheHomeDies) {
@@ -82,10 +78,7 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
 
 TEST(Failover, APlannedOnePausesWritesForASecond) {
     Protected planet(1, Acknowledge::kSemiSync, 6s);
-    planet.at(kStruckAt, [&](ThreeNodes&) {
-        planet.spawn(
-            3, ThreeNodes::set_regions(*planet.running(3), {"eu-west", "us-east", "asia-pac"}));
-    });
+    planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
     planet.run();
     constexpr std::int64_t kOneWriteMs = 212 + 80;
     EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs);
@@ -96,10 +89,7 @@ TEST(Failover, APlannedOnePausesWritesForASecond) {
 // Tokyo is the home when the directory's leader dies in another region.
 std::int64_t pause_ms_during_an_election() {
     Protected planet(1, Acknowledge::kAsync, 10s);
-    planet.at(kStruckAt - 4s, [&](ThreeNodes&) {
-        planet.spawn(
-            3, ThreeNodes::set_regions(*planet.running(3), {"asia-pac", "eu-west", "us-east"}));
-    });
+    planet.set_regions_at(kStruckAt - 4s, 3, {"asia-pac", "eu-west", "us-east"});
     planet.at(kStruckAt, [](ThreeNodes& its) {
         ASSERT_NE(its.running(1)->directory.leads_in_term(), 0);
         its.planet().node({1}).crash();
@@ -181,9 +171,8 @@ TEST(Failover, OnlyEventualReadsShowWhatMayVanish) {
 bool loses_to_a_new_standby() {
     workloads::Ledger ledger({1}, [] { return 0; });
     Protected planet(1, Acknowledge::kAsync, 18s);
-    planet.at(kStruckAt - 2s, [&](ThreeNodes&) {
-        planet.spawn(1, ThreeNodes::pause(*planet.running(1), "asia-pac"));
-    });
+    planet.spawn_at(kStruckAt - 2s, 1,
+                    [](node::Running& here) { return ThreeNodes::pause(here, "asia-pac"); });
     planet.at(kStruckAt, [&](ThreeNodes&) {
         planet.cut_off(2);
         planet.spawn(1, ledger.write(*planet.running(1)));
@@ -193,8 +182,8 @@ bool loses_to_a_new_standby() {
         planet.planet().fabric().mend_everything();
         planet.cut_off(1);
     });
-    planet.at(kStruckAt + 13s,
-              [&](ThreeNodes&) { planet.spawn(2, ledger.read_back(*planet.running(2))); });
+    planet.spawn_at(kStruckAt + 13s, 2,
+                    [&](node::Running& here) { return ledger.read_back(here); });
     planet.run();
     EXPECT_TRUE(ledger.writes().front().acknowledged);
     return !ledger.check(time::kHlcMax).empty();
@@ -226,8 +215,7 @@ Task<void> send_late(node::Running& running, bool& taken) {
 bool takes_a_late_parcel() {
     bool taken = true;
     Protected planet(1, Acknowledge::kSemiSync, 3s);
-    planet.at(kStruckAt,
-              [&](ThreeNodes&) { planet.spawn(2, send_late(*planet.running(2), taken)); });
+    planet.spawn_at(kStruckAt, 2, [&](node::Running& here) { return send_late(here, taken); });
     planet.run();
     return taken;
 }

@@ -2,14 +2,10 @@
 // us-east is the home, node 2 in eu-west its standby, and node 3 is in asia-pac.
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
-#include "admin/status/cluster_status.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
 namespace {
-
-using world::Task;
 
 constexpr time::Duration kTroubleAt = 25s;
 constexpr const char* kAvailability = "/v1/bdbs/1/availability";
@@ -35,16 +31,9 @@ public:
 
     // Asks node 3. The answer is there after run().
     const admin::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
-        admin::HttpCallResult& answer = answers_[answers_.size()];
-        at(kTroubleAt + when, [=, this, &answer](ThreeNodes&) {
-            spawn(3, call({.endpoint = "node-3:8009", .method = method, .target = target}, answer));
-        });
-        return answer;
+        return ask_at(kTroubleAt + when, 3, {.method = method, .target = target});
     }
 
-    [[nodiscard]] std::string verdict() {
-        return admin::judge(admin::look(running(3)->directory.state(), running(3)->probes)).text;
-    }
     void expect_home(const char* region) {
         const directory::State& state = running(3)->directory.state();
         for (const base::GroupId home : state.branches_in({1})) {
@@ -52,21 +41,6 @@ public:
             EXPECT_EQ(state.find(home)->deposed, directory::Deposed::kNo) << home.value;
         }
     }
-    void expect_writes_from(time::Duration when) {
-        const Noticed since = noticed(3, kTroubleAt + when, 1h);
-        EXPECT_GT(since.writes, 8);
-        EXPECT_EQ(since.failed, 0) << since.problem;
-    }
-
-private:
-    Task<void> call(admin::HttpQuestion question, admin::HttpCallResult& answer) {
-        world::World& world = running(3)->world;
-        const auto said = co_await admin::http_call(world, std::move(question),
-                                                    time::Budget::starting(world.mono_now(), 5s));
-        answer = said.value_or(admin::HttpCallResult{});
-    }
-
-    std::map<std::size_t, admin::HttpCallResult> answers_;
 };
 
 void lose_power(sim::Node& node) {
@@ -85,7 +59,7 @@ TEST(FullRegions, TheThirdTakesOverFromAFullHomeAndStandby) {
         planet.fall_below_half(delay, 2);
         planet.run();
         planet.expect_home("asia-pac");
-        planet.expect_writes_from(12s);
+        planet.expect_writes(3, 8, kTroubleAt + 12s);
     }
 }
 
@@ -95,8 +69,9 @@ TEST(FullRegions, TheThirdTakesOverFromADeadHomeWithAFullStandby) {
     planet.to_node(300ms, 1, lose_power);
     planet.run();
     planet.expect_home("asia-pac");
-    planet.expect_writes_from(14s);
-    EXPECT_TRUE(planet.verdict().contains("Node 2 has too little disk space")) << planet.verdict();
+    planet.expect_writes(3, 8, kTroubleAt + 14s);
+    const std::string verdict = planet.verdict_at(3).text;
+    EXPECT_TRUE(verdict.contains("Node 2 has too little disk space")) << verdict;
 }
 
 TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
@@ -105,7 +80,7 @@ TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
     planet.to_node(0s, 1, lose_power);
     const auto& available = planet.ask(8s, "GET", kAvailability);
     std::string verdict;
-    planet.at(kTroubleAt + 8s, [&](ThreeNodes&) { verdict = planet.verdict(); });
+    planet.at(kTroubleAt + 8s, [&](ThreeNodes&) { verdict = planet.verdict_at(3).text; });
     planet.run();
     EXPECT_EQ(available.status, 503);
     EXPECT_TRUE(available.body.contains("full disks")) << available.body;
@@ -140,7 +115,7 @@ TEST(HangingTarget, TheHomeWritesOnAndTheReportSaysWhy) {
     const auto& report = planet.ask(7s, "GET", "/v1/failovers");
     planet.at(kTroubleAt + 12s, [&planet](ThreeNodes&) {
         planet.expect_home("us-east");
-        planet.expect_writes_from(9s);
+        planet.expect_writes(3, 8, kTroubleAt + 9s);
     });
     const auto& again = planet.ask(12s, "POST", kLeaveHome);
     planet.run();

@@ -1,7 +1,6 @@
 // A request that waits through a failover hears whether its session has lost a write.
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "model/slot.h"
 #include "scenario/failover/split_brain_test.h"
 
@@ -57,10 +56,7 @@ void tell(SplitBrain& shop, const Story& story) {
 }
 
 Task<admin::HttpCallResult> ask_virginia(Shopper& here, admin::HttpQuestion question) {
-    question.endpoint = "node-1:8009";
-    const auto said = co_await admin::http_call(here.node.world, std::move(question),
-                                                here.context(kOutlastsTheSplit).budget);
-    co_return said.value_or(admin::HttpCallResult());
+    return ask_http(here.node.world, SplitBrain::kOldHome, std::move(question), kOutlastsTheSplit);
 }
 
 std::vector<admin::HttpText> token_in(admin::HttpCallResult said) {

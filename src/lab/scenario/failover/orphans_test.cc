@@ -16,8 +16,7 @@ using world::Task;
 using Split = SplitBrain;
 
 void lose_five(SplitBrain& shop) {
-    shop.act(Split::kSplit, Split::kOldHome,
-             [](Shopper one) -> Task<void> { EXPECT_EQ(co_await one.add("n", 5), "5"); });
+    shop.expect(Split::kSplit, Split::kOldHome, {"n", model::Increment{5}}, "5");
 }
 
 // Plays, and returns the counter and the list.
@@ -34,8 +33,7 @@ std::string ending_of(SplitBrain& shop, time::Duration when = Split::kSettled) {
 // The second increment makes the new home drop the answer to the first.
 std::string retried_at_the_new_home() {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
-    shop.act(Split::kBefore, Split::kNewHome,
-             [](Shopper one) -> Task<void> { EXPECT_EQ(co_await one.get("n"), "nil"); });
+    shop.expect(Split::kBefore, Split::kNewHome, {"n", model::Get()}, "nil");
     shop.act(Split::kSplit, Split::kNewHome, [](Shopper one) -> Task<void> {
         EXPECT_EQ(co_await one.ask("n", model::Increment{5}, 30s), "5");
         EXPECT_EQ(co_await one.add("n", 1), "6");

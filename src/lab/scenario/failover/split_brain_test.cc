@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "wire/json.h"
 
@@ -36,19 +35,10 @@ Task<std::string> Shopper::ask(std::string key, model::Action action,
         .value_or(sets && !done.did_nothing ? "ok" : "nil");
 }
 
-namespace {
-
-Task<std::string> ask_http(const Shopper& shopper, admin::HttpQuestion question) {
-    question.endpoint = "node-" + to_string(shopper.node.world.node()) + ":8009";
-    const auto said = co_await admin::http_call(shopper.node.world, std::move(question),
-                                                shopper.context(10s).budget);
-    co_return said ? said->body : said.error().detail;
-}
-
-}  // namespace
-
 Task<std::string> Shopper::orphans(std::vector<std::string> members) const {
-    const std::string body = co_await ask_http(*this, {.target = "/v1/orphans?keyspace=shop"});
+    const admin::HttpQuestion question{.target = "/v1/orphans?keyspace=shop"};
+    const std::string body =
+        (co_await ask_http(node.world, node.world.node().value, question, 10s)).body;
     const auto json = wire::parse_json(body);
     if (!json || json->find("orphans") == nullptr) {
         co_return body;
@@ -67,10 +57,11 @@ Task<std::string> Shopper::orphans(std::vector<std::string> members) const {
 }
 
 Task<std::string> Shopper::resolve(std::string json) const {
-    return ask_http(*this, {.method = "POST",
-                            .target = "/v1/orphans/resolve",
-                            .body = std::move(json),
-                            .is_json = true});
+    const admin::HttpQuestion question{.method = "POST",
+                                       .target = "/v1/orphans/resolve",
+                                       .body = std::move(json),
+                                       .is_json = true};
+    co_return (co_await ask_http(node.world, node.world.node().value, question, 10s)).body;
 }
 
 SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t regions,
@@ -100,28 +91,22 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
     at(kReturns, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
 }
 
-void SplitBrain::act(time::Duration when, std::uint64_t node, Act what) {
-    ++acts_left_;
-    at(when, [this, node, what = std::move(what)](ThreeNodes&) {
-        ASSERT_NE(running(node), nullptr);
-        spawn(node, perform(what, *running(node)));
-    });
+void SplitBrain::act(time::Duration when, std::uint64_t node,
+                     std::function<Task<void>(Shopper)> what) {
+    ThreeNodes::act(when, node,
+                    [what = std::move(what)](node::Running& here) { return what({here}); });
 }
 
-Task<void> SplitBrain::perform(Act what, node::Running& running) {
-    co_await what(Shopper{running});
-    --acts_left_;
+void SplitBrain::expect(time::Duration when, std::uint64_t node, const model::Op& op,
+                        const std::string& answer) {
+    act(when, node, [=](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await one.ask(op.key, op.action), answer) << op.key << " at " << when / 1ms;
+    });
 }
 
 void SplitBrain::crash(time::Duration when, std::uint64_t node) {
     at(when, [this, node](ThreeNodes&) { planet().node({node}).crash(); });
     at(when + 200ms, [this, node](ThreeNodes&) { planet().node({node}).start(); });
-}
-
-void SplitBrain::play() {
-    planet().run(
-        [this] { return acts_left_ == 0 || planet().stage().now() > sim::TrueTime(190s); });
-    EXPECT_EQ(acts_left_, 0U);
 }
 
 namespace {
@@ -156,14 +141,10 @@ protected:
 TEST_P(SplitBrainLong, DoubleCharge) {
     SplitBrain shop(GetParam(), OrphanRule::kFirstWrite);
     const auto claim = [](const char* charge) {
-        return model::Set{.value = charge, .when = model::Set::When::kAbsent};
+        return model::Op{"order:7", model::Set{.value = charge, .when = model::Set::When::kAbsent}};
     };
-    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper till) -> Task<void> {
-        EXPECT_EQ(co_await till.ask("order:7", claim("charge-1")), if_async("ok", "unknown"));
-    });
-    shop.act(Split::kTakenOver, Split::kNewHome, [&](Shopper till) -> Task<void> {
-        EXPECT_EQ(co_await till.ask("order:7", claim("charge-2")), "ok");
-    });
+    shop.expect(Split::kSplit, Split::kOldHome, claim("charge-1"), if_async("ok", "unknown"));
+    shop.expect(Split::kTakenOver, Split::kNewHome, claim("charge-2"), "ok");
     shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(
             co_await clerk.orphans({"key", "value", "client", "state", "note"}),
@@ -177,13 +158,10 @@ TEST_P(SplitBrainLong, DoubleCharge) {
 // A till sells the item if the stock does not fall below zero.
 TEST_P(SplitBrainLong, LastItemSoldTwice) {
     SplitBrain shop(GetParam(), OrphanRule::kReview);
-    shop.act(Split::kBefore, Split::kOldHome,
-             [](Shopper till) -> Task<void> { EXPECT_EQ(co_await till.set("stock", "1"), "ok"); });
-    shop.act(Split::kSplit, Split::kOldHome, [](Shopper till) -> Task<void> {
-        EXPECT_EQ(co_await till.add("stock", -1), if_async("0", "unknown"));
-    });
-    shop.act(Split::kTakenOver, Split::kNewHome,
-             [](Shopper till) -> Task<void> { EXPECT_EQ(co_await till.add("stock", -1), "0"); });
+    const model::Op sell{"stock", model::Increment{-1}};
+    shop.expect(Split::kBefore, Split::kOldHome, {"stock", model::Set{.value = "1"}}, "ok");
+    shop.expect(Split::kSplit, Split::kOldHome, sell, if_async("0", "unknown"));
+    shop.expect(Split::kTakenOver, Split::kNewHome, sell, "0");
     shop.act(Split::kSettled, Split::kNewHome, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(co_await clerk.orphans({"key", "write", "by", "value", "state", "acknowledged"}),
                   "stock increment -1 0 open " + if_async("maybe", "never"));
@@ -198,16 +176,11 @@ TEST_P(SplitBrainLong, LastItemSoldTwice) {
 
 TEST_P(SplitBrainLong, DivergedCounters) {
     SplitBrain shop(GetParam(), OrphanRule::kSum);
-    const auto count = [&](time::Duration when, std::uint64_t node, std::int64_t by,
-                           const std::string& answer) {
-        shop.act(when, node, [=](Shopper page) -> Task<void> {
-            EXPECT_EQ(co_await page.add("views", by), answer);
-        });
-    };
-    count(Split::kBefore, Split::kOldHome, 100, "100");
-    count(Split::kSplit, Split::kOldHome, 3, if_async("103", "unknown"));
-    count(Split::kSplit + 200ms, Split::kOldHome, 4, if_async("107", "unknown"));
-    count(Split::kTakenOver, Split::kNewHome, 20, "120");
+    const auto views = [](std::int64_t by) { return model::Op{"views", model::Increment{by}}; };
+    shop.expect(Split::kBefore, Split::kOldHome, views(100), "100");
+    shop.expect(Split::kSplit, Split::kOldHome, views(3), if_async("103", "unknown"));
+    shop.expect(Split::kSplit + 200ms, Split::kOldHome, views(4), if_async("107", "unknown"));
+    shop.expect(Split::kTakenOver, Split::kNewHome, views(20), "120");
     shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(co_await clerk.orphans({"by", "state"}),
                   if_async("3 applied; 4 applied", "3 discarded; 4 discarded"));

@@ -43,17 +43,13 @@ public:
     SplitBrain(directory::Acknowledge acknowledge, directory::OrphanRule rule,
                std::uint64_t regions = 3, std::uint64_t partitions = 1);
 
-    using Act = std::function<world::Task<void>(Shopper)>;
-    void act(time::Duration when, std::uint64_t node, Act what);
+    void act(time::Duration when, std::uint64_t node,
+             std::function<world::Task<void>(Shopper)> what);
+    // An act of one request, which must get that answer.
+    void expect(time::Duration when, std::uint64_t node, const model::Op& op,
+                const std::string& answer);
     // The node loses its power, and starts again a moment later.
     void crash(time::Duration when, std::uint64_t node);
-    // Runs until all acts have ended.
-    void play();
-
-private:
-    world::Task<void> perform(Act what, node::Running& running);
-
-    std::size_t acts_left_ = 0;
 };
 
 }  // namespace distkv::scenario::test

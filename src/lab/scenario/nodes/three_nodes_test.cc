@@ -6,7 +6,6 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "scenario/simulated_node.h"
 
 namespace distkv::scenario::test {
@@ -53,13 +52,84 @@ node::AssemblyOptions options_of(const World& world, std::string region, std::ui
 
 }  // namespace
 
+Regions regions_of(std::uint64_t each) {
+    Regions all;
+    for (const std::string_view region : three_continents()) {
+        all.insert(all.end(), each, region);
+    }
+    return all;
+}
+
+Task<admin::HttpCallResult> ask_http(World& world, std::uint64_t node, admin::HttpQuestion question,
+                                     time::Duration timeout) {
+    question.endpoint = host_of(node) + ":8009";
+    const auto said = co_await admin::http_call(world, std::move(question),
+                                                time::Budget::starting(world.mono_now(), timeout));
+    co_return said ? *said : admin::HttpCallResult{.body = said.error().detail};
+}
+
 ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions, bool branches)
-    : regions_(std::move(regions)),
+    : seed_(seed),
+      regions_(std::move(regions)),
       servers_(regions_.empty() ? kServers : regions_.size()),
       branches_(branches),
       planet_(planet_of(seed, length, regions_, servers_), [this](World& world) {
           return world.node().value <= servers_ ? serve(world) : use(world);
       }) {}
+
+void ThreeNodes::run() {
+    planet_.run();
+    EXPECT_EQ(acts_left_, 0U);
+}
+
+void ThreeNodes::play() {
+    planet_.run([this] { return acts_left_ == 0; });
+    EXPECT_EQ(acts_left_, 0U);
+}
+
+void ThreeNodes::spawn_at(time::Duration when, std::uint64_t node, Act what) {
+    at(when, [this, node, &kept = acts_.emplace_back(std::move(what))](ThreeNodes&) {
+        ASSERT_NE(running(node), nullptr);
+        spawn(node, kept(*running(node)));
+    });
+}
+
+void ThreeNodes::act(time::Duration when, std::uint64_t node, Act what) {
+    ++acts_left_;
+    spawn_at(when, node, [this, what = std::move(what)](node::Running& here) -> Task<void> {
+        co_await what(here);
+        --acts_left_;
+    });
+}
+
+const admin::HttpCallResult& ThreeNodes::ask_at(time::Duration when, std::uint64_t node,
+                                                admin::HttpQuestion question,
+                                                time::Duration timeout) {
+    admin::HttpCallResult& answer = answers_.emplace_back();
+    spawn_at(when, node, [=, &answer](node::Running& here) -> Task<void> {
+        answer = co_await ask_http(here.world, node, question, timeout);
+    });
+    return answer;
+}
+
+void ThreeNodes::set_regions_at(time::Duration when, std::uint64_t node, Regions regions) {
+    spawn_at(when, node, [=](node::Running& here) { return set_regions(here, regions); });
+}
+
+void ThreeNodes::cut(NodeId one, NodeId other) {
+    planet_.fabric().cut(one, other);
+    planet_.fabric().cut(other, one);
+}
+
+void ThreeNodes::mend(NodeId one, NodeId other) {
+    planet_.fabric().mend(one, other);
+    planet_.fabric().mend(other, one);
+}
+
+void ThreeNodes::set_delay(NodeId one, NodeId other, time::Duration delay) {
+    planet_.fabric().set_link(one, other, {.delay = delay});
+    planet_.fabric().set_link(other, one, {.delay = delay});
+}
 
 // A node that was asked to stop does not restart.
 Task<void> ThreeNodes::serve(World& world) {
@@ -178,10 +248,8 @@ Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint
 
 Task<void> ThreeNodes::ask_health(World& world, std::uint64_t node) {
     for (;;) {
-        const auto said = co_await admin::http_call(
-            world, {.endpoint = host_of(node) + ":8009", .target = "/health"},
-            time::Budget::starting(world.mono_now(), 1s));
-        healths_.push_back({.node = {node}, .at = now(), .status = said ? said->status : 0});
+        const auto said = co_await ask_http(world, node, {.target = "/health"}, 1s);
+        healths_.push_back({.node = {node}, .at = now(), .status = said.status});
         co_await world.sleep_for(500ms);
     }
 }
@@ -222,6 +290,44 @@ ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, time::Duration from,
     return noticed;
 }
 
+std::int64_t ThreeNodes::expect_writes(std::uint64_t node, std::size_t more_than,
+                                       time::Duration from, time::Duration until) const {
+    const Noticed seen = noticed(node, from, until);
+    EXPECT_GT(seen.writes, more_than) << "seed " << seed_ << ", node " << node;
+    EXPECT_EQ(seen.failed, 0U) << "seed " << seed_ << ", node " << node << ": " << seen.problem;
+    return seen.longest / 1ms;
+}
+
+std::int64_t ThreeNodes::expect_all_write(std::size_t more_than, time::Duration from,
+                                          time::Duration until, std::uint64_t but) const {
+    std::int64_t longest = 0;
+    for (std::uint64_t node = 1; node <= servers_; ++node) {
+        if (node != but) {
+            longest = std::max(longest, expect_writes(node, more_than, from, until));
+        }
+    }
+    return longest;
+}
+
+admin::Verdict ThreeNodes::verdict_at(std::uint64_t node) {
+    return admin::judge(admin::look(running(node)->directory.state(), running(node)->probes));
+}
+
+int ThreeNodes::health_of(std::uint64_t node, time::Duration when) const {
+    const auto is_it = [&](const Health& one) {
+        return one.node.value == node && one.at >= TrueTime(when);
+    };
+    return std::ranges::find_if(healths_, is_it)->status;
+}
+
+void ThreeNodes::expect_healthy_from(time::Duration when) const {
+    for (const Health& health : healths_) {
+        EXPECT_TRUE(health.at < TrueTime(when) || health.status == 200)
+            << "seed " << seed_ << ", node " << to_string(health.node) << ": " << health.status
+            << " after " << (health.at - TrueTime(when)) / 1ms << " ms";
+    }
+}
+
 namespace {
 
 constexpr time::Duration kTrouble = 10s;  // When it begins.
@@ -236,14 +342,8 @@ TEST(ThreeNodes, ClientsOfOthersHardlyNoticeThatANodeIsAskedToStop) {
             its.planet().node({leaver}).stop();
         });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 6s);
-            if (node != leaver) {
-                EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
-                EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-                EXPECT_LE(noticed.longest / 1ms, 200) << "seed " << seed << ", node " << node;
-            }
-        }
+        EXPECT_LE(cluster.expect_all_write(300, kTrouble, kTrouble + 6s, leaver), 200)
+            << "seed " << seed;
     }
 }
 
@@ -259,17 +359,8 @@ TEST(ThreeNodes, WhereALinkIsCutQuestionsGoRoundByTheThird) {
             }
         });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 8s);
-            EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
-            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-            EXPECT_LE(noticed.longest / 1ms, 2000) << "seed " << seed << ", node " << node;
-        }
-        for (const auto& health : cluster.healths()) {
-            EXPECT_TRUE(health.at < TrueTime(kTrouble) || health.status == 200)
-                << "seed " << seed << ", node " << to_string(health.node) << ": " << health.status
-                << " after " << (health.at - TrueTime(kTrouble)) / 1ms << " ms";
-        }
+        EXPECT_LE(cluster.expect_all_write(300, kTrouble, kTrouble + 8s), 2000) << "seed " << seed;
+        cluster.expect_healthy_from(kTrouble);
     }
 }
 
@@ -302,12 +393,8 @@ TEST(ThreeNodes, AFullDiskKeepsNobodyFromWriting) {
             EXPECT_GT(applied(victim), entries + 100) << "it does not catch up; seed " << seed;
         });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble, kRoomAgain + 5s);
-            EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
-            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-            EXPECT_LE(noticed.longest / 1ms, 1000) << "seed " << seed << ", node " << node;
-        }
+        EXPECT_LE(cluster.expect_all_write(300, kTrouble, kRoomAgain + 5s), 1000)
+            << "seed " << seed;
     }
 }
 
@@ -317,16 +404,11 @@ TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
         ThreeNodes cluster(seed, kTrouble + 40s);
         cluster.at(kTrouble, [](ThreeNodes& its) {
             for (const std::uint64_t one : {1, 2, 3}) {
-                its.planet().fabric().set_link({one}, {1 + one % 3}, {.delay = 300ms});
-                its.planet().fabric().set_link({1 + one % 3}, {one}, {.delay = 300ms});
+                its.set_delay({one}, {1 + one % 3}, 300ms);
             }
         });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble + 10s, kTrouble + 40s);
-            EXPECT_GT(noticed.writes, 20U) << "seed " << seed;
-            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-        }
+        cluster.expect_all_write(20, kTrouble + 10s, kTrouble + 40s);
     }
 }
 

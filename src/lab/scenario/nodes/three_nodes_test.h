@@ -3,10 +3,13 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "admin/http_call.h"
+#include "admin/status/cluster_status.h"
 #include "node/assembly.h"
 #include "scenario/places.h"
 #include "sim/planet.h"
@@ -18,6 +21,13 @@ using workloads::RespClient;
 using namespace std::chrono_literals;
 
 inline constexpr std::uint64_t kServers = 3;
+
+// Names each of the three continents `each` times in a row.
+Regions regions_of(std::uint64_t each);
+
+// If the node does not answer, the status is 0 and the body says why.
+world::Task<admin::HttpCallResult> ask_http(world::World& world, std::uint64_t node,
+                                            admin::HttpQuestion question, time::Duration timeout);
 
 class ThreeNodes {
 public:
@@ -45,12 +55,28 @@ public:
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {
         planet_.stage().events.schedule_in(when, [this, what = std::move(what)] { what(*this); });
     }
-    void run() { planet_.run(); }
+    // Both expect that all acts end. play() stops as soon as they have.
+    void run();
+    void play();
 
     // Runs a task beside that node, which must be up. The task dies with the node.
     void spawn(std::uint64_t node, world::Task<void> task) {
         tasks_.at({node})->spawn("test", std::move(task));
     }
+
+    using Act = std::function<world::Task<void>(node::Running&)>;
+    void spawn_at(time::Duration when, std::uint64_t node, Act what);
+    // The same for a task that must come to its end.
+    void act(time::Duration when, std::uint64_t node, Act what);
+    // Asks the node from its own machine. The answer is there after run().
+    const admin::HttpCallResult& ask_at(time::Duration when, std::uint64_t node,
+                                        admin::HttpQuestion question, time::Duration timeout = 5s);
+    void set_regions_at(time::Duration when, std::uint64_t node, Regions regions);
+
+    // These change a link in both directions.
+    void cut(base::NodeId one, base::NodeId other);
+    void mend(base::NodeId one, base::NodeId other);
+    void set_delay(base::NodeId one, base::NodeId other, time::Duration delay);
 
     // These expect that the directory accepts the command.
     static world::Task<void> submit(node::Running& running, directory::Command command,
@@ -78,15 +104,26 @@ public:
     [[nodiscard]] Noticed noticed(std::uint64_t node, time::Duration from,
                                   time::Duration until) const;
 
+    // Expects that no write through the node fails. Returns the longest, in milliseconds.
+    std::int64_t expect_writes(std::uint64_t node, std::size_t more_than, time::Duration from,
+                               time::Duration until = 1h) const;
+    // The same for every node but one.
+    std::int64_t expect_all_write(std::size_t more_than, time::Duration from,
+                                  time::Duration until = 1h, std::uint64_t but = 0) const;
+
+    [[nodiscard]] admin::Verdict verdict_at(std::uint64_t node);
+    // Returns the status of the node's first answer to /health after that time.
+    [[nodiscard]] int health_of(std::uint64_t node, time::Duration when) const;
+    void expect_healthy_from(time::Duration when) const;
+
+private:
     // A node's answer to /health, sampled every half second.
     struct Health {
         base::NodeId node;
         sim::TrueTime at{};
         int status = 0;
     };
-    [[nodiscard]] const std::vector<Health>& healths() const { return healths_; }
 
-private:
     world::Task<void> serve(world::World& world);
     world::Task<void> accompany(node::Running& running);
     world::Task<void> open_branches(node::Running& running);
@@ -95,6 +132,7 @@ private:
     world::Task<void> ask_health(world::World& world, std::uint64_t node);
     [[nodiscard]] sim::TrueTime now() { return planet_.stage().now(); }
 
+    std::uint64_t seed_;
     Regions regions_;
     std::uint64_t servers_;
     bool branches_;
@@ -104,6 +142,9 @@ private:
     std::map<base::NodeId, world::Scope*> tasks_;
     std::vector<Write> writes_;
     std::vector<Health> healths_;
+    std::list<Act> acts_;  // A coroutine's captures must outlive it.
+    std::size_t acts_left_ = 0;
+    std::list<admin::HttpCallResult> answers_;
     sim::Planet planet_;  // Destroyed first.
 };
 

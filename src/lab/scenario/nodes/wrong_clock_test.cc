@@ -45,11 +45,7 @@ TEST(WrongClock, AllNodesNameItUntilItIsCorrectedAndNoWriteFails) {
         cluster.at(15s, correct);
         cluster.at(17s, [](ThreeNodes& its) { expect_all_to_name(its, {}); });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, 10s, 19s);
-            EXPECT_GT(noticed.writes, 300U) << "node " << node;
-            EXPECT_EQ(noticed.failed, 0U) << noticed.problem;
-        }
+        cluster.expect_all_write(300, 10s, 19s);
     }
 }
 

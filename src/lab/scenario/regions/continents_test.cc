@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/status/cluster_status.h"
 #include "control/directory_client.h"
 #include "scenario/nodes/three_nodes_test.h"
 
@@ -31,9 +30,9 @@ class Continents : public ThreeNodes {
 public:
     Continents(std::uint64_t seed, time::Duration length, const Ways& ways = {})
         : ThreeNodes(seed, length, three_continents()) {
-        set_way(kVirginia, kIreland, ways.virginia_ireland);
-        set_way(kVirginia, kTokyo, ways.virginia_tokyo);
-        set_way(kIreland, kTokyo, ways.ireland_tokyo);
+        set_delay(kVirginia, kIreland, ways.virginia_ireland);
+        set_delay(kVirginia, kTokyo, ways.virginia_tokyo);
+        set_delay(kIreland, kTokyo, ways.ireland_tokyo);
     }
 
     // Returns the partitions that this node leads, without the directory's group.
@@ -56,20 +55,6 @@ public:
             terms += running(place.value)->host.find(group)->core.term();
         }
         return terms;
-    }
-
-    void set_cable(bool works) {
-        const auto set = [&](NodeId from, NodeId to) {
-            works ? planet().fabric().mend(from, to) : planet().fabric().cut(from, to);
-        };
-        set(kVirginia, kIreland);
-        set(kIreland, kVirginia);
-    }
-
-private:
-    void set_way(NodeId one, NodeId other, time::Duration way) {
-        planet().fabric().set_link(one, other, {.delay = way});
-        planet().fabric().set_link(other, one, {.delay = way});
     }
 };
 
@@ -121,29 +106,18 @@ TEST(Continents, LeadersGoToTheNearestPlaceAndComeBack) {
 TEST(Continents, ACutCableIsNamedAndKeepsNobodyWaiting) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         Continents cluster(seed, kTrouble + 18s);
-        cluster.at(kTrouble, [&](ThreeNodes&) { cluster.set_cable(false); });
+        cluster.at(kTrouble, [](ThreeNodes& its) { its.cut(kVirginia, kIreland); });
         cluster.at(kTrouble + 11s, [seed](ThreeNodes& its) {
             for (std::uint64_t node = 1; node <= kServers; ++node) {
-                const node::Running& here = *its.running(node);
-                const admin::Verdict said =
-                    admin::judge(admin::look(here.directory.state(), here.probes));
+                const admin::Verdict said = its.verdict_at(node);
                 EXPECT_TRUE(said.text.starts_with("Nodes 1 and 2 do not hear each other"))
                     << "seed " << seed << ", node " << node << ": " << said.text;
             }
         });
-        cluster.at(kTrouble + 12s, [&](ThreeNodes&) { cluster.set_cable(true); });
+        cluster.at(kTrouble + 12s, [](ThreeNodes& its) { its.mend(kVirginia, kIreland); });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 18s);
-            EXPECT_GT(noticed.writes, 50U) << "seed " << seed;
-            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-            EXPECT_LE(noticed.longest / 1ms, 1500) << "seed " << seed << ", node " << node;
-        }
-        for (const auto& health : cluster.healths()) {
-            EXPECT_TRUE(health.at < sim::TrueTime(kTrouble) || health.status == 200)
-                << "seed " << seed << ", node " << to_string(health.node) << ": " << health.status
-                << " after " << (health.at - sim::TrueTime(kTrouble)) / 1ms << " ms";
-        }
+        EXPECT_LE(cluster.expect_all_write(50, kTrouble, kTrouble + 18s), 1500) << "seed " << seed;
+        cluster.expect_healthy_from(kTrouble);
     }
 }
 
@@ -154,13 +128,8 @@ TEST(Continents, ARestartIsHardlyNoticedFarAway) {
         cluster.at(kTrouble, [leaver](ThreeNodes& its) { its.planet().node(leaver).stop(); });
         cluster.at(kTrouble + 6s, [leaver](ThreeNodes& its) { its.planet().node(leaver).start(); });
         cluster.run();
-        for (std::uint64_t node = 1; node <= kServers; ++node) {
-            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 20s);
-            if (NodeId{node} != leaver) {
-                EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
-                EXPECT_LE(noticed.longest / 1ms, 1500) << "seed " << seed << ", node " << node;
-            }
-        }
+        EXPECT_LE(cluster.expect_all_write(0, kTrouble, kTrouble + 20s, leaver.value), 1500)
+            << "seed " << seed;
     }
 }
 

@@ -1,7 +1,6 @@
 // Tests what becomes of keyspaces that are told nothing, on a cluster with several regions.
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "scenario/nodes/three_nodes_test.h"
 
@@ -15,25 +14,14 @@ public:
     explicit Untold(time::Duration length) : ThreeNodes(1, length, three_continents(), true) {
         keep_defaults();
     }
-    ~Untold() { EXPECT_EQ(unfinished_, 0); }
-
-    // Runs a client beside that node, which must live to the end.
-    void client(time::Duration when, std::uint64_t node, std::function<Task<void>()> story) {
-        ++unfinished_;
-        at(when, [this, node, story = std::move(story)](ThreeNodes&) { spawn(node, play(story)); });
-    }
 
     // Returns the status and the body of the node's answer.
     Task<std::string> ask(std::uint64_t node, std::string method, std::string target,
                           std::string body = "") {
-        world::World& world = running(node)->world;
-        const admin::HttpQuestion question{.endpoint = "node-" + std::to_string(node) + ":8009",
-                                           .method = std::move(method),
-                                           .target = std::move(target),
-                                           .body = std::move(body)};
-        const auto said = co_await admin::http_call(world, question,
-                                                    time::Budget::starting(world.mono_now(), 10s));
-        co_return said ? std::to_string(said->status) + " " + said->body : said.error().detail;
+        const admin::HttpQuestion question{
+            .method = std::move(method), .target = std::move(target), .body = std::move(body)};
+        const auto said = co_await ask_http(running(node)->world, node, question, 10s);
+        co_return std::to_string(said.status) + " " + said.body;
     }
 
     Task<void> expect(std::string part, std::uint64_t node, std::string method, std::string target,
@@ -51,21 +39,13 @@ public:
             }
         }
     }
-
-private:
-    Task<void> play(std::function<Task<void>()> story) {
-        co_await story();
-        --unfinished_;
-    }
-
-    int unfinished_ = 0;
 };
 
 // The home dies in the moment in which the first write of a keyspace is acknowledged.
 TEST(Defaults, EveryKeyspaceSurvivesItsHome) {
     for (const std::string name : {"default", "db1", "shop"}) {
         Untold planet(30s);
-        planet.client(10s, 3, [&]() -> Task<void> {
+        planet.act(10s, 3, [&](node::Running&) -> Task<void> {
             const std::string key = "/v1/kv/" + name + "/a";
             if (name == "shop") {
                 co_await planet.expect("200", 3, "POST", "/v1/keyspaces",
@@ -110,7 +90,7 @@ TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
 
 TEST(Defaults, ADatabaseIsReadInTheNearestRegion) {
     Untold planet(20s);
-    planet.client(10s, 3, [&]() -> Task<void> {
+    planet.act(10s, 3, [&](node::Running&) -> Task<void> {
         co_await planet.expect("201", 3, "PUT", "/v1/kv/db1/a", "one");
         co_await planet.running(3)->world.sleep_for(2s);
         planet.planet().fabric().cut({3}, {1});
@@ -130,7 +110,7 @@ TEST(Defaults, KeyspacesFollowNewRegionsAndLoseNoWrite) {
         planet.at(when, [&](ThreeNodes&) { planet.expect_no_group_stretched(); });
     }
     int written = 0;
-    planet.client(4s, 1, [&]() -> Task<void> {
+    planet.act(4s, 1, [&](node::Running&) -> Task<void> {
         for (const char* body : {R"({"name":"pinned","partitions":1,"regions":["us-east"]})",
                                  R"({"name":"exact","partitions":1,"level":"strong"})"}) {
             co_await planet.expect("200", 1, "POST", "/v1/keyspaces", body);
@@ -140,7 +120,7 @@ TEST(Defaults, KeyspacesFollowNewRegionsAndLoseNoWrite) {
             co_await planet.running(1)->world.sleep_for(20ms);
         }
     });
-    planet.client(20s, 3, [&]() -> Task<void> {
+    planet.act(20s, 3, [&](node::Running&) -> Task<void> {
         EXPECT_GT(written, 100);
         const std::string everywhere = R"("regions":["us-east","eu-west","asia-pac"])";
         for (const std::string name : {"default", "db1", "exact"}) {
@@ -158,7 +138,7 @@ TEST(Defaults, KeyspacesFollowNewRegionsAndLoseNoWrite) {
 
 TEST(Defaults, LessProtectionNeedsConsent) {
     Untold planet(25s);
-    planet.client(10s, 1, [&]() -> Task<void> {
+    planet.act(10s, 1, [&](node::Running&) -> Task<void> {
         const std::string path = "/v1/keyspaces/default";
         const std::pair<std::string, std::string> lower[] = {
             {"regions", R"(["us-east","eu-west"])"},

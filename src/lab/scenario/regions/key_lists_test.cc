@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "scenario/nodes/three_nodes_test.h"
 
@@ -56,20 +55,15 @@ Task<void> make_shop(node::Running& running) {
 
 void in_tokyo(const std::function<Task<void>(Lister&)>& story) {
     ThreeNodes planet(1, kListsBegin + 16s, three_continents(), true);
-    planet.planet().fabric().set_link({1}, {3}, {.delay = kWayToTokyo});
-    planet.planet().fabric().set_link({3}, {1}, {.delay = kWayToTokyo});
-    bool has_ended = false;
-    const auto play = [&](node::Running& tokyo) -> Task<void> {
+    planet.set_delay({1}, {3}, kWayToTokyo);
+    planet.act(kListsBegin, 3, [&](node::Running& tokyo) -> Task<void> {
         co_await make_shop(tokyo);
         Lister lister{tokyo.world};
         EXPECT_TRUE((co_await lister.client.connect("node-3:6379", kListTimeout)).has_value());
         co_await lister.ask({"SELECT", "shop"});
         co_await story(lister);
-        has_ended = true;
-    };
-    planet.at(kListsBegin, [&](ThreeNodes& its) { its.spawn(3, play(*its.running(3))); });
+    });
     planet.run();
-    EXPECT_TRUE(has_ended);
 }
 
 Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bound) {
@@ -87,11 +81,9 @@ Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bou
     EXPECT_LT(lister.took, bound);
     EXPECT_EQ(lister.took > kLocal, level == "strong");
     const time::MonoTime began = lister.world.mono_now();
-    const auto said = co_await admin::http_call(
-        lister.world,
-        {.endpoint = "node-3:8009", .target = "/v1/keyspaces/shop/keys?level=" + level},
-        time::Budget::starting(began, kListTimeout));
-    EXPECT_TRUE(said && said->body.contains("key6") && said->body.contains(R"("next":null)"));
+    const auto said = co_await ask_http(
+        lister.world, 3, {.target = "/v1/keyspaces/shop/keys?level=" + level}, kListTimeout);
+    EXPECT_TRUE(said.body.contains("key6") && said.body.contains(R"("next":null)"));
     EXPECT_LT(lister.world.mono_now() - began, bound);
 }
 

@@ -10,7 +10,6 @@ namespace {
 
 using base::NodeId;
 using world::Task;
-using world::World;
 
 constexpr NodeId kVirginia{1};
 constexpr NodeId kIreland{2};
@@ -21,11 +20,6 @@ class Branches : public ThreeNodes {
 public:
     explicit Branches(std::uint64_t seed)
         : ThreeNodes(seed, kCut + 15s, three_continents(), true) {}
-
-    void cut(NodeId one, NodeId other) {
-        planet().fabric().cut(one, other);
-        planet().fabric().cut(other, one);
-    }
 
     // Returns for each home how far this region has followed its log.
     std::map<base::GroupId, std::uint64_t> taken_in(NodeId region) {
@@ -79,8 +73,8 @@ TEST(Relay, WhatTheHomeCannotSendComesThroughAnotherRegion) {
     }
 }
 
-Task<void> put_large(World& world) {
-    RespClient client(world);
+Task<void> put_large(node::Running& running) {
+    RespClient client(running.world);
     EXPECT_TRUE((co_await client.connect("node-1:6379", 2s)).has_value());
     const auto said =
         co_await client.ask({"SET", "large", std::string(std::size_t{2} << 20, 'x')}, 20s);
@@ -92,9 +86,7 @@ Task<void> put_large(World& world) {
 TEST(Relay, BothEndUpWithWhatTheForemostHad) {
     Branches planet(1);
     planet.at(kCut, [&](ThreeNodes&) { planet.cut(kVirginia, kTokyo); });
-    planet.at(kCut + 3s, [&](ThreeNodes& its) {
-        its.spawn(kVirginia.value, put_large(its.running(kVirginia.value)->world));
-    });
+    planet.spawn_at(kCut + 3s, kVirginia.value, put_large);
     planet.at(kCut + 6s, [&](ThreeNodes&) { planet.cut(kVirginia, kIreland); });
     planet.at(kCut + 14s,
               [&](ThreeNodes&) { EXPECT_EQ(planet.taken_in(kTokyo), planet.taken_in(kIreland)); });
@@ -103,15 +95,12 @@ TEST(Relay, BothEndUpWithWhatTheForemostHad) {
 
 TEST(Relay, ARegionThatLeavesKeepsNothingAndComesBackWithEverything) {
     Branches planet(1);
-    const auto set = [&](Regions regions) {
-        node::Running& home = *planet.running(kVirginia.value);
-        planet.spawn(kVirginia.value, ThreeNodes::set_regions(home, std::move(regions)));
-    };
-    planet.at(kCut, [&](ThreeNodes&) { set({"us-east", "eu-west"}); });
+    planet.set_regions_at(kCut, kVirginia.value, {"us-east", "eu-west"});
     planet.at(kCut + 5s, [&](ThreeNodes&) {
         EXPECT_TRUE(planet.taken_in(kTokyo).empty());
         EXPECT_EQ(planet.ages_in(kIreland).known, 8U);
-        set(three_continents());
+        planet.spawn(kVirginia.value,
+                     ThreeNodes::set_regions(*planet.running(kVirginia.value), three_continents()));
     });
     planet.at(kCut + 14s, [&](ThreeNodes&) { EXPECT_EQ(planet.ages_in(kTokyo).known, 8U); });
     planet.run();

@@ -1,7 +1,6 @@
 // A client finds in any region what it was shown in another, even if that region lags.
 #include <gtest/gtest.h>
 
-#include "admin/http_call.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "scenario/swarm_test.h"
 
@@ -20,11 +19,9 @@ Task<std::string> say(RespClient& client, std::vector<std::string> words) {
 }
 
 // Returns the session token of an answer over HTTP.
-Task<std::string> token_of(World& world, std::string endpoint, std::string target) {
-    const auto said = co_await admin::http_call(
-        world, {.endpoint = std::move(endpoint), .target = std::move(target)},
-        time::Budget::starting(world.mono_now(), kTimeout));
-    for (const admin::HttpText& field : said ? said->fields : std::vector<admin::HttpText>()) {
+Task<std::string> token_of(World& world, std::string target) {
+    const auto said = co_await ask_http(world, 1, {.target = std::move(target)}, kTimeout);
+    for (const admin::HttpText& field : said.fields) {
         if (field.name == "X-DistKV-Session") {
             co_return field.value;
         }
@@ -56,7 +53,7 @@ Task<void> travel(World& world, Journeys& journeys) {
         EXPECT_EQ(co_await say(writer, {"SET", name, "v"}), "OK");
         std::string token;
         if (views[i].front() == "GET") {
-            token = co_await token_of(world, "node-1:8009", views[i].back());
+            token = co_await token_of(world, views[i].back());
         } else {
             co_await say(reader, views[i]);
             token = co_await say(reader, {"SESSION"});
@@ -80,41 +77,31 @@ TEST(Sessions, GoOnWithWhatListsAndThePastHaveShown) {
     EXPECT_GT(journeys.lagged, 0U) << "else this shows nothing";
 }
 
-Task<void> ask_who_answers(World& world, std::string& region) {
-    RespClient client(world);
-    EXPECT_TRUE((co_await client.connect("node-2:6379", kTimeout)).has_value());
-    std::vector<std::string> words = {"WITH", "eventual", "CERTIFICATE", "GET", "k"};
-    const auto reply = co_await client.ask(std::move(words), kTimeout);
-    region = reply ? reply->items.at(1).items.at(5).text : reply.error().detail;
-}
-
 TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
     ThreeNodes planet(1, kBegin + 9s, {"asia-pac", "eu-west", "us-east"}, true);
     planet.keep_data_out_of("eu-west");
-    std::string region;
-    planet.at(kBegin, [&](ThreeNodes& its) {
-        its.spawn(2, ask_who_answers(its.running(2)->world, region));
+    planet.act(kBegin, 2, [](node::Running& here) -> Task<void> {
+        RespClient client(here.world);
+        EXPECT_TRUE((co_await client.connect("node-2:6379", kTimeout)).has_value());
+        std::vector<std::string> words = {"WITH", "eventual", "CERTIFICATE", "GET", "k"};
+        const auto reply = co_await client.ask(std::move(words), kTimeout);
+        EXPECT_EQ(reply ? reply->items.at(1).items.at(5).text : reply.error().detail, "us-east");
     });
     planet.run();
-    EXPECT_EQ(region, "us-east");
 }
 
 // Runs a client beside the home, Virginia. With `is_cut`, that has lost its permission by then.
 void in_virginia(bool is_cut, const std::function<Task<void>(RespClient&)>& talk) {
     ThreeNodes planet(1, kBegin + 12s, three_continents(), true);
-    bool has_ended = false;
-    const auto visit = [&](World& world) -> Task<void> {
-        RespClient client(world);
-        EXPECT_TRUE((co_await client.connect("node-1:6379", kTimeout)).has_value());
-        co_await talk(client);
-        has_ended = true;
-    };
     if (is_cut) {
         planet.at(kBegin - 9s, [](ThreeNodes& its) { isolate(its.planet(), {1}, kServers, 1h); });
     }
-    planet.at(kBegin, [&](ThreeNodes& its) { its.spawn(1, visit(its.running(1)->world)); });
-    planet.planet().run([&] { return has_ended; });
-    EXPECT_TRUE(has_ended);
+    planet.act(kBegin, 1, [&](node::Running& here) -> Task<void> {
+        RespClient client(here.world);
+        EXPECT_TRUE((co_await client.connect("node-1:6379", kTimeout)).has_value());
+        co_await talk(client);
+    });
+    planet.play();
 }
 
 // Returns the certificate of a reply as "name=value name=value ".

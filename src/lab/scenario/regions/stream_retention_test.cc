@@ -13,9 +13,7 @@ TEST(StreamRetention, ABranchThatIsRemovedLeavesTheLogToTheOthers) {
         its.spawn(1, ThreeNodes::pause(*its.running(1), "asia-pac"));
         its.spawn(1, ThreeNodes::pause(*its.running(1), "eu-west"));
     });
-    planet.at(14s, [&](ThreeNodes& its) {
-        its.spawn(1, ThreeNodes::set_regions(*its.running(1), {"us-east", "asia-pac"}));
-    });
+    planet.set_regions_at(14s, 1, {"us-east", "asia-pac"});
     planet.at(29s, [&](ThreeNodes& its) {
         const directory::State& state = its.running(1)->directory.state();
         for (const base::GroupId home : state.branches_in({1})) {
