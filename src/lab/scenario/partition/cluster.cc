@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "clock/ceiling_file.h"
+#include "clock/durable_clock.h"
 #include "directory/branch.h"
 #include "scenario/any_of.h"
 #include "scenario/places.h"
@@ -122,20 +123,6 @@ bool PartitionCluster::is_quiet() const {
 
 // ---- a node
 
-PartitionCluster::Node::Node(PartitionCluster& its_cluster, World& its_world,
-                             partition::Store& its_store)
-    : cluster(its_cluster),
-      world(its_world),
-      store(its_store),
-      switchboard(its_world),
-      calls(its_world, switchboard) {
-    cluster.up_[world.node()] = this;
-}
-
-PartitionCluster::Node::~Node() {
-    cluster.up_.erase(world.node());
-}
-
 Task<void> PartitionCluster::run_node(World& world) {
     while (!world.stopping()) {
         static_cast<void>(co_await run_once(world));
@@ -153,7 +140,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
                                                                .stall_ppm = stall_ppm_,
                                                                .flush_every = 2s})),
                            kTierBytes);
-    Node node(*this, world, store);
+    Node node{.world = world, .store = store};
     const auto host = CO_TRY(co_await Host::open(
         world, options_,
         {.address_of = [this](GroupId group,
@@ -168,7 +155,6 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
     partition::Partitions partitions(world, *host, store, clock,
                                      {.looks_ahead_max = 24h, .past_names_bytes_max = 1024});
     node.host = host.get();
-    node.clock = &clock;
     node.partitions = &partitions;
     coordinator::Coordinator coordinator(
         {.world = world,

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "clock/durable_clock.h"
 #include "coordinator/coordinator.h"
 #include "directory/state.h"
 #include "partition/partitions.h"
@@ -31,18 +30,11 @@ public:
 private:
     // The parts of a running node.
     struct Node {
-        Node(PartitionCluster& its_cluster, world::World& its_world, partition::Store& its_store);
-        ~Node();
-        Node(const Node&) = delete;
-        Node& operator=(const Node&) = delete;
-
-        PartitionCluster& cluster;
         world::World& world;
         partition::Store& store;
-        world::Switchboard switchboard;
-        peer::Calls calls;
+        world::Switchboard switchboard{world};
+        peer::Calls calls{world, switchboard};
         multiraft::Host* host = nullptr;
-        clock::DurableClock* clock = nullptr;
         partition::Partitions* partitions = nullptr;
         coordinator::Coordinator* coordinator = nullptr;
     };
@@ -89,7 +81,6 @@ private:
     model::KeyspaceId keyspace_;
     std::vector<base::GroupId> groups_;
 
-    std::map<base::NodeId, Node*> up_;
     workloads::KvHistory history_;
     std::uint64_t next_value_ = 1;
     std::map<std::uint64_t, std::uint64_t> last_seen_;  // By register, for compare-and-set.
