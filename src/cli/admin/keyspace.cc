@@ -1,8 +1,6 @@
 // `distkv keyspace ...`: lists, creates, changes and drops keyspaces.
-#include <algorithm>
 #include <istream>
 #include <ostream>
-#include <utility>
 
 #include "admin/api/keyspaces.h"
 #include "admin/keyspaces/less_protection.h"

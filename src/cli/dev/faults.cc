@@ -8,7 +8,6 @@
 #include "base/format.h"
 #include "cli/arguments.h"
 #include "geo/geography.h"
-#include "http/problem.h"
 
 namespace distkv::cli {
 

@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "base/check.h"
 #include "base/format.h"
 #include "directory/fields.h"
 

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
-#include "crdt/header.h"
 #include "partition/write/evaluation.h"
 
 namespace distkv::partition {

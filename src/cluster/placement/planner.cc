@@ -1,7 +1,6 @@
 #include "placement/planner.h"
 
 #include <algorithm>
-#include <string_view>
 #include <tuple>
 #include <utility>
 

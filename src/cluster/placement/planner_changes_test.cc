@@ -1,6 +1,5 @@
 // Members join, drain and leave, and keyspaces are created, dropped and changed. After any change,
 // the next plan repairs the cluster, moves no more than it must, and can be executed step by step.
-#include <optional>
 
 #include <gtest/gtest.h>
 

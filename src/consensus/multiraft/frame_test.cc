@@ -4,7 +4,6 @@
 
 #include "base/bytes_test.h"
 #include "base/digits.h"
-#include "base/rng.h"
 
 namespace distkv::multiraft {
 namespace {

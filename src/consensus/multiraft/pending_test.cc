@@ -1,7 +1,5 @@
 #include "multiraft/pending.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 namespace distkv::multiraft {

@@ -1,6 +1,5 @@
 // Tests apply(Change, Membership): its results, its refusals, and that successive quorums overlap.
 #include <algorithm>
-#include <functional>
 
 #include <gtest/gtest.h>
 

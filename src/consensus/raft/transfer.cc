@@ -1,7 +1,6 @@
 // Leadership transfer: the leader stops proposals, brings the target up to date, and tells it to
 // campaign at once. Leases do not hold back votes for the target. So from then until the term ends,
 // this leader serves no reads from its lease: the message may be in flight for a long time.
-#include <algorithm>
 
 #include "raft/core.h"
 

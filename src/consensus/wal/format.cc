@@ -1,6 +1,5 @@
 #include "wal/format.h"
 
-#include <algorithm>
 #include <cstring>
 
 #include "base/check.h"

@@ -1,6 +1,5 @@
 // The globals that a script sees. It can change none of them, and reaches nothing outside.
 #include <algorithm>
-#include <bit>
 #include <cmath>
 #include <cstdlib>
 

@@ -1,6 +1,5 @@
 #include "http/server.h"
 
-#include <iterator>
 #include <utility>
 
 #include "http/date.h"

@@ -1,5 +1,4 @@
 // Runs redis-cli and redis-benchmark against the server, over real sockets.
-#include <array>
 #include <string>
 #include <vector>
 

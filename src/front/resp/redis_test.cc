@@ -4,7 +4,6 @@
 // DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
 // DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster, in database 0.
 // DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
-#include <algorithm>
 #include <cstdlib>
 #include <deque>
 #include <numeric>

@@ -1,7 +1,5 @@
 #include "base/codec.h"
 
-#include <limits>
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"

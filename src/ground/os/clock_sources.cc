@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <sys/timex.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <ctime>

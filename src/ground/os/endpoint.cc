@@ -9,7 +9,6 @@
 #include <array>
 #include <cerrno>
 #include <memory>
-#include <optional>
 
 #include "base/check.h"
 #include "base/format.h"

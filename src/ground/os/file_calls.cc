@@ -14,7 +14,6 @@
 #include <string_view>
 
 #include "base/format.h"
-#include "base/limits.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {

@@ -13,7 +13,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Errc;
 using world::Task;
 using world::World;
 

@@ -14,7 +14,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
 using base::Errc;
 using world::Task;
 using world::World;

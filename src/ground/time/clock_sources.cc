@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/check.h"
 #include "base/format.h"
 #include "time/duration_text.h"
 

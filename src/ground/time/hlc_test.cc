@@ -1,7 +1,5 @@
 #include "time/hlc.h"
 
-#include <limits>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

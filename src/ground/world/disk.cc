@@ -1,6 +1,5 @@
 #include "world/disk.h"
 
-#include "base/check.h"
 #include "base/format.h"
 
 namespace distkv::world {

@@ -8,7 +8,6 @@
 
 namespace distkv::load {
 
-using base::Bytes;
 using base::ByteView;
 using world::Task;
 using namespace std::chrono_literals;

@@ -1,5 +1,4 @@
 // The verbs for the passing of time, and for what clients and a core's owner ask of it.
-#include <algorithm>
 
 #include "raft_lab/lab.h"
 

@@ -1,7 +1,5 @@
 #include "raft_lab/lab.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 #include "base/format.h"
 

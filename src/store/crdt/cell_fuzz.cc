@@ -2,7 +2,6 @@
 // encodes to the same bytes, and a cell that passes the check can be merged, even twice.
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 
 #include "base/check.h"
 #include "crdt/merge.h"

@@ -4,7 +4,6 @@
 #include <limits>
 
 #include "base/check.h"
-#include "base/mutant.h"
 
 namespace distkv::crdt {
 

@@ -1,7 +1,6 @@
 #include "crdt/subjects_test.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include <gtest/gtest.h>

@@ -1,6 +1,5 @@
 #include "storage/change_set.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 

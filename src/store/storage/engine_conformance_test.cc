@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/limits.h"
 #include "storage/applied_mark.h"
 
 namespace distkv::storage::conformance {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "crdt/liveness.h"
 
 namespace distkv::storage {
 

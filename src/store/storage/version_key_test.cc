@@ -1,7 +1,5 @@
 #include "storage/version_key.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

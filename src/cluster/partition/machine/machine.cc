@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/limits.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/machine/staged.h"

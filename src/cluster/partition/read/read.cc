@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
-#include "crdt/header.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"

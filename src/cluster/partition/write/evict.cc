@@ -1,7 +1,6 @@
 // Keeps a partition within its memory limit, at the leader. A write that finds the partition full
 // evicts first, in the same step. Removals count as soon as they are appended, so the write need
 // not wait for them.
-#include <algorithm>
 #include <utility>
 
 #include "base/check.h"

@@ -1,7 +1,6 @@
 // Tests all keys of a partition together: counting, paging, clearing and expiry.
 #include <set>
 
-#include "base/mutant.h"
 #include "partition/leader_test.h"
 
 namespace distkv::partition {

@@ -1,7 +1,6 @@
 #include "admin/status/cluster_status.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "admin/status/failover_advice.h"

@@ -1,5 +1,4 @@
 // The commands CONSISTENCY, SESSION and REGION: how recent the answers of a connection must be.
-#include <algorithm>
 #include <string>
 #include <utility>
 

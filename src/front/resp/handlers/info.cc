@@ -1,7 +1,6 @@
 // INFO. A figure that is not known is left out. The size of the keys and what was evicted are those
 // of the selected keyspace in the whole cluster; the rest is about this node.
 #include <algorithm>
-#include <vector>
 
 #include "base/format.h"
 #include "resp/answer.h"

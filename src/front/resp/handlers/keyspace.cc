@@ -15,7 +15,6 @@
 namespace distkv::resp::answer {
 
 using base::Bytes;
-using base::ByteView;
 using base::Result;
 
 namespace {

@@ -1,7 +1,5 @@
 #include "os/tls/certificates.h"
 
-#include <utility>
-
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 

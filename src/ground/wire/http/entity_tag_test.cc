@@ -1,7 +1,6 @@
 #include "wire/http/entity_tag.h"
 
 #include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,6 @@
 #include "wire/http/http_request.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 namespace distkv::wire {

@@ -1,7 +1,6 @@
 #include "wire/http/http_target.h"
 
 #include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,5 @@
 #include "wire/resp/resp_reply.h"
 
-#include <algorithm>
 #include <limits>
 #include <string>
 #include <vector>

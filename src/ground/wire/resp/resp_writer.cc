@@ -2,8 +2,6 @@
 
 #include <charconv>
 #include <cmath>
-#include <cstring>
-#include <string_view>
 
 #include "base/check.h"
 

@@ -8,7 +8,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using base::NodeId;
 
 // Nodes join one after the other.
 time::Duration formed_after(std::size_t nodes) {

@@ -1,6 +1,5 @@
 #include "scenario/raft/cluster.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/check.h"

@@ -1,7 +1,6 @@
 // The director adds, promotes, demotes, replaces and removes members through each group's leader.
 // It orders a replica destroyed once it is certain that the replica is no longer a member.
 #include <algorithm>
-#include <utility>
 
 #include "scenario/raft/cluster.h"
 #include "world/deadline.h"

@@ -1,7 +1,6 @@
 #include "scenario/raft/run.h"
 
 #include <memory>
-#include <utility>
 
 #include "scenario/raft/cluster.h"
 

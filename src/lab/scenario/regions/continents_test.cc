@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "control/directory_client.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {

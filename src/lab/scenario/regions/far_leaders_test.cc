@@ -12,7 +12,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using base::GroupId;
-using base::NodeId;
 
 constexpr time::Duration kChange = 25s;
 constexpr time::Duration kLook = 5ms;

@@ -1,7 +1,5 @@
 #include "crdt/types/siblings.h"
 
-#include <algorithm>
-
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/format.h"
