@@ -2,13 +2,12 @@
 // the expected trace below `----`. DISTKV_REWRITE=1 rewrites the traces. Review the difference, and
 // check that each story still shows what its title claims.
 #include <array>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "base/files_test.h"
 #include "base/mutant.h"
 #include "raft_lab/script.h"
 
@@ -67,27 +66,14 @@ std::string told_again(const std::string& story) {
     return told;
 }
 
-std::string text_of(const std::filesystem::path& path) {
-    std::ostringstream text;
-    text << std::ifstream(path).rdbuf();
-    return text.str();
-}
-
 TEST(Scenario, WhatHappensIsWhatIsTold) {
-    const bool rewrite = std::getenv("DISTKV_REWRITE") != nullptr;
     std::size_t stories = 0;
     for (const auto& entry : std::filesystem::directory_iterator(DISTKV_TESTDATA)) {
         if (entry.path().extension() != ".txt") {
             continue;
         }
         ++stories;
-        const std::string text = text_of(entry.path());
-        const std::string told = told_again(text);
-        if (rewrite) {
-            std::ofstream(entry.path()) << told;
-        } else {
-            EXPECT_EQ(text, told) << entry.path() << ": ./dev rewrite refreshes it";
-        }
+        base::expect_file_holds(entry.path(), told_again(base::file_text(entry.path())));
     }
     EXPECT_GT(stories, 50U);
 }
@@ -109,7 +95,7 @@ TEST(Scenario, PlantedBugsChangeTheStoryOfTheirRule) {
     for (const auto& [bug, story] : kStories) {
         const base::PlantedBug planted(bug);
         const std::string text =
-            text_of(std::filesystem::path(DISTKV_TESTDATA) / (std::string(story) + ".txt"));
+            base::file_text(std::filesystem::path(DISTKV_TESTDATA) / (std::string(story) + ".txt"));
         EXPECT_TRUE(text != told_again(text)) << bug << " leaves " << story << " as it is";
     }
 }

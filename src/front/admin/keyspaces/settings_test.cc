@@ -1,10 +1,7 @@
 #include "admin/keyspaces/settings.h"
 
-#include <cstdlib>
-#include <fstream>
-#include <sstream>
-
 #include "admin/small_planet_test.h"
+#include "base/files_test.h"
 #include "base/format.h"
 
 namespace distkv::admin {
@@ -41,18 +38,13 @@ TEST(KeyspaceSettings, TheReferencePageHoldsTheTable) {
     constexpr const char* kPage = "docs/reference/keyspace-settings.md";
     constexpr std::string_view kHead =
         "| setting | meaning | default | can be changed |\n|---|---|---|---|\n";
-    std::ostringstream page;
-    page << std::ifstream(kPage).rdbuf();
-    std::string wanted = page.str().substr(0, page.str().find(kHead)).append(kHead);
+    const std::string page = base::file_text(kPage);
+    std::string wanted = page.substr(0, page.find(kHead)).append(kHead);
     for (const Setting& each : keyspace_settings()) {
         wanted += fmt::format("| `{}={}` | {} | {} | {} |\n", each.name, each.example, each.help,
                               each.by_default, each.is_fixed ? "no" : "yes");
     }
-    if (std::getenv("DISTKV_REWRITE") != nullptr) {
-        std::ofstream(kPage) << wanted;
-        return;
-    }
-    EXPECT_EQ(page.str(), wanted);
+    base::expect_file_holds(kPage, wanted);
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-
 // Nodes join one after the other.
 time::Duration formed_after(std::size_t nodes) {
     return 2s + 4s * nodes;
