@@ -12,6 +12,7 @@
 #include "cli/arguments.h"
 #include "cli/bench/check_kv.h"
 #include "cli/bench/load.h"
+#include "cli/completion.h"
 #include "cli/dev/planet.h"
 #include "cli/help_text.h"
 #include "cli/inspect/log_files.h"
@@ -56,10 +57,12 @@ public:
         add_raft();
         add_bench();
         add_check();
+        add_completions_verb(app_, actions_);
     }
 
     Exit run(std::vector<std::string> words, const Output& output);
     Exit run_help(const std::vector<std::string>& verbs, const Output& output);
+    [[nodiscard]] const CLI::App& program() const { return app_; }
 
 private:
     void add_physics();
@@ -370,6 +373,10 @@ Exit run_command_line(std::vector<std::string> words, const Output& given) {
     if (!words.empty() && words.front() == "help") {
         words.erase(words.begin());
         return written(CommandLine().run_help(words, output), output);
+    }
+    if (!words.empty() && words.front() == "complete") {
+        output.out << complete(CommandLine().program(), std::span(words).subspan(1));
+        return written(Exit::kFine, output);
     }
     return written(CommandLine().run(std::move(words), output), output);
 }
