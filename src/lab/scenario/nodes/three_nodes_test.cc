@@ -310,7 +310,8 @@ std::int64_t ThreeNodes::expect_all_write(std::size_t more_than, time::Duration 
 }
 
 admin::Verdict ThreeNodes::verdict_at(std::uint64_t node) {
-    return admin::judge(admin::look(running(node)->directory.state(), running(node)->probes));
+    return admin::verdict_on(
+        admin::gather_status(running(node)->directory.state(), running(node)->probes));
 }
 
 int ThreeNodes::health_of(std::uint64_t node, time::Duration when) const {
