@@ -126,6 +126,17 @@ TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
     EXPECT_TRUE(verdict_on(status_of(state)).healthy) << verdict_on(status_of(state)).text;
 }
 
+TEST(ClusterStatus, ASyncKeyspaceWithoutASecondCopyIsNotHealthy) {
+    State state = test::nodes_in({"us-east", "eu-west"}, 2);
+    test::apply(state, directory::SetRegions{test::kDefault, 1, {{1}, {2}}});
+    test::apply(state, directory::set_policy(test::kDefault, *state.find(test::kDefault),
+                                             &directory::Policy::protection,
+                                             {.acknowledge = directory::Acknowledge::kSync}));
+    const Verdict verdict = verdict_on(status_of(state));
+    EXPECT_FALSE(verdict.healthy);
+    EXPECT_TRUE(verdict.text.contains("no other region has a copy")) << verdict.text;
+}
+
 TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
     State state = cluster_of(3, 3, 3);
     test::apply(state, directory::Join{.incarnation = {.bytes = {4}},
