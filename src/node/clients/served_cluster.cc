@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "directory/region_names.h"
 #include "directory/spread.h"
+#include "orphans/list.h"
 #include "service/database.h"
 
 namespace distkv::node {
@@ -212,6 +213,10 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {
         return base::fail(Errc::kNotFound,
                           "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
+    }
+    if (orphans::listed_by(*directory.find(*found))) {
+        return base::fail(Errc::kNotFound, "'" + std::string(name) +
+                                               "' is closed to clients; use distkv orphans list");
     }
     return service::Keyspace{
         .id = *found, .name = std::string(name), .level = directory.find(*found)->level};

@@ -10,6 +10,7 @@
 #include "admin/status/region_info.h"
 #include "base/format.h"
 #include "directory/overview.h"
+#include "orphans/list.h"
 #include "service/database.h"
 
 namespace distkv::admin {
@@ -193,9 +194,45 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
                                  keeps_regions && keyspace.spreads};
 }
 
+// While a home is dead, only its standbys are sure to have all acknowledged writes. So a standby
+// that answers keeps its copy until the failover, whatever the operator consents to.
+Result<void> check_keeps_standbys(const State& state, const directory::SetRegions& command,
+                                  const RegionReports& answered) {
+    const auto answers = [&](base::GroupId group) {
+        return std::ranges::any_of(state.find(group)->replicas, [&](const auto& replica) {
+            return answered.contains(replica.second.node);
+        });
+    };
+    const auto name_of_region = [&](base::GroupId group) {
+        return state.cluster().regions.at(state.find(group)->region).name;
+    };
+    for (const base::GroupId home : state.branches_in(command.keyspace)) {
+        for (const base::GroupId standby : state.find(home)->standbys.confirmed) {
+            const directory::Branch* const branch = state.find(standby);
+            if (branch != nullptr && std::ranges::count(command.regions, branch->region) == 0 &&
+                answers(standby) && !answers(home)) {
+                return fail(Errc::kInvalid,
+                            fmt::format("the home does not answer, so {} may have the only copy of "
+                                        "acknowledged writes; first: distkv failover run {}",
+                                        name_of_region(standby), name_of_region(home)));
+            }
+        }
+    }
+    return {};
+}
+
 Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& request, Call& call) {
-    return submit(parts, call, [&]() -> Result<Commands> {
+    // Probes would take seconds to notice a death, so the nodes are asked now.
+    RegionReports answered;
+    if (request.setting == "regions") {
+        CO_TRY(check_ready(parts, call));
+        answered = co_await parts.watch.ask_all(call.turn.budget);
+    }
+    co_return co_await submit(parts, call, [&]() -> Result<Commands> {
         directory::Command command = TRY(command_for(parts.state(), request));
+        if (const auto* const regions = std::get_if<directory::SetRegions>(&command)) {
+            TRY(check_keeps_standbys(parts.state(), *regions, answered));
+        }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {
             return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));

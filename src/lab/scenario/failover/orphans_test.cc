@@ -175,9 +175,17 @@ TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
         EXPECT_EQ(co_await clerk.get("large"), large);
         EXPECT_GT(std::stoll(co_await clerk.ask("large", model::GetTimeLeft())), 3'000'000);
         directory::DropKeyspace drop{clerk.context().keyspace};
+        const std::string list = "_orphans." + to_string(drop.keyspace);
+        EXPECT_TRUE(clerk.node.directory.state().keyspace_named(list));
+        EXPECT_FALSE(clerk.node.service.cluster().find_keyspace(list)) << "clients could spoil it";
+        const admin::HttpQuestion evict{.method = "PUT",
+                                        .target = "/v1/keyspaces/" + list + "/maxmemory",
+                                        .body = R"({"maxmemory":1})",
+                                        .is_json = true};
+        const auto said = co_await ask_http(clerk.node.world, Split::kThird, evict, 10s);
+        EXPECT_TRUE(said.body.contains("is a list of orphans")) << said.body;
         EXPECT_TRUE(
             (co_await clerk.node.directory.submit(drop, clerk.context().budget)).has_value());
-        const std::string list = "_orphans." + to_string(drop.keyspace);
         while (clerk.node.directory.state().keyspace_named(list)) {
             co_await clerk.node.world.sleep_for(1s);
         }

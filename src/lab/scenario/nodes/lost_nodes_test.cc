@@ -1,6 +1,7 @@
 // Tests what operators and clients notice when nodes are lost for good.
 #include <gtest/gtest.h>
 
+#include "base/format.h"
 #include "scenario/cluster/run.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "scenario/swarm_test.h"
@@ -99,6 +100,22 @@ TEST(LostNodesLong, TheDirectoryOutlastsARegionThatGoesDeafNodeByNode) {
         });
     };
     expect_to_outlast(deafen, 500ms);
+}
+
+TEST(LostNodes, TheStandbyOfADeadHomeKeepsItsCopy) {
+    const Regions regions = three_continents();
+    Operated planet(20s, regions);
+    planet.keep_defaults();
+    const auto& manual = planet.ask(4s, "PUT", "/v1/keyspaces/default/failover?forced=true",
+                                    R"({"failover":"manual"})");
+    planet.crash_at(8s, 1);
+    const std::string others = fmt::format(R"({{"regions":["{}","{}"]}})", regions[0], regions[2]);
+    const auto& dropped =
+        planet.ask(8200ms, "PUT", "/v1/keyspaces/default/regions?forced=true", others.c_str());
+    planet.run();
+    EXPECT_EQ(manual.status, 200) << manual.body;
+    EXPECT_EQ(dropped.status, 400);
+    EXPECT_TRUE(dropped.body.contains("may have the only copy")) << dropped.body;
 }
 
 TEST(LostNodes, AdminVerbsWaitForAnElectionOfTheDirectory) {
