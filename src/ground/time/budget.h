@@ -25,7 +25,7 @@ class Budget {
 public:
     Budget() = default;  // A budget that was never set has no time left.
 
-    // `left` comes from a message, or is kDefaultTimeout. A negative value means that no time is left.
+    // `left` comes from a message, or is kDefaultTimeout. If it is negative, no time is left.
     static Budget starting(MonoTime now, Duration left) { return Budget(shifted(now, left)); }
 
     [[nodiscard]] MonoTime deadline() const { return deadline_; }

@@ -181,6 +181,11 @@ Result<Commands> drop_keyspace(const Parts& parts, const KeyspaceRequest& reques
 Result<directory::Command> command_for(const State& state, const ChangeSetting& request) {
     const KeyspaceId id = TRY(find_keyspace(state, request.name));
     const directory::Keyspace& keyspace = *state.find(id);
+    if (orphans::listed_by(keyspace)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("'{}' is a list of orphans, which has no settings of its own",
+                                keyspace.name));
+    }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
     const bool keeps_regions = draft.regions.empty();
