@@ -80,7 +80,7 @@ Overview describe(const State& state, std::size_t changes_max) {
         count(state, branches, keyspaces[where.first]);
     }
     for (auto& [node, counted] : nodes) {
-        view.nodes.push_back(std::move(counted));
+        view.nodes.push_back(counted);
     }
     for (auto& [id, counted] : keyspaces) {
         view.keyspaces.push_back(std::move(counted));

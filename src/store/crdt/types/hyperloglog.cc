@@ -41,8 +41,8 @@ Result<Sketch> sketch_of(const KeyState& state, time::Hlc now) {
 
 Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,
                                    const Writer& writer) {
-    using Answer = Result<Outcome<bool>>;
-    return on_typed(state, writer, Type::kHyperLogLog, [&](const KeyState& visible) -> Answer {
+    using Merged = Result<Outcome<bool>>;
+    return on_typed(state, writer, Type::kHyperLogLog, [&](const KeyState& visible) -> Merged {
         const bool exists = TRY(exists_as(visible, Type::kHyperLogLog, writer.now));
         Sketch own = TRY(own_of(visible, writer));
         Sketch all = TRY(joined(visible));
