@@ -11,8 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
     model::Explanation how;
     if (const auto request = model::decode_request(bytes, &how)) {
-        const auto version = static_cast<std::uint8_t>(bytes.front());
-        CHECK(model::encode(*request, version) == bytes);
+        CHECK(model::encode(*request) == bytes);
     }
     return 0;
 }

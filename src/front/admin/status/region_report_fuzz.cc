@@ -9,8 +9,8 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
-    if (const auto report = node::decode_region_report(bytes)) {
-        CHECK(node::decode_region_report(node::encode(*report)).value() == *report);
+    if (const auto report = admin::decode_region_report(bytes)) {
+        CHECK(admin::decode_region_report(admin::encode(*report)).value() == *report);
     }
     return 0;
 }
