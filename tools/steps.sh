@@ -33,12 +33,12 @@ STEPS=(
     "torture       | waits | real nodes are killed, clients are judged         | release"
     "defaults      | waits | the defaults survive a region; the README works   | release"
     "lost_writes   | waits | requests that wait through a loss are told        | release"
-    "failover      | waits | docs/operate/failover.md, to the letter                   | release"
-    "regions       | waits | docs/operate/regions.md, to the letter                    | release"
-    "recovery      | waits | docs/operate/recovery.md, to the letter                   | release"
-    "operations    | waits | docs/operate/operations.md, to the letter                 | release"
-    "redis         | waits | docs/guide/redis.md, to the letter                      | release"
-    "consistency   | waits | docs/guide/consistency.md, to the letter                | release"
+    "failover      | waits | docs/operate/failover.md, to the letter           | release"
+    "regions       | waits | docs/operate/regions.md, to the letter            | release"
+    "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
+    "operations    | waits | docs/operate/operations.md, to the letter         | release"
+    "redis         | waits | docs/guide/redis.md, to the letter                | release"
+    "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
@@ -186,6 +186,17 @@ step_regions() {
 step_failover() {
     timeout 300 tests/system/try_page.sh docs/operate/failover.md
     echo "1 0 0" >"$COUNTS"
+}
+
+step_packages() {
+    tools/package/package.sh
+    lintian --fail-on error,warning build/package/*.deb
+    echo "1 0 2" >"$COUNTS"  # The others are skipped where no container can be started.
+    if [[ $EUID -eq 0 ]] && unshare --mount --pid --fork true 2>/dev/null; then
+        timeout 900 tests/system/install.sh bookworm "Debian 12"
+        timeout 900 tests/system/install.sh trixie "Other distributions"
+        echo "3 0 0" >"$COUNTS"
+    fi
 }
 
 step_upgrade() { timeout 180 tests/system/upgrade.py; }

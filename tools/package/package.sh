@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# `./dev package`: makes a Debian package and a tarball of build/distkv, in build/package.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "$0")")/../.."
+umask 022
+
+PROGRAM=$(readlink -f build/distkv)
+OUT=$PWD/build/package
+WORK=$OUT/work
+# Until there are releases, the time of the commit orders the versions.
+VERSION=$("$PROGRAM" --version | cut -d ' ' -f 2)+$(TZ=UTC git log -1 --format=%cd.%h --date=format-local:%Y%m%d%H%M)
+# The Debian packages whose code is inside the program. Keep it in step with the CMakeLists.txt.
+LINKED_IN=(librocksdb-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libnghttp2-dev libcli11-dev)
+
+# Prints the licences of Debian packages.
+licences_of() {
+    local package
+    for package in "$@"; do
+        printf '\n---- %s\n\n' "$package"
+        cat "/usr/share/doc/$package/copyright"
+    done
+}
+
+# What both forms have, as it stands below a prefix.
+make_tree() {
+    local tree=$WORK/tree
+    install -D "$PROGRAM" "$tree/bin/distkv"
+    strip --strip-debug "$tree/bin/distkv"
+    install -D -m 644 docs/examples/node.toml "$tree/etc/distkv/node.toml"
+    mkdir -p "$tree"/share/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d,doc/distkv}
+    tools/package/manual.py "$PROGRAM" "$(git log -1 --format=%cs)" >"$tree/share/man/man1/distkv.1"
+    "$PROGRAM" completions bash >"$tree/share/bash-completion/completions/distkv"
+    "$PROGRAM" completions zsh >"$tree/share/zsh/vendor-completions/_distkv"
+    "$PROGRAM" completions fish >"$tree/share/fish/vendor_completions.d/distkv.fish"
+    cp -r docs/{guide,operate,reference,examples,glossary.md,limits.md} "$tree/share/doc/distkv"
+    cp -r tools/package/debian "$WORK"
+    licences_of "${LINKED_IN[@]}" >>"$WORK/debian/copyright"
+}
+
+make_debian_package() {
+    cat >"$WORK/debian/changelog" <<END
+distkv ($VERSION) unstable; urgency=medium
+
+  * Built from commit $(git rev-parse --short HEAD).
+
+ -- $(sed -n 's/^Maintainer: //p' tools/package/debian/control)  $(git log -1 --format=%cD)
+END
+    (cd "$WORK" && DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage --build=binary --no-sign) \
+        >"$OUT/log.txt" 2>&1 || { tail -n 20 "$OUT/log.txt" && exit 1; }
+    rm "$OUT"/*.{buildinfo,changes}
+}
+
+# The tarball brings every library but the C library, which must be the system's own.
+make_tarball() {
+    local name library packages=()
+    name=distkv-$VERSION-linux-$(uname -m)
+    mv "$WORK/tree" "$WORK/$name"
+    cd "$WORK/$name"
+    mkdir -p lib/distkv
+    for library in $(ldd bin/distkv | grep -oP '=> \K/\S+' | grep -vE '/lib[cm]\.so'); do
+        install -m 644 "$library" lib/distkv
+        packages+=("$(dpkg-query --search "*/$(basename "$(readlink -f "$library")")" | head -n 1 | cut -d : -f 1)")
+    done
+    patchelf --force-rpath --set-rpath '$ORIGIN/../lib/distkv' bin/distkv
+    { cat ../debian/copyright && licences_of $(printf '%s\n' "${packages[@]}" | sort -u); } \
+        >share/doc/distkv/copyright
+    install -D -m 644 ../debian/distkv.sysusers lib/sysusers.d/distkv.conf
+    mkdir -p lib/systemd/system
+    sed 's|/usr/bin/distkv|/usr/local/bin/distkv|' ../debian/distkv.service >lib/systemd/system/distkv.service
+    tar -C .. --owner=0 --group=0 -czf "$OUT/$name.tar.gz" "$name"
+}
+
+rm -rf "$OUT" && mkdir -p "$WORK"
+make_tree
+echo "making the Debian package"
+make_debian_package
+echo "making the tarball"
+(make_tarball)
+rm -r "$WORK" "$OUT/log.txt"
+du -h build/package/*
