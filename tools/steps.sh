@@ -52,6 +52,7 @@ DEEP_STEPS=(
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
+    "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "fixtures      | cores | every house rule refuses its fixture              |"
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"

@@ -25,6 +25,7 @@ main_pid() { systemctl show --value --property MainPID distkv; }
 [[ $(distkv region status) == *us-east* ]]
 [[ $(man distkv) == *'distkv keyspace create'* ]]
 [[ $(fish -c 'complete -C "distkv keyspace dr"') == drop* ]]
+[[ $(zsh -c 'autoload compinit; compinit -D; echo $_comps[distkv]') == _distkv ]]
 [[ $(bash -c 'source /usr/share/bash-completion/bash_completion; __load_completion distkv
     COMP_WORDS=(distkv keyspace dr) COMP_CWORD=2; _distkv distkv; echo "$COMPREPLY"') == drop ]]
 

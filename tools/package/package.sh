@@ -56,6 +56,7 @@ make_tarball() {
     name=distkv-$VERSION-linux-$(uname -m)
     mv "$WORK/tree" "$WORK/$name"
     cd "$WORK/$name"
+    mv share/zsh/vendor-completions share/zsh/site-functions
     mkdir -p lib/distkv
     for library in $(ldd bin/distkv | grep -oP '=> \K/\S+' | grep -vE '/lib[cm]\.so'); do
         install -m 644 "$library" lib/distkv
