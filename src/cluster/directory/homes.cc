@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "directory/branch.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -171,6 +172,13 @@ base::Result<Answer> State::run(const SetStandbys& command) {
         (command.version != now.version && !MUTANT(directory_confirms_by_an_old_view))) {
         return fail(Errc::kInvalid, "partition " + to_string(command.group) +
                                         " is deposed, or has other standbys by now: plan again");
+    }
+    // A removed node may still run. No standby answers it, but they have the only copies.
+    if (has_lost_majority(home)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("partition {} has lost its majority, and keeps its standbys until "
+                                "it fails over",
+                                command.group));
     }
     TRY(check_branches(command.group, command.group, command.wanted));
     Standbys next{.version = now.version, .wanted = command.wanted, .confirmed = {}};

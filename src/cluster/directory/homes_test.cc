@@ -131,6 +131,18 @@ TEST(DirectoryHomes, ConfirmOnlyTheStandbysThatTheyWaitFor) {
 #endif
 }
 
+TEST(DirectoryHomes, KeepTheirStandbysOnceTheirNodesAreRemoved) {
+    auto [state, home, away, far] = three_branches();
+    const ReplicaId founder = state.find(home)->replicas.begin()->first;
+    done(state, ReportMembers{home, 1, 1, {{founder, Role::kVoter}}});
+    done(state, SetStandbys{home, 1, 0, {}, {away}});
+    done(state, SetStandbys{home, 1, 1, {away}, {away}});
+    done(state, SetDirectoryVoters{{NodeId{2}}});
+    done(state, Remove{.node = NodeId{1}, .forced = true});
+    refused(state, SetStandbys{home, 1, 1, {}, {}}, kInvalid, "has lost its majority");
+    EXPECT_EQ(state.find(home)->standbys.confirmed, std::vector{away});
+}
+
 TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     auto [state, home, away, far] = three_branches();
     ASSERT_EQ(state.find(kDefault)->protection.acknowledge, Acknowledge::kSemiSync);
