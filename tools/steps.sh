@@ -174,7 +174,7 @@ step_torture_judge() {
     TMPDIR=$(mktemp -d) && export TMPDIR
     PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
         timeout 120 tests/system/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
-    grep -q "came to [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
+    grep -q "reached [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
     rm -r "$TMPDIR"
 }
 
