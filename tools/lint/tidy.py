@@ -18,7 +18,7 @@ FOLDER_FILES_MAX = 60
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
 MECHANISMS = {"time", "geo", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
-              "lua", "placement"}
+              "lua", "access", "placement"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
 REAL_WORLD = {"os", "rocks_engine", "bench"}
@@ -62,6 +62,7 @@ LIBRARIES = [
     (r"spdlog/", NOWHERE, NOWHERE),
     (r"fmt/(?!core\.h)", {"cli", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
+    (r"sodium", {"access"}, NOWHERE),
     (r"nghttp2/", {"load"}, NOWHERE),
     (r"GeographicLib/", {"geo"}, NOWHERE),
     (r"gtest/", {"test"}, {"test"}),

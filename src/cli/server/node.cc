@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "access/tokens.h"
 #include "base/version.h"
 #include "cli/read_file.h"
 #include "cli/server/founder.h"
@@ -14,6 +15,7 @@
 #include "node/joining/joining.h"
 #include "node/recovery/file.h"
 #include "os/endpoint.h"
+#include "os/tls/certificates.h"
 #include "rocks_engine/rocks_engine.h"
 #include "world/deadline.h"
 #include "world/endpoint.h"
@@ -300,13 +302,14 @@ private:
                               .founds = {}};
         // A node with seats has been in a cluster, and must not found another under its name.
         if (member.seats.empty()) {
-            assembly.enrolment.founds =
-                directory::Bootstrap{.cluster = member.cluster,
-                                     .name = member.cluster_name,
-                                     .join_secret = node::hash_of(secret_),
-                                     .feature_level = node::feature_level_known(settings),
-                                     .partitions = settings.partitions,
-                                     .replication_factor = settings.replication};
+            assembly.enrolment.founds = directory::Bootstrap{
+                .cluster = member.cluster,
+                .name = member.cluster_name,
+                .join_secret = node::hash_of(secret_),
+                .feature_level = node::feature_level_known(settings),
+                .partitions = settings.partitions,
+                .replication_factor = settings.replication,
+                .settings = {{std::string(access::kKeySetting), os::random_secret()}}};
         }
         assembly.start_again = options_.start_again;
         assembly.contacts = member.seats;

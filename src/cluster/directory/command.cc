@@ -7,12 +7,26 @@
 
 namespace distkv::directory {
 
+constexpr auto kSettingChanges = [](auto& f, auto& changes) {
+    using Only = model::SettingChange::Only;
+    // One command may remove all settings, and set as many.
+    f.list(changes, 2 * model::kSharedSettingsMax, "change", [](auto& f, auto& change) {
+        kSharedText(f, change.name);
+        f.maybe(change.text, "text", kSharedText);
+        f.choice(change.only, Only::kAlways, Only::kIfUnchanged);
+        if (change.only == Only::kIfUnchanged) {
+            kSharedText(f, change.before);
+        }
+    });
+};
+
 void fields(auto& f, Like<Bootstrap> auto& command) {
     f(command.cluster);
     f.bytes(command.name, kNameBytesMax);
     f(command.created, command.join_secret, command.feature_level);
     f.bytes(command.region, kNameBytesMax);
     f(command.incarnation.bytes, command.info, command.partitions, command.replication_factor);
+    kSettingChanges(f, command.settings);
 }
 
 void fields(auto& f, Like<SetFeatureLevel> auto& command) {
@@ -20,14 +34,8 @@ void fields(auto& f, Like<SetFeatureLevel> auto& command) {
 }
 
 void fields(auto& f, Like<ChangeSettings> auto& command) {
-    using Only = model::SettingChange::Only;
     f(command.id);
-    // One command may remove all settings, and set as many.
-    f.list(command.changes, 2 * model::kSharedSettingsMax, "change", [](auto& f, auto& change) {
-        kSharedText(f, change.name);
-        f.maybe(change.text, "text", kSharedText);
-        f.choice(change.only, Only::kAlways, Only::kIfPresent);
-    });
+    kSettingChanges(f, command.changes);
 }
 
 void fields(auto& f, Like<Join> auto& command) {

@@ -27,6 +27,8 @@ struct Bootstrap {
     MemberInfo info;
     std::uint64_t partitions = 1;
     std::uint64_t replication_factor = 1;
+    // The first users and secrets. They come with the cluster, so it is never open by accident.
+    std::vector<model::SettingChange> settings = {};
     bool operator==(const Bootstrap&) const = default;
 };
 // The level never exceeds what the oldest software of a member knows, and never goes back.

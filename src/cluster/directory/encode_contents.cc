@@ -87,7 +87,7 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
     f.table(contents.members, kNodesMax + kTombstonesMax, "member");
     f.table(contents.keyspaces, kPartitionsMax, "keyspace");
     f.table(contents.branches, kPartitionsMax, "partition");
-    f.table(contents.settings.texts, model::kSharedSettingsMax, "setting", kSharedText,
+    f.table(contents.settings.texts, 2 * model::kSharedSettingsMax, "setting", kSharedText,
             kSharedText);
     f(contents.settings.version);
     f.list(contents.settings_changed_by, kSettingsCommandsMax, "command");

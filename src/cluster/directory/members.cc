@@ -58,6 +58,9 @@ base::Result<Answer> State::run(const Bootstrap& command) {
                                         "data directories");
     }
     TRY(check_bootstrap(command));
+    if (!command.settings.empty()) {
+        TRY(contents_.settings.change(command.settings));
+    }
     Cluster& made = contents_.cluster;
     made.id = command.cluster;
     made.name = command.name;

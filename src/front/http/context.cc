@@ -65,8 +65,8 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
 }
 
 std::string token_of(Cluster& cluster, const HttpContext& context) {
-    return model::to_token(cluster.id(),
-                           {context.seen, context.session->checked, context.session->unprotected});
+    return access::to_token(cluster.signer(),
+                            {context.seen, context.session->checked, context.session->unprotected});
 }
 
 }  // namespace

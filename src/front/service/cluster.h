@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "access/tokens.h"
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
@@ -180,6 +181,7 @@ public:
 
     // Returns the cluster's id; 0 while this node does not know it.
     virtual base::ClusterId id() = 0;
+    access::Signer signer() { return {id(), settings()}; }  // Valid until the caller waits.
     // The time that stamps are judged by.
     virtual time::Hlc now() = 0;
     // What failovers may have lost. Cheap to call; valid until the caller waits.

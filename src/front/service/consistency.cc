@@ -133,7 +133,7 @@ Result<void> check(const Consistency& consistency) {
 
 Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
                                       ByteView token) {
-    const model::SessionToken said = TRY(model::parse_token(cluster.id(), token));
+    const model::SessionToken said = TRY(access::parse_token(cluster.signer(), token));
     if (said.seen > cluster.now().ahead_by(time::SkewLimits{}.refusal)) {
         return refuse("the session token lies in the future: " + to_string(said.seen));
     }

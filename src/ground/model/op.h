@@ -163,6 +163,8 @@ struct Call {
     bool speaks_resp3 = false;
     bool has_waited = false;  // A blocking command that is asked again (commands/blocking.h).
     std::vector<Audience> audiences = {};  // For a script: what its PUBLISH counts.
+    // For a script: the rules that its commands must obey (access/rights.h). Empty: it may do all.
+    base::Bytes rights = {};
     bool operator==(const Call&) const = default;
 };
 

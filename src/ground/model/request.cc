@@ -72,6 +72,7 @@ std::size_t bytes_of(const Op& op) {
         for (const Bytes& word : call->words) {
             bytes += sizeof(std::uint32_t) + word.size();
         }
+        bytes += call->rights.size();
         for (const Audience& each : call->audiences) {
             bytes += (2 * sizeof each.clients) + each.name.size();
         }
@@ -176,7 +177,8 @@ void fields(auto& f, Like<Call> auto& action) {
     f.flag(action.needs_room, "needs room");
     f.flag(action.is_wide, "is wide");
     bool has_audiences = !action.audiences.empty();
-    f.bits(action.speaks_resp3, has_audiences, action.has_waited);
+    bool has_rights = !action.rights.empty();
+    f.bits(action.speaks_resp3, has_audiences, action.has_waited, has_rights);
     f.list(action.words, limits::kRespArgumentsMax, "word",
            base::BytesUpTo{limits::kRequestBytesMax});
     if (has_audiences) {
@@ -186,6 +188,10 @@ void fields(auto& f, Like<Call> auto& action) {
             f(each.clients);
         });
         f.check(!action.audiences.empty(), "audiences are announced, and there is none");
+    }
+    if (has_rights) {
+        f.bytes(action.rights, limits::kRequestBytesMax);
+        f.check(!action.rights.empty(), "rights are announced, and there are none");
     }
 }
 

@@ -13,18 +13,23 @@
 
 namespace distkv::model {
 
+// The settings with this prefix hold users and secrets. No client reads them as they are.
+inline constexpr std::string_view kAccessPrefix = "access:";
+
 // Limit on names and texts together: the directory is one file of at most 16 MiB, written whole.
+// The settings of access have as much again, so a flood of functions cannot block a revocation.
 inline constexpr std::size_t kSharedBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kSharedSettingsMax = 4096;
 
 inline constexpr std::string_view kNotifiedSetting = "notify-keyspace-events";
 
 struct SettingChange {
-    enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent };
+    enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent, kIfUnchanged };
 
     std::string name;
     std::optional<std::string> text;  // nullopt removes the name.
     Only only = Only::kAlways;
+    std::string before = {};  // For kIfUnchanged: the text that the name must have.
 
     bool operator==(const SettingChange&) const = default;
 };

@@ -38,6 +38,10 @@ public:
     virtual Task<base::Result<void>> finish() = 0;
 
     [[nodiscard]] virtual std::string peer() const = 0;  // For display: "10.0.0.7:51234".
+
+    // The name in the certificate that the other side has shown over TLS, if a trusted authority
+    // has signed it; else empty. It is known once a read has returned.
+    [[nodiscard]] virtual std::string certified_name() const { return {}; }
 };
 
 class Listener {

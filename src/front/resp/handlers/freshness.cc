@@ -77,7 +77,7 @@ void session(Turn& turn) {
         return;
     }
     if (turn.words.size() == 1) {
-        turn.out.bulk(model::to_token(cluster.id(), turn.client.token()));
+        turn.out.bulk(access::to_token(cluster.signer(), turn.client.token()));
         return;
     }
     const auto seen = service::seen_with(cluster, turn.client.token(), turn.words[1]);

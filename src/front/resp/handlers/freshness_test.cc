@@ -140,12 +140,14 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
         EXPECT_TRUE(
             (co_await second.ask("SESSION " + token.substr(0, 20) + "\"")).contains("is corrupt"));
         const time::Hlc now = time::Hlc::at(stage.world.wall_now());
-        EXPECT_TRUE((co_await second.ask("SESSION " + model::to_token({8}, {now})))
+        EXPECT_TRUE((co_await second.ask("SESSION " + access::to_token({{8}, {}}, {now})))
                         .contains("another cluster"));
-        EXPECT_TRUE((co_await second.ask("SESSION " + model::to_token({7}, {now.ahead_by(61s)})))
-                        .contains("lies in the future"));
-        EXPECT_EQ(co_await second.ask("SESSION " + model::to_token({7}, {now.ahead_by(59s)})),
-                  "OK");
+        EXPECT_TRUE(
+            (co_await second.ask("SESSION " + access::to_token({{7}, {}}, {now.ahead_by(61s)})))
+                .contains("lies in the future"));
+        EXPECT_EQ(
+            co_await second.ask("SESSION " + access::to_token({{7}, {}}, {now.ahead_by(59s)})),
+            "OK");
     });
 }
 

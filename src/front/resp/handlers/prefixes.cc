@@ -59,7 +59,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
     pair("region", cluster.region_of(certificate.node));
     pair("node", to_string(certificate.node));
     pair("time", to_string(certificate.at));
-    pair("session", model::to_token(cluster.id(), turn.client.token()));
+    pair("session", access::to_token(cluster.signer(), turn.client.token()));
     if (certificate.write_level) {
         pair("write_level", service::word_for(*certificate.write_level));
     }

@@ -2,8 +2,10 @@
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/rand.h>
 
 #include "base/check.h"
+#include "base/digits.h"
 #include "os/tls/openssl.h"
 
 namespace distkv::os {
@@ -81,6 +83,13 @@ void sign(X509* certificate, const Signer& signer) {
 }
 
 }  // namespace
+
+std::string random_secret() {
+    base::Bytes bytes(32, '\0');
+    CHECK(::RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
+                       static_cast<int>(bytes.size())) == 1);
+    return base::hex(bytes);
+}
 
 Credentials make_authority(const CertificateWish& wish) {
     const Key key(EVP_EC_gen("P-256"));

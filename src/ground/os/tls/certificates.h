@@ -17,6 +17,9 @@ struct CertificateWish {
     unsigned days;  // Valid for this many days. Validity starts an hour ago, since clocks differ.
 };
 
+// Returns 64 hexadecimal digits that nobody can guess. World::rng() is not good for secrets.
+std::string random_secret();
+
 Credentials make_authority(const CertificateWish& wish);
 
 // Makes a certificate for both sides of a connection; `name` becomes its DNS name. Fails with

@@ -1,0 +1,44 @@
+#include "access/tokens.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::access {
+namespace {
+
+using model::SessionToken;
+using time::Hlc;
+
+const model::SharedSettings kKeyed{.texts = {{std::string(kKeySetting), "a key"}}};
+const Signer kSigner({7}, kKeyed);
+
+TEST(Tokens, GoldenText) {
+    const Hlc seen{0x1122334455667788};
+    EXPECT_EQ(to_token(kSigner, {seen}), "GOLDEN");
+    for (const SessionToken each : {SessionToken{}, {seen, 300}, {seen, 300, Hlc{7}}}) {
+        EXPECT_EQ(parse_token(kSigner, to_token(kSigner, each)).value(), each);
+    }
+}
+
+TEST(Tokens, AnyChangeIsRefused) {
+    const std::string token = to_token(kSigner, {Hlc{5}});
+    for (std::size_t i = 0; i < token.size(); ++i) {
+        std::string changed = token;
+        changed[i] = changed[i] == 'x' ? 'y' : 'x';
+        EXPECT_FALSE(parse_token(kSigner, changed)) << changed;
+        EXPECT_FALSE(parse_token(kSigner, token.substr(0, i))) << i;
+    }
+    EXPECT_FALSE(parse_token(kSigner, token + "A"));
+    EXPECT_FALSE(parse_token(kSigner, token + std::string(5000, 'A')));
+}
+
+TEST(Tokens, HoldOnlyForTheirKeyClusterAndPurpose) {
+    const std::string token = kSigner.sign(Purpose::kLogin, "body");
+    EXPECT_EQ(kSigner.verify(Purpose::kLogin, token), "body");
+    EXPECT_FALSE(kSigner.verify(Purpose::kJoin, token));
+    EXPECT_FALSE(Signer({8}, kKeyed).verify(Purpose::kLogin, token));
+    const model::SharedSettings other{.texts = {{std::string(kKeySetting), "another key"}}};
+    EXPECT_FALSE(Signer({7}, other).verify(Purpose::kLogin, token));
+}
+
+}  // namespace
+}  // namespace distkv::access
