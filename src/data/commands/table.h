@@ -26,8 +26,9 @@ struct Invocation {
     wire::RespWriter& out;
     // A blocking command that finds nothing sets this, and replies as if it had timed out.
     std::optional<Wait> wait = {};
-    bool has_waited = false;  // These two are those of the model::Call.
+    bool has_waited = false;  // These three are those of the model::Call.
     std::span<const model::Audience> audiences = {};
+    base::ByteView rights = {};
 };
 // Writes one reply, or returns kInvalid with Redis's text before it has changed anything. It may be
 // run again from the start, so it must have no effect outside the workspace.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/glob.h"
 #include "base/result.h"
 
 namespace distkv::commands {
@@ -28,8 +29,6 @@ base::Result<std::int64_t> integer_in(base::ByteView word);
 // Quotes a client's word for an error message, cut short if it is long.
 std::string quoted(base::ByteView word);
 
-// Glob: * ? [abc] [^a-z] \x, as KEYS and SCAN take it. Takes time proportional to the product of
-// the lengths at most, whatever the pattern.
-bool matches(base::ByteView pattern, base::ByteView text);
+using base::matches;
 
 }  // namespace distkv::commands

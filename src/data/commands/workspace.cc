@@ -363,7 +363,8 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
                           .words = words,
                           .out = out,
                           .has_waited = call.has_waited,
-                          .audiences = call.audiences};
+                          .audiences = call.audiences,
+                          .rights = call.rights};
     Result<void> ran = run(*command, invocation);
     if (encoded.size() > base::limits::kValueBytesMax) {
         return refuse("ERR the reply is longer than " +

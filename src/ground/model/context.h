@@ -36,6 +36,10 @@ struct Context {
     // Not encoded: the node that the client has asked handles it.
     OnLag on_lag = OnLag::kRedirect;
 
+    // If not 0, reads of several partitions fail once their answers together are larger than this.
+    // Not encoded.
+    std::size_t reply_bytes_max = 0;
+
     // The deadline of the request. Not encoded: each call between nodes says how much time is left,
     // because their clocks differ.
     time::Budget budget;

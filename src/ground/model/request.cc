@@ -80,6 +80,11 @@ std::size_t bytes_of(const Op& op) {
     return bytes;
 }
 
+std::string reply_too_large(std::size_t bytes_max) {
+    return "ERR the reply would be larger than " + std::to_string(bytes_max) +
+           " bytes (limits.reply, or the user's maxreply); ask for less at a time";
+}
+
 Result<void> check(const Request& request) {
     const Context& context = request.context;
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {

@@ -22,6 +22,9 @@ inline constexpr base::ByteView kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot. Give them the same {hash tag}, or use "
     "a keyspace of one partition, such as SELECT 1";
 
+// The text of the kInvalid that refuses a reply above Context::reply_bytes_max.
+std::string reply_too_large(std::size_t bytes_max);
+
 // The request does nothing unless the key still has this version.
 struct Watched {
     base::Bytes key;

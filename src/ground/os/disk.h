@@ -18,6 +18,7 @@ struct FileThreads {
     Worker io;
     Worker sync;
     Worker other;  // For other blocking calls, such as a cold read of the store.
+    Worker computing;
 };
 
 class Disk final : public world::Disk {

@@ -144,4 +144,8 @@ void Reactor::start_blocking(BlockingWork work) {
     run_blocking(mailbox(), disk_->threads().other, std::move(work));
 }
 
+void Reactor::start_computing(BlockingWork work) {
+    run_blocking(mailbox(), disk_->threads().computing, std::move(work));
+}
+
 }  // namespace distkv::os

@@ -63,6 +63,7 @@ public:
     world::Disk& disk() override { return *disk_; }
     world::Reactors& reactors() override { return *this; }
     void start_blocking(BlockingWork work) override;
+    void start_computing(BlockingWork work) override;
 
 private:
     [[nodiscard]] std::size_t count() const override { return siblings_.mailboxes.size(); }

@@ -48,6 +48,8 @@ public:
     // runs what it returned on this reactor. Use off_reactor().
     using BlockingWork = std::move_only_function<Reactors::Work()>;
     virtual void start_blocking(BlockingWork work) = 0;
+    // The same for long computations that strangers can ask for. They never delay the store.
+    virtual void start_computing(BlockingWork work) { start_blocking(std::move(work)); }
 
     [[nodiscard]] base::NodeId node() const { return node_; }
     [[nodiscard]] base::Rng& rng() { return rng_; }
