@@ -123,15 +123,19 @@ struct Coordinator::Batch {
     // A write that was tried here keeps its id, so it takes effect once.
     Task<void> execute_alone(const Part& part, bool may_have_happened) {
         CHECK(!may_have_happened || part.id.sequence != 0);
+        Request request;
+        fill(part, request);
+        request.is_repeated = may_have_happened;
+        if (request.writes() || context.reply_bytes_max == 0) {
+            settle(part, co_await owner.execute(std::move(request)));
+            co_return;
+        }
         if (is_too_large()) {
             settle(part, too_large());
             co_return;
         }
-        Request request;
-        fill(part, request);
-        request.is_repeated = may_have_happened;
         Result<Reply> reply = co_await owner.execute(std::move(request));
-        if (reply && context.reply_bytes_max != 0) {
+        if (reply) {
             for (const model::OpReply& each : reply->answers) {
                 reply_bytes += model::bytes_max_of(each);
             }
@@ -169,7 +173,7 @@ struct Coordinator::Batch {
     std::vector<Result<Done>> done = std::vector<Result<Done>>(ops.size());
     std::vector<Place> places{};  // Sorted by partition, then by the order of the operations.
     std::vector<Part> parts{};
-    std::size_t reply_bytes = 0;         // Counted only if the context has a limit.
+    std::size_t reply_bytes = 0;         // Of the parts that only read.
     std::optional<Outstanding> first{};  // The first write's number keeps all later answers, too.
     world::Scope tasks{
         owner.parts_.world.scheduler()};  // Last, so its tasks end before the members they use.

@@ -3,6 +3,7 @@
 
 #include "commands/families.h"
 #include "commands/gate.h"
+#include "commands/permit.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 
@@ -24,7 +25,10 @@ constexpr int kLostCommandsMax = 5000;
 class ScriptCommands final : public lua::Commands {
 public:
     ScriptCommands(const Invocation& script, Caller caller)
-        : keys_(script.keys), audiences_(script.audiences), caller_(caller) {}
+        : keys_(script.keys),
+          audiences_(script.audiences),
+          caller_(caller),
+          permit_(Permit::of_script(script.rights)) {}
 
     Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
         answer(keys_, words, version, reply);
@@ -48,7 +52,7 @@ public:
 
 private:
     void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
-                base::Bytes& reply) const {
+                base::Bytes& reply) {
         wire::RespWriter out(reply, version);
         Invocation call{.keys = keys, .words = words, .out = out, .audiences = audiences_};
         if (const Result<void> ran = run_row(call); !ran) {
@@ -57,8 +61,11 @@ private:
         }
     }
 
-    Result<void> run_row(Invocation& call) const {
+    Result<void> run_row(Invocation& call) {
         const Command* const row = TRY(admit(table(), call.words, caller_));
+        if (const auto denial = permit_.check(table(), *row, call.words)) {
+            return refuse("NOPERM The user of this script " + denial->text());
+        }
         if (row->group == "pubsub" && call.words.size() > 3) {
             return wrong_arity(row->name, caller_);  // Only a node adds a fourth word (publish.cc).
         }
@@ -68,6 +75,7 @@ private:
     Workspace& keys_;
     std::span<const model::Audience> audiences_;
     Caller caller_;
+    Permit permit_;
     int lost_ = 0;
 };
 

@@ -4,9 +4,14 @@
 
 namespace distkv::wire {
 
+namespace {
+
+constexpr std::string_view kLetters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+}  // namespace
+
 std::string to_base64(base::ByteView bytes) {
-    constexpr std::string_view kLetters =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     std::string text;
     text.reserve((bytes.size() + 2) / 3 * 4);
     for (std::size_t from = 0; from < bytes.size(); from += 3) {
@@ -20,6 +25,21 @@ std::string to_base64(base::ByteView bytes) {
         }
     }
     return text;
+}
+
+std::optional<base::Bytes> from_base64(base::ByteView text) {
+    base::Bytes bytes;
+    std::size_t bits = 0;
+    std::size_t count = 0;
+    for (const char letter : text.substr(0, text.find('='))) {
+        bits = bits << 6U | (kLetters.find(letter) & 63U);
+        count += 6;
+        if (count >= 8) {
+            count -= 8;
+            bytes += static_cast<char>(bits >> count);
+        }
+    }
+    return to_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
 }  // namespace distkv::wire

@@ -1,6 +1,7 @@
 // Bytes as text: RFC 4648, with padding.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/bytes.h"
@@ -8,5 +9,8 @@
 namespace distkv::wire {
 
 std::string to_base64(base::ByteView bytes);
+
+// Returns nullopt unless to_base64() could have written the text.
+std::optional<base::Bytes> from_base64(base::ByteView text);
 
 }  // namespace distkv::wire

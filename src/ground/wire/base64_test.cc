@@ -20,6 +20,10 @@ TEST(Base64, WritesWhatTheStandardSays) {
                  {base::Bytes("\xff\xfe\0", 3), "//4A"}};
     for (const auto& [bytes, text] : cases) {
         EXPECT_EQ(to_base64(bytes), text);
+        EXPECT_EQ(from_base64(text), bytes);
+    }
+    for (const char* const wrong : {"Zg", "Zg=", "Zh==", "Z g==", "Zg==Zg==", "__4A", "="}) {
+        EXPECT_EQ(from_base64(wrong), std::nullopt) << wrong;
     }
 }
 

@@ -1,0 +1,79 @@
+// A user, and the rules of ACL SETUSER that make one. Besides those of rights.h:
+//
+//     on  off  nopass  resetpass  reset       whether and how it logs in
+//     >password  <password  #sha256  !sha256  adds or removes a password
+//     (rules)  clearselectors                 a further grant
+//     maxconnections=N  maxinflight=SIZE  maxreply=SIZE  maxidle=SECONDS      limits on each node
+//
+// The directory keeps each user as a shared setting: its rules, one on each line.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "access/rights.h"
+#include "model/shared_settings.h"
+
+namespace distkv::access {
+
+// A client that gives no name is this user. Until it is changed, it is open_user().
+inline constexpr base::ByteView kDefaultUser = "default";
+inline constexpr base::ByteView kUserSetting = "access:user:";  // The name follows.
+
+inline constexpr std::size_t kPasswordsMax = 4;  // A login may have to hash once for each.
+
+// Requests and replies up to this size are never refused for their size.
+inline constexpr std::size_t kSmallBytes = std::size_t{64} << 10;
+
+// 0: only the node's own limit holds.
+struct UserLimits {
+    std::uint64_t connections = 0;
+    std::uint64_t bytes_in_flight = 0;
+    std::uint64_t reply_bytes = 0;
+    std::uint64_t idle_seconds = 0;
+
+    [[nodiscard]] std::vector<std::string> rules() const;
+    bool operator==(const UserLimits&) const = default;
+};
+
+struct User {
+    std::string name;
+    bool is_enabled = false;
+    bool needs_no_password = false;      // Invariant: then it has no passwords.
+    std::vector<std::string> passwords;  // As passwords.h hashes them.
+    Rights rights{Grant()};              // Invariant: not empty. Rules change the first.
+    UserLimits limits;
+
+    // Returns rules that make this user of a new one.
+    [[nodiscard]] std::vector<std::string> rules() const;
+    bool operator==(const User&) const = default;
+};
+
+bool is_user_name(base::ByteView name);
+
+// Joins the words of each "(...)" into one rule.
+base::Result<std::vector<std::string>> rules_in(std::span<const base::ByteView> words);
+
+// Returns the commands that the rules name, in lower case, for a caller who knows which exist.
+std::vector<std::string> commands_named(std::span<const std::string> rules);
+
+// Returns the rule without its secret, if it has one.
+std::string redacted(base::ByteView rule);
+
+// kInvalid has the text for the client. It hashes the passwords in the rules, which is slow.
+// `salt` must be fresh.
+base::Result<User> with_rules(User user, std::span<const std::string> rules, base::ByteView salt);
+
+// The text of a user's setting, and back. A text that cannot be read gives a user who is off.
+std::string to_setting(const User& user);
+User user_from_setting(base::ByteView name, base::ByteView text);
+
+// The default user as Redis has it: anybody may do everything.
+User open_user();
+
+// For a founder: the default user with all rights and that password. Slow, like with_rules().
+model::SettingChange first_user(base::ByteView password, base::ByteView salt);
+
+}  // namespace distkv::access

@@ -1,0 +1,97 @@
+// What each command needs, and whether a user's rights (access/rights.h) allow it in one keyspace.
+// Keys and channels are judged as Redis 7 judges them; docs/guide/users.md lists the differences.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "access/rights.h"
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+struct Denial {
+    enum class Reason : std::uint8_t { kCommand, kKey, kChannel, kKeyspace };
+    Reason reason = Reason::kCommand;
+    std::string object;  // The command, key, channel or keyspace; "*" if it needs all of them.
+
+    [[nodiscard]] base::ByteView reason_name() const;
+    // "has no permissions to run the 'get' command"
+    [[nodiscard]] std::string text() const;
+};
+
+// The columns of a row that rights depend on.
+struct CommandFacts {
+    base::ByteView name;
+    unsigned flags;
+    const KeyWords& keys;
+    base::ByteView group;
+};
+
+template <class How>
+CommandFacts facts_of(const Row<How>& row) {
+    return {row.name, row.flags, row.keys, row.group};
+}
+
+access::Categories categories_of(const CommandFacts& command);
+
+// Remembers what the rules say of each row, so it must always be asked about the same table.
+class Permit {
+public:
+    Permit() = default;  // Allows everything.
+    Permit(const access::Rights& rights, base::ByteView keyspace);
+
+    [[nodiscard]] bool is_unlimited() const { return is_unlimited_; }
+
+    // The words have the row's arity.
+    template <class Each>
+    std::optional<Denial> check(const Table<Each>& table, const Each& row,
+                                wire::RespArguments words) {
+        const auto index = static_cast<std::size_t>(&row - table.all().data());
+        return allows_at_once(index, words) ? std::nullopt : judge(index, facts_of(row), words);
+    }
+
+    // The fast path of check(), for the row with that index. False only means that it is not sure.
+    [[nodiscard]] bool allows_at_once(std::size_t index, wire::RespArguments words) const {
+        if (is_unlimited_) {
+            return true;
+        }
+        if (index >= rulings_.size() || words.size() > rulings_[index].plain_words_max) {
+            return false;
+        }
+        const Ruling& ruling = rulings_[index];
+        return rights_[ruling.plain_grant].allows_key(words[1], ruling.first_use);
+    }
+
+    // Returns what a script takes along to its partition (model::Call::rights), and reads it there.
+    [[nodiscard]] const std::string& for_scripts();
+    static Permit of_script(base::ByteView rights);
+
+private:
+    // What the rules say of a row.
+    struct Ruling {
+        bool is_known = false;
+        // Set if the command needs only the key in its second word, and has no more than
+        // `plain_words_max` words. It is the first grant that allows the command.
+        std::uint8_t plain_grant = 0;
+        std::uint8_t plain_words_max = 0;
+        access::KeyUse first_use = access::KeyUse::kLook;
+        access::KeyUse other_use = access::KeyUse::kLook;
+        std::uint16_t grants = 0;  // A bit for each grant that allows the command here.
+    };
+    static_assert(access::kGrantsMax <= 16);
+
+    [[nodiscard]] Ruling rule_on(const CommandFacts& command) const;
+    std::optional<Denial> judge(std::size_t index, const CommandFacts& command,
+                                wire::RespArguments words);
+
+    bool is_unlimited_ = true;
+    access::Rights rights_;
+    std::string keyspace_;
+    std::vector<Ruling> rulings_;  // By the index of the row.
+    std::string for_scripts_;
+};
+
+}  // namespace distkv::commands
