@@ -11,6 +11,8 @@
 #include "control/reconcile/hand_over.h"
 #include "directory/branch.h"
 #include "http/routes/planet.h"
+#include "node/access/audit_file.h"
+#include "node/access/users_file.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
 #include "node/clients/redirect_clients.h"
@@ -128,6 +130,10 @@ public:
                 routes(running, regions_, watch, options)) {
         running.served.set_networks(options.client_networks);
         running.service.set_process(options.process);
+        running.service.users().limits = options.client_limits;
+        if (options.own_hosts) {
+            running.service.set_own_hosts(*options.own_hosts);
+        }
     }
 
     Task<Result<void>> start() {
@@ -238,6 +244,19 @@ void tell_room(Running& running, Room now) {
          .is_short = now != Room::kEnough});
 }
 
+Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users) {
+    World& world = running.world;
+    service::Users& users = running.service.users();
+    if (keeps_users) {
+        co_await load_users(world, users);
+    }
+    actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
+    if (keeps_users) {
+        actors.spawn("save_users", save_users(world, running.directory.copy(), users));
+        actors.spawn("audit_file", write_audit_file(world, running.service.audit()));
+    }
+}
+
 Task<void> accompany(Running& running, const Companion& companion) {
     co_await companion(running);
 }
@@ -282,6 +301,8 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
                     {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
+    world::Scope access(world.scheduler());
+    co_await start_access(running, access, options.keeps_users);
     CO_TRY(co_await front.start());
     running.set_connections_max = [&front](std::size_t most) { front.set_connections_max(most); };
     if (options.advertised) {

@@ -49,6 +49,11 @@ struct AssemblyOptions {
     service::Server::Options cluster;
     std::vector<http::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
+    service::ClientLimits client_limits;
+    std::optional<std::vector<std::string>> own_hosts;  // See service::Service.
+    // Whether it keeps the users and the audit log on its disk (node/access). If not, it lets any
+    // client in while it does not know its cluster.
+    bool keeps_users = false;
     service::AskProcess process;  // For INFO.
     // Returns where others find this node, once it listens (`peer` is not known here). If null, the
     // endpoints in `enrolment` are used.

@@ -6,6 +6,7 @@
 #include <ostream>
 #include <utility>
 
+#include "admin/api/audit.h"
 #include "base/format.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
@@ -113,6 +114,8 @@ void print_status(const ClusterInfo& status, const Output& output) {
                           output.out_colours)
                << fmt::format("\n\nCluster {}, feature level {}\n", shown(status.cluster.name),
                               status.cluster.feature_level);
+    output.out << fmt::format("Users: {}. Clients {}.\n", status.cluster.users,
+                              status.cluster.is_open ? "need no password" : "must log in");
     for (const base::NodeId node : status.cluster.held_back_by) {
         output.out << fmt::format("Node {} knows no higher level, and others do.\n", node);
     }
@@ -124,6 +127,21 @@ void print_status(const ClusterInfo& status, const Output& output) {
         output.out << fmt::format("\nHot: partition {} of keyspace {}, {} requests a second\n",
                                   hot.partition, hot.keyspace, hot.requests_per_s);
     }
+}
+
+void print_audit(const admin::AuditList& list, const Output& output) {
+    Table table({{"time"}, {"kind"}, {"user"}, {"from"}, {"count", Align::kRight}, {"what"}});
+    for (const admin::AuditInfo& each : list.entries) {
+        table.row({shown(each.time),
+                   Cell(shown(each.kind), each.kind == "refusal" ? Tone::kWarn : Tone::kPlain),
+                   shown(each.user), shown(each.from), shown(each.count),
+                   shown(each.what + ' ' + each.object)});
+    }
+    table.print(output.out, output.out_colours);
+}
+
+Task<Result<void>> cluster_audit(const AdminClient& client, const Output& output) {
+    co_return show(CO_TRY(co_await client.ask(admin::kListAudit)), print_audit, output);
 }
 
 const NodeInfo* find_node(const ClusterInfo& status, base::NodeId node) {
@@ -343,6 +361,7 @@ void add_cluster_verbs(AdminVerbs& verbs) {
             .required();
     };
     verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status);
+    verbs.add("audit", "Show the latest logins, refusals and acts at one node", cluster_audit);
     verbs.add("add", "Explain how to add a node, and wait until it has its share", cluster_add);
     of_node(verbs.add("drain", "Move all replicas off a node", options, cluster_drain));
     of_node(verbs.add("undrain", "Stop draining a node", options, cluster_undrain));

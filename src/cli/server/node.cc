@@ -345,6 +345,9 @@ private:
             assembly.more_routes = options_.more_routes(its_world);
         }
         assembly.client_networks = settings.client_networks;
+        assembly.client_limits = {settings.reply_bytes, settings.in_flight_bytes};
+        assembly.own_hosts = node::own_hosts(settings);
+        assembly.keeps_users = true;
         assembly.process = ask_process;
         return assembly;
     }
@@ -383,6 +386,8 @@ private:
             options_.log_dial.set(changes.settings.log_level);
             running.room.set_reserve(changes.settings.reserve_bytes);
             running.set_connections_max(changes.settings.connections);
+            running.service.users().limits = {changes.settings.reply_bytes,
+                                              changes.settings.in_flight_bytes};
             running.served.set_networks(changes.settings.client_networks);
             tell(running.world, changes);
         }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "http/caller.h"
 #include "http/problem.h"
 #include "model/session_token.h"
 
@@ -72,7 +73,11 @@ std::string token_of(Cluster& cluster, const HttpContext& context) {
 }  // namespace
 
 std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
-                                                   base::ByteView keyspace) {
+                                                   base::ByteView keyspace,
+                                                   std::initializer_list<base::ByteView> command) {
+    if (auto refusal = turn.caller->check_command(keyspace, command)) {
+        return std::unexpected(*std::move(refusal));
+    }
     Result<HttpContext> context = unchecked_context(service, turn, keyspace);
     if (!context) {
         return std::unexpected(http_problem(context.error(), false));

@@ -23,9 +23,11 @@ struct HttpContext : model::Context {
     bool has_token = false;  // Else the session begins with the answer to this request.
 };
 
-// The context gets the keyspace's level. An error is the answer to the request.
+// The context gets the keyspace's level. An error is the answer to the request. The caller must be
+// allowed `command`, which is what the request would be over RESP (HttpCaller::check_command).
 std::expected<HttpContext, HttpReply> http_context(service::Service& service, const HttpTurn& turn,
-                                                   base::ByteView keyspace);
+                                                   base::ByteView keyspace,
+                                                   std::initializer_list<base::ByteView> command);
 
 // Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
 // A query for versions carries no session, so its caller asks again afterwards.

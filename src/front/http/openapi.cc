@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/version.h"
+#include "http/caller.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"
 
@@ -76,9 +77,7 @@ Json operation(const HttpRoute& route) {
               Json::Object{{"schema", Json::Object{{"$ref", "#/components/schemas/Problem"}}}}}}}};
     Json::Object told{{"operationId", operation_of(route)}, {"summary", route.what}};
     const HttpRoute::Schemas schemas = route.schemas ? route.schemas() : HttpRoute::Schemas();
-    if (!route.permission.empty()) {
-        told.emplace_back("x-permission", route.permission);
-    }
+    told.emplace_back("x-permission", name_of(route.permission));
     if (Json::Array parameters = parameters_of(route, schemas.parameters); !parameters.empty()) {
         told.emplace_back("parameters", std::move(parameters));
     }

@@ -17,8 +17,17 @@ namespace {
 constexpr auto kProblemKinds = std::to_array<ProblemKind>({
     {"malformed-request", 400, "The request is malformed",
      "The request had no effect. The detail says what is wrong."},
+    {"not-logged-in", 401, "The credentials are missing or wrong",
+     "The request had no effect. Send Authorization: Basic, or Bearer with a token from "
+     "POST /v1/login."},
+    {"forbidden", 403, "The user may not do this",
+     "The request had no effect. The detail names the right that is missing; ACL SETUSER gives "
+     "it."},
     {"foreign-origin", 403, "Cross-origin writes are forbidden",
      "The request had no effect. A browser may write only from a page that this address served."},
+    {"foreign-host", 403, "This node does not have that name",
+     "The request had no effect. Without a password, a node answers only to its own names, so that "
+     "no web site can pose as it."},
     {"no-such-path", 404, "The path does not exist", "GET / lists all paths."},
     {"no-such-keyspace", 404, "The keyspace does not exist",
      "The request had no effect. Create the keyspace first."},

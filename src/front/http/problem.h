@@ -17,7 +17,10 @@ namespace distkv::http {
 
 enum class Problem : std::uint8_t {
     kMalformed,
+    kNotLoggedIn,
+    kForbidden,
     kForeignOrigin,
+    kForeignHost,
     kNoSuchPath,
     kNoSuchKeyspace,
     kNoSuchKey,

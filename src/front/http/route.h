@@ -28,12 +28,25 @@
 
 namespace distkv::http {
 
+class HttpCaller;
+
+// Who may use a route. caller.h checks it before anything is done for a request.
+enum class Permission : std::uint8_t {
+    kAnyone,
+    kUser,           // Any user. The route then asks the caller about keyspaces and keys.
+    kMonitor,        // Read the state of the cluster, but no keys or values.
+    kKeyspaceAdmin,  // Manage the keyspace that the request names.
+    kClusterAdmin,   // Change nodes and regions, and fail over.
+    kNode,           // Speak as a node of the cluster. The route itself checks that.
+};
+
 // One request, while it is answered. Its target has as many segments as the route's path.
 struct HttpTurn {
     const wire::HttpRequest& request;
     const wire::HttpTarget& target;
     time::Budget budget;
     base::ByteView peer;  // The client's address.
+    HttpCaller* caller = nullptr;
 };
 
 // The session adds the framing fields, Date and Cache-Control.
@@ -52,6 +65,7 @@ struct HttpRoute {
     base::Bytes path;  // "{name}" is a segment of any text.
     base::Bytes what;  // A one-line description.
     std::function<world::Task<HttpReply>(const HttpTurn& turn)> answer;
+    Permission permission = Permission::kClusterAdmin;
 
     // Checks the head of a request before its body is read, so `turn` has no body. Returns the
     // refusal, or nullopt to go on.
@@ -74,7 +88,6 @@ struct HttpRoute {
         wire::Json answer;
     };
     std::function<Schemas()> schemas = nullptr;
-    base::ByteView permission = {};  // What the caller must be allowed, if anything. A literal.
 
     // Returns `what`, followed by how the body looks.
     [[nodiscard]] base::Bytes line() const;

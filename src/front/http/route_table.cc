@@ -103,15 +103,18 @@ HttpRoutes::HttpRoutes(std::vector<HttpRoute> routes) {
     routes.insert(routes.begin(), {{.method = "GET",
                                     .path = "/",
                                     .what = "Lists all routes; browsers get the console.",
-                                    .answer = for_browsers(list(http_text, &HttpRoutes::text))},
+                                    .answer = for_browsers(list(http_text, &HttpRoutes::text)),
+                                    .permission = Permission::kAnyone},
                                    {.method = "GET",
                                     .path = "/v1",
                                     .what = "Lists all routes as JSON.",
-                                    .answer = list(http_json, &HttpRoutes::json)},
+                                    .answer = list(http_json, &HttpRoutes::json),
+                                    .permission = Permission::kAnyone},
                                    {.method = "GET",
                                     .path = "/openapi.json",
                                     .what = "Describes all routes in OpenAPI 3.1.",
-                                    .answer = list(http_json, &HttpRoutes::openapi)}});
+                                    .answer = list(http_json, &HttpRoutes::openapi),
+                                    .permission = Permission::kAnyone}});
     for (HttpRoute& route : routes) {
         CHECK(wire::is_token(route.method) && route.answer, route.path);
         std::vector<Bytes> segments = segments_of(route.path);

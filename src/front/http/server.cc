@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "http/caller.h"
 #include "http/date.h"
 #include "http/problem.h"
 #include "http/routes/console.h"
@@ -17,6 +18,7 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
                                   std::vector<HttpRoute> more) {
     std::vector<HttpRoute> all = node_routes(service, std::move(node));
     all.push_back(page_files_route());
+    all.push_back(login_route(service));
     all.push_back(keys_route(service));
     for (auto& routes : {kv_routes(service), std::move(more)}) {
         all.insert(all.end(), routes.begin(), routes.end());

@@ -22,8 +22,7 @@ namespace {
 
 // Guards against cross-site requests. A browser lets any page send requests to whatever it can
 // reach, even a database behind a firewall. It only hides the answer, which a write does not need.
-// But it sends the page's Origin, and no page can change that. (A page whose own host name resolves
-// to this node is taken for one of ours: only a list of names could tell.)
+// But it sends the page's Origin, and no page can change that. HttpCaller checks Host.
 bool is_foreign(const HttpRequest& request) {
     const auto origin = wire::find_field(request.fields, "Origin");
     if (!origin || request.method == "GET" || request.method == "HEAD" ||
@@ -66,7 +65,11 @@ HttpReply too_long(const HttpRoute& route) {
 }  // namespace
 
 HttpSession::HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream)
-    : service_(service), routes_(routes), stream_(stream), peer_(stream.peer()) {}
+    : service_(service),
+      routes_(routes),
+      stream_(stream),
+      peer_(stream.peer()),
+      caller_(service, stream) {}
 
 Task<void> HttpSession::run() {
     for (;;) {
@@ -79,6 +82,9 @@ Task<void> HttpSession::run() {
         }
         decoder_.space(0);  // Frees the buffer of a long body.
         idle_ = decoder_.pending() == 0;
+        if (idle_ && !awaits_body_) {
+            static_cast<void>(caller_.login().hold(0));
+        }
         begin_waiting();
         const auto received = co_await stream_.read(kReadBytes);
         end_waiting();
@@ -123,13 +129,14 @@ Task<bool> HttpSession::answer_all() {
 
 // Returns whether the body of the request may be read.
 Task<bool> HttpSession::take_in(const HttpRequest& head) {
-    if (const auto refusal = judge(head)) {
+    if (const auto refusal = co_await judge(head)) {
         ++service_.http_counters().commands;
         HttpManner manner = head.manner;
         manner.keep_alive = false;
         append(*refusal, manner);
         co_return false;
     }
+    awaits_body_ = true;
     if (!head.waits) {
         co_return true;
     }
@@ -141,15 +148,28 @@ Task<bool> HttpSession::take_in(const HttpRequest& head) {
 Task<bool> HttpSession::answer(const HttpRequest& request) {
     ++service_.http_counters().commands;
     std::optional<HttpReply> reply;
-    if (!request.framing.has_body()) {  // Else its head was judged before it came.
-        reply = judge(request);
-    } else if (request.body.size() > route_->body_bytes_max) {
+    awaits_body_ = false;
+    // A head is judged before its body comes, and again if its user has changed meanwhile.
+    const service::Login& login = caller_.login();
+    if (!request.framing.has_body() ||
+        (login && (!login.is_valid() || login.rights_version() != rights_version_))) {
+        reply = co_await judge(request);
+    }
+    if (!reply && request.body.size() > route_->body_bytes_max) {
         reply = too_long(*route_);  // A chunked body, whose size was not announced.
     }
     if (!reply) {
         stopwatch_.count(route_->measured);
-        const HttpTurn turn{request, target_, budget_of(request, service_), peer_};
+        const HttpTurn turn{request, target_, budget_of(request, service_), peer_, &caller_};
+        const bool reads = route_->method == "GET";
+        if (!reads && (route_->permission == Permission::kKeyspaceAdmin ||
+                       route_->permission == Permission::kClusterAdmin)) {
+            caller_.note_act(request);
+        }
         reply = co_await route_->answer(turn);
+        if (reads && login && route_->permission == Permission::kUser) {
+            limit_reply(*reply);
+        }
     }
     HttpManner manner = request.manner;
     manner.keep_alive = manner.keep_alive && !leaving_;
@@ -157,7 +177,17 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     co_return manner.keep_alive;
 }
 
-std::optional<HttpReply> HttpSession::judge(const HttpRequest& head) {
+void HttpSession::limit_reply(HttpReply& reply) {
+    const std::size_t most = caller_.login().reply_bytes_max();
+    if (reply.body.size() > most) {
+        ++service_.users().overloads;
+        reply = http_problem(Problem::kMalformed, model::reply_too_large(most));
+    } else if (const auto held = caller_.login().hold(reply.body.size()); !held) {
+        reply = http_problem(held.error(), false);
+    }
+}
+
+std::optional<HttpReply> HttpSession::find_route(const HttpRequest& head) {
     auto target = wire::parse_http_target(head.target);
     if (!target) {
         return http_problem(Problem::kMalformed, target.error().detail);
@@ -178,8 +208,27 @@ std::optional<HttpReply> HttpSession::judge(const HttpRequest& head) {
         (head.framing.has_body() && route_->body_bytes_max == 0)) {
         return too_long(*route_);
     }
-    return route_->refuse ? route_->refuse({head, target_, service_.budget(), peer_})
-                          : std::nullopt;
+    return std::nullopt;
+}
+
+Task<std::optional<HttpReply>> HttpSession::judge(const HttpRequest& head) {
+    if (auto refusal = find_route(head)) {
+        co_return refusal;
+    }
+    if (auto refusal = co_await caller_.admit(head, *route_)) {
+        co_return refusal;
+    }
+    if (service::Login& login = caller_.login()) {
+        rights_version_ = login.rights_version();
+        limit_silence(std::chrono::seconds(login.user().limits.idle_seconds));
+        const auto held = login.hold(
+            head.framing.has_body() ? head.framing.length.value_or(route_->body_bytes_max) : 0);
+        if (!held) {
+            co_return http_problem(held.error(), false);
+        }
+    }
+    co_return route_->refuse ? route_->refuse({head, target_, service_.budget(), peer_, &caller_})
+                             : std::nullopt;
 }
 
 void HttpSession::append(const HttpReply& reply, const HttpManner& manner) {

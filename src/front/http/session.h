@@ -11,6 +11,7 @@
 
 #include <optional>
 
+#include "http/caller.h"
 #include "http/route_table.h"
 #include "service/service.h"
 #include "service/session.h"
@@ -36,7 +37,9 @@ private:
     world::Task<bool> answer_all();
     world::Task<bool> take_in(const wire::HttpRequest& head);
     world::Task<bool> answer(const wire::HttpRequest& request);
-    std::optional<HttpReply> judge(const wire::HttpRequest& head);
+    std::optional<HttpReply> find_route(const wire::HttpRequest& head);
+    world::Task<std::optional<HttpReply>> judge(const wire::HttpRequest& head);
+    void limit_reply(HttpReply& reply);
     void append(const HttpReply& reply, const wire::HttpManner& manner);
     world::Task<bool> send();
 
@@ -44,12 +47,15 @@ private:
     const HttpRoutes& routes_;
     world::Stream& stream_;
     const std::string peer_;
+    HttpCaller caller_;
     wire::HttpRequestDecoder decoder_;
     base::Bytes replies_;
     service::Stopwatch stopwatch_;
-    // These two belong to the request that was judged last.
+    // These three belong to the request that was judged last.
     wire::HttpTarget target_;
     const HttpRoute* route_ = nullptr;
+    std::uint64_t rights_version_ = 0;
+    bool awaits_body_ = false;
     bool idle_ = false;
     bool leaving_ = false;
 };

@@ -148,6 +148,7 @@ Result<model::Context> context_of(const Turn& turn) {
         .seen = client.at_stake.seen,
         .as_of = {},
         .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), client.region->id},
+        .reply_bytes_max = client.login.reply_bytes_max(),
         .budget = turn.service.budget(),
         .session = &client.at_stake,
         .cleared = client.cleared()};

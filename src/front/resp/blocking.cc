@@ -43,6 +43,7 @@ Task<void> RespSession::block(Turn& turn) {
                                                 .keys = keys,
                                                 .kind = kind_of(*command_),
                                                 .takes = plan_.writes()});
+    client_.blocked_in = &turn;
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {
         service_.tracking().note_reads(client_, plan_.ops);

@@ -34,7 +34,10 @@ using commands::Plan;
 namespace flag = commands::flag;
 
 using How = std::variant<Container, MakePlan, commands::Run, PlanHere, AnswerNow, AnswerLater>;
-struct Command : commands::Row<How> {};
+struct Command : commands::Row<How> {
+    bool has_secrets = false;  // Its arguments stay out of the slow log.
+    bool is_act = false;       // It goes into the audit log.
+};
 
 // Whether it becomes operations on keys: see make_plan().
 inline bool is_planned(const Command& command) {

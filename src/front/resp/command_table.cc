@@ -21,12 +21,36 @@ using Row = commands::Row<How>;
 
 // clang-format off: a table is read by its columns.
 constexpr Row kCommands[] = {
+    {"acl", -2, 0, kNoKeys, "server", "6.0.0",
+     "A container for commands about users; all nodes share them.", Container{}},
+    {"acl|cat", -2, 0, kNoKeys, "server", "6.0.0",
+     "Lists the categories, or the commands of one.", answer::acl_cat},
+    {"acl|deluser", -3, kAdmin | kNoMulti, kNoKeys, "server", "6.0.0",
+     "Deletes users, and closes their connections.", answer::acl_deluser},
+    {"acl|dryrun", -4, kAdmin, kNoKeys, "server", "7.0.0",
+     "Says whether a user may run a command in the selected keyspace.", answer::acl_dryrun},
+    {"acl|genpass", -2, 0, kNoKeys, "server", "6.0.0",
+     "Returns a random password.", answer::acl_genpass},
+    {"acl|getuser", 3, kAdmin, kNoKeys, "server", "6.0.0",
+     "Describes a user.", answer::acl_getuser},
+    {"acl|help", 2, 0, kNoKeys, "server", "6.0.0",
+     "Lists the subcommands.", answer::help},
+    {"acl|list", 2, kAdmin, kNoKeys, "server", "6.0.0",
+     "Lists the users with their rules.", answer::acl_list},
+    {"acl|log", -2, kAdmin, kNoKeys, "server", "6.0.0",
+     "Returns the latest refusals of this node.", answer::acl_log},
+    {"acl|setuser", -3, kAdmin | kNoMulti, kNoKeys, "server", "6.0.0",
+     "Creates a user, or changes its rules.", answer::acl_setuser},
+    {"acl|users", 2, kAdmin, kNoKeys, "server", "6.0.0",
+     "Lists the names of the users.", answer::acl_list},
+    {"acl|whoami", 2, 0, kNoKeys, "server", "6.0.0",
+     "Returns the connection's user.", answer::acl_whoami},
     {"asking", 1, kFast, kNoKeys, "cluster", "3.0.0",
      "Does nothing: no node ever replies ASK.", answer::say_ok},
     {"asof", -3, kReadonly | kNoMulti, kNoKeys, "generic", "-",
      "Runs a read command as of a time in the past.", answer::asof},
-    {"auth", -2, kFast, kNoKeys, "connection", "1.0.0",
-     "Accepts any password for the user default: there are no users yet.", answer::auth},
+    {"auth", -2, kFast | kNoMulti, kNoKeys, "connection", "1.0.0",
+     "Logs in as a user.", answer::auth},
     {"client", -2, 0, kNoKeys, "connection", "2.4.0",
      "A container for connection commands.", Container{}},
     {"client|caching", 3, 0, kNoKeys, "connection", "6.0.0",
@@ -150,7 +174,7 @@ constexpr Row kCommands[] = {
     {"function|stats", 2, 0, kNoKeys, "scripting", "7.0.0",
      "Counts the libraries and functions.", answer::function_stats},
     {"hello", -1, kFast | kNoMulti, kNoKeys, "connection", "6.0.0",
-     "Selects the protocol version.", answer::hello},
+     "Selects the protocol version, and logs in.", answer::hello},
     {"info", -1, kNoMulti, kNoKeys, "server", "1.0.0",
      "Returns information and statistics about this node.", answer::info},
     {"keys", 2, kReadonly | kNoMulti, kNoKeys, "generic", "1.0.0",
@@ -263,11 +287,19 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
            (each.flags & (kNoMulti | kNotQueued)) != 0;
 }));
 
+// ACL SETUSER and ACL LOG RESET note themselves.
+constexpr base::ByteView kActs[] = {
+    "acl|deluser",      "client|kill",  "client|unblock",  "config|resetstat", "config|set",
+    "flushall",         "flushdb",      "function|delete", "function|flush",   "function|load",
+    "function|restore", "script|flush", "slowlog|reset"};
+
 // A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {
     std::vector<Command> rows;
     for (const Row& each : kCommands) {
-        rows.push_back({each});
+        rows.push_back({each,
+                        each.name == "auth" || each.name == "hello" || each.name.starts_with("acl"),
+                        std::ranges::count(kActs, each.name) > 0});
     }
     for (const commands::Command& each : commands::table().all()) {
         if (!std::ranges::binary_search(kCommands, each.name, {}, &Row::name)) {

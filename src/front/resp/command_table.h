@@ -4,22 +4,12 @@
 #include <span>
 #include <string>
 
-#include "commands/gate.h"
 #include "resp/command.h"
 
 namespace distkv::resp {
 
-// Describes commands. To run one, get its row from admit().
+// Describes commands. To run one, get its row from admit() in rights.h.
 const commands::Table<Command>& command_table();
-
-// The gate (commands/gate.h) for the commands of a connection.
-inline base::Result<const Command*> admit(const Connection& client, wire::RespArguments words) {
-    using commands::Caller;
-    const Caller caller = client.transaction             ? Caller::kTransaction
-                          : client.is_resp2_subscriber() ? Caller::kSubscriber
-                                                         : Caller::kClient;
-    return commands::admit(command_table(), words, caller);
-}
 
 // Sorted by name; a container's subcommands follow it.
 inline std::span<const Command> all_commands() {

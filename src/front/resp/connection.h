@@ -12,15 +12,18 @@
 #include <utility>
 #include <vector>
 
+#include "commands/permit.h"
 #include "commands/plan.h"
 #include "resp/own_writes.h"
 #include "service/consistency.h"
+#include "service/users.h"
 #include "time/instant.h"
 #include "wire/resp.h"
 
 namespace distkv::resp {
 
 struct Command;
+struct Turn;
 
 // A command of a transaction. It owns its words: the received bytes are gone by EXEC.
 struct Queued {
@@ -49,6 +52,7 @@ struct Subscriptions {
 
     std::array<std::set<base::Bytes, std::less<>>, kKinds> names;
     model::KeyspaceId space;
+    std::string keyspace;  // The one that the client had selected.
     std::size_t bytes = 0;
 
     [[nodiscard]] bool empty() const { return bytes == 0; }
@@ -76,6 +80,15 @@ struct Connection {
     bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
     std::string peer;
     time::MonoTime since;
+
+    // rights.h keeps these.
+    std::string certified_name;        // See world::Stream.
+    service::Login login;              // Empty: it is a stranger.
+    commands::Permit permit;           // Its user's rights in its keyspace,
+    std::uint64_t rights_version = 0;  // as of this version.
+    bool changes_users = false;        // It waits for its own ACL SETUSER or DELUSER.
+    const Turn* blocked_in = nullptr;  // Valid while it has a waiter (waiters.h).
+    std::function<void(time::Duration silence_max)> on_login;  // Also when it logs out.
 
     wire::RespVersion version = wire::RespVersion::k2;
     Notices notices = Notices::kOff;
@@ -115,6 +128,15 @@ struct Connection {
         }
         pushes += encoded;
         on_push();
+    }
+
+    [[nodiscard]] base::ByteView keyspace_name() const {
+        return keyspace ? base::ByteView(keyspace->name) : service::kDefaultKeyspace;
+    }
+    // Whether it may learn of a key that it has not named.
+    [[nodiscard]] bool may_see(base::ByteView its_keyspace, base::ByteView key) const {
+        return login &&
+               (permit.is_unlimited() || access::may_see(login.user().rights, its_keyspace, key));
     }
 
     // In RESP2 a subscriber cannot tell messages from replies, so it may use only a few commands.

@@ -2,9 +2,20 @@
 
 #include <utility>
 
+#include "resp/rights.h"
 #include "resp/session.h"
 
 namespace distkv::resp {
+
+RespService::RespService(world::World& world, service::Cluster& cluster, time::Duration timeout)
+    : Service(world, cluster, timeout),
+      departure_(world.scheduler()),
+      interpreter_([&world] { return world.mono_now(); }),
+      waiters_(world, cluster),
+      channels_(world, cluster),
+      tracking_(world, cluster, sessions_) {
+    users().on_change = [this] { apply_user_changes(*this); };
+}
 
 RespServer::RespServer(RespService& service, Options options, Clients clients)
     : Server(service.world(), std::move(options),

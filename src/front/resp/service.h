@@ -32,13 +32,7 @@ struct RespSessions {
 class RespService : public service::Service {
 public:
     RespService(world::World& world, service::Cluster& cluster,
-                time::Duration timeout = time::kDefaultTimeout)
-        : Service(world, cluster, timeout),
-          departure_(world.scheduler()),
-          interpreter_([&world] { return world.mono_now(); }),
-          waiters_(world, cluster),
-          channels_(world, cluster),
-          tracking_(world, cluster, sessions_) {}
+                time::Duration timeout = time::kDefaultTimeout);
 
     [[nodiscard]] Departure& departure() { return departure_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }  // It only checks code.

@@ -8,8 +8,10 @@
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
+#include "resp/error_text.h"
 #include "resp/handlers/transaction.h"
 #include "resp/losses.h"
+#include "resp/rights.h"
 #include "resp/words.h"
 
 namespace distkv::resp {
@@ -47,6 +49,10 @@ RespSession::RespSession(RespService& service, world::Stream& stream, bool choos
     client_.peer = stream.peer();
     client_.since = service.world().mono_now();
     client_.hang_up = [this] { cancel(); };
+    client_.on_login = [this](time::Duration silence_max) {
+        decoder_.set_limits(client_.login ? wire::RespLimits{} : wire::RespLimits::for_strangers());
+        limit_silence(silence_max);
+    };
     client_.on_push = [this] {
         if (idle_ && sending_pushes_.size() == 0) {
             sending_pushes_.spawn("send_pushes", send_pushes());
@@ -61,8 +67,11 @@ RespSession::~RespSession() {
 }
 
 Task<void> RespSession::run() {
-    for (;;) {
-        const bool goes_on = co_await answer_all();
+    if (!client_.login && !service_.users().is_open()) {
+        log_in(service_, client_, {});  // A stranger must not stay silent for long.
+    }
+    for (bool has_room = true;;) {
+        const bool goes_on = has_room && co_await answer_all();
         if (!co_await send()) {
             co_return;
         }
@@ -72,6 +81,7 @@ Task<void> RespSession::run() {
         if (client_.wants_notices() && !pushing_) {
             pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
         }
+        static_cast<void>(client_.login.hold(decoder_.pending()));  // It only shrinks here.
         become_idle();
         if (client_.subscribed.empty()) {
             begin_waiting();
@@ -82,9 +92,7 @@ Task<void> RespSession::run() {
         if (!received || received->empty()) {
             co_return;
         }
-        stopwatch_.received(service_.world());
-        decoder_.feed(*received);
-        replies_.reserve(std::min(sent_last_, kReadBytes));
+        has_room = take_in(*received);
     }
     idle_ = true;
     client_.on_push = [] {};
@@ -94,18 +102,76 @@ Task<void> RespSession::run() {
     co_await service::send_away(service_.world(), stream_);
 }
 
+// A client may be somebody without AUTH. That must be known before its first request is decoded,
+// because strangers have lower limits.
+void RespSession::greet() {
+    is_greeted_ = true;
+    client_.certified_name = stream_.certified_name();
+    if (!client_.login) {
+        start_afresh(service_, client_);
+    }
+}
+
+// Returns false, with an error among the replies, if there is no room for the request.
+bool RespSession::take_in(base::ByteView received) {
+    if (!is_greeted_) {
+        greet();
+    }
+    if (const auto held = client_.login.hold(decoder_.pending() + received.size()); !held) {
+        RespWriter(replies_, client_.version).error(error_text(held.error(), false));
+        return false;
+    }
+    stopwatch_.received(service_.world());
+    decoder_.feed(received);
+    replies_.reserve(std::min(sent_last_, kReadBytes));
+    return true;
+}
+
+// Replaces a large reply by an error if it exceeds a limit. What a write returns is never dropped.
+void RespSession::limit_reply(base::Bytes& replies, std::size_t from, const Command& command) {
+    const std::size_t bytes = replies.size() - std::min(from, replies.size());
+    if (bytes <= access::kSmallBytes || !client_.login) {
+        return;
+    }
+    const std::size_t most = client_.login.reply_bytes_max();
+    const base::Result<void> held =
+        client_.login.hold(std::max(client_.login.held(), replies.size()));
+    if ((command.flags & flag::kReadonly) != 0 && (bytes > most || !held)) {
+        replies.resize(from);
+        replies.shrink_to_fit();
+        service_.users().overloads += held ? 1 : 0;
+        RespWriter(replies, client_.version)
+            .error(bytes > most ? model::reply_too_large(most) : error_text(held.error(), false));
+    }
+}
+
+void RespSession::note_act(const Turn& turn) {
+    std::string arguments = "in " + std::string(client_.keyspace_name()) + ":";
+    for (const base::ByteView word : turn.words.subspan(is_subcommand(turn.command) ? 2 : 1)) {
+        if (arguments.size() < service::AuditLog::kObjectBytesMax) {
+            arguments.append(" ").append(word.substr(0, 128));
+        }
+    }
+    service_.audit().note({service::AuditEntry::kAct, client_.login.user().name, client_.peer,
+                           std::string(turn.command.name), std::move(arguments)});
+}
+
 // Returns false if the connection is to be closed.
 Task<bool> RespSession::answer_all() {
     RespArguments words;
     RespRequestDecoder::Found found{};
     while ((found = decoder_.find(words)) == RespRequestDecoder::Found::kRequest) {
-        const base::Result<const Command*> command = admit(client_, words);
+        base::Result<const Command*> command = admit(service_, client_, words);
         if (!pipeline_.is_empty()) {
             if (command && join_pipeline(**command, words)) {
                 continue;
             }
+            const std::uint64_t rights_version = client_.rights_version;
             if (!co_await answer_pipeline()) {
                 co_return false;
+            }
+            if (rights_version != client_.rights_version) {
+                command = admit(service_, client_, words);
             }
         }
         if (!command && is_http(words)) {
@@ -116,6 +182,7 @@ Task<bool> RespSession::answer_all() {
         take_pushes();
         begin_command();
         RespWriter out(replies_, client_.version);
+        const std::size_t before = replies_.size();
         ++service_.counters().commands;
         if (!command) {
             if (client_.transaction) {
@@ -131,6 +198,9 @@ Task<bool> RespSession::answer_all() {
             co_await wait_for(turn);
         }
         service_.count_errors(out);
+        if (replies_.size() >= kRepliesBytesMax && command && !blocks(**command)) {
+            limit_reply(replies_, before, **command);
+        }
         if (client_.closing || (replies_.size() >= kRepliesBytesMax && !co_await send())) {
             co_return false;
         }
@@ -149,6 +219,9 @@ Task<bool> RespSession::answer_all() {
 RespSession::Begun RespSession::begin(Turn& turn) {
     const Command& command = turn.command;
     watch_.begin(command, turn.words);
+    if (command.is_act) {
+        note_act(turn);
+    }
     if (client_.transaction && (command.flags & flag::kNotQueued) == 0) {
         queue(turn);
         return Begun::kAnswered;
@@ -207,6 +280,7 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     }
     plan_.clear();
     RespWriter out(pipeline_.answered(), client_.version);
+    const std::size_t before = out.bytes();
     Turn turn{service_, client_, command, words, out};
     const bool is_answered = answers_get(turn);
     if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
@@ -221,6 +295,8 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     watch_.begin(command, words);
     if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
         add_to_pipeline();
+    } else if (out.bytes() >= kRepliesBytesMax) {
+        limit_reply(pipeline_.answered(), before, command);
     }
     service_.count_errors(out);
     return true;

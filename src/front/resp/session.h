@@ -51,6 +51,10 @@ private:
     world::Task<void> wait_for(Turn& turn);
     world::Task<bool> answer_all();
     void answer_protocol_error();
+    void greet();
+    bool take_in(base::ByteView received);
+    void limit_reply(base::Bytes& replies, std::size_t from, const Command& command);
+    void note_act(const Turn& turn);
     world::Task<bool> send();
     world::Task<void> push_notices();
     void begin_command();
@@ -76,6 +80,7 @@ private:
     service::Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.
+    bool is_greeted_ = false;
     bool idle_ = false;
     bool leaving_ = false;
 

@@ -39,8 +39,7 @@ void CommandWatch::begin(const Command& command, wire::RespArguments words) {
     if (batch_.empty()) {
         since_ = world_.pass_began();
         may_block_ = false;
-        const bool has_password = command.name == "auth" || command.name == "hello";
-        word_count_ = has_password ? 1 : words.size();
+        word_count_ = command.has_secrets ? 1 : words.size();
         words_.resize(std::max(words_.size(), std::min(word_count_, kWordsMax)));
         for (std::size_t i = 0; i < std::min(word_count_, kWordsMax); ++i) {
             words_[i].beginning = words[i].substr(0, kWordBytesMax);

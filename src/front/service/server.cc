@@ -1,5 +1,6 @@
 #include "service/server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "world/deadline.h"
@@ -46,22 +47,32 @@ Task<Result<void>> Server::start() {
     protocol_.counters.silence_max = options_.silence_max;
     accepting_.spawn("accept_clients", accept_all());
     if (options_.silence_max > time::Duration()) {
-        accepting_.spawn("watch_silence", watch_silence());
+        start_watching_silence();
     }
     co_return Result<void>();
 }
 
+void Server::start_watching_silence() {
+    if (!std::exchange(watches_silence_, true)) {
+        accepting_.spawn("watch_silence", watch_silence());
+    }
+}
+
 // Checks all sessions periodically: a timer for each read would slow every client.
 Task<void> Server::watch_silence() {
-    constexpr int kChecks = 4;
+    const auto or_never = [](time::Duration limit) {
+        return limit > time::Duration() ? limit : time::Duration::max();
+    };
+    const time::Duration of_all = or_never(options_.silence_max);
     for (;;) {
-        co_await world_.sleep_for(options_.silence_max / kChecks);
+        co_await world_.sleep_for(std::min<time::Duration>(of_all / 4, std::chrono::seconds(1)));
+        const time::MonoTime now = world_.mono_now();
         for (const auto& [id, served] : sessions_) {
             const std::uint64_t turns = served->session->turns();
-            const bool is_silent = served->session->waits_for_client() && turns == served->turns;
-            served->silent_checks = is_silent ? served->silent_checks + 1 : 0;
-            served->turns = turns;
-            if (served->silent_checks > kChecks) {
+            if (std::exchange(served->turns, turns) != turns ||
+                !served->session->waits_for_client()) {
+                served->heard = now;
+            } else if (now - served->heard >= std::min(of_all, or_never(served->silence_max))) {
                 ++protocol_.counters.connections_silent;
                 served->scope.cancel();
             }
@@ -96,8 +107,15 @@ Task<void> Server::refuse(std::unique_ptr<Stream> stream) {
 
 Task<void> Server::serve(std::unique_ptr<Stream> stream, std::uint64_t id) {
     Served served{.session = protocol_.begin(*stream, id),
-                  .scope = world::Scope(world_.scheduler())};
+                  .scope = world::Scope(world_.scheduler()),
+                  .heard = world_.pass_began()};
     served.session->cancel = [&served] { served.scope.cancel(); };
+    served.session->limit_silence = [this, &served](time::Duration most) {
+        served.silence_max = most;
+        if (most > time::Duration()) {
+            start_watching_silence();
+        }
+    };
     const Seat seat(*this, id, served);
     served.scope.spawn("client_session", served.session->run());
     co_await served.scope.join();
@@ -110,6 +128,7 @@ Task<Result<void>> Server::all_left() {
 
 Task<void> Server::stop() {
     accepting_.cancel();
+    watches_silence_ = true;  // So that no session starts it again.
     for (const auto& [id, served] : sessions_) {
         if (served->session->is_idle()) {
             served->scope.cancel();

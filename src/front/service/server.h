@@ -59,12 +59,14 @@ private:
     struct Served {
         std::unique_ptr<Session> session;
         world::Scope scope;
-        std::uint64_t turns = 0;  // The session's turns() at the last check.
-        int silent_checks = 0;    // Checks in a row that found it silent.
+        std::uint64_t turns = 0;       // The session's turns() at the last check.
+        time::MonoTime heard{};        // The last check that did not find it silent.
+        time::Duration silence_max{};  // The session's own limit; zero if it has none.
     };
     class Seat;
 
     world::Task<void> accept_all();
+    void start_watching_silence();
     world::Task<void> watch_silence();
     world::Task<void> serve(std::unique_ptr<world::Stream> stream, std::uint64_t id);
     world::Task<base::Result<void>> all_left();
@@ -77,6 +79,7 @@ private:
     std::uint16_t port_ = 0;
     std::map<std::uint64_t, Served*> sessions_;  // By the connection's id.
     std::uint64_t last_id_ = 0;
+    bool watches_silence_ = false;
     world::Scope connections_;
     world::Scope accepting_;
 };

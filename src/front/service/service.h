@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "service/cluster.h"
 #include "service/counters.h"
+#include "service/logins.h"
 #include "time/budget.h"
 #include "world/world.h"
 
@@ -28,6 +31,9 @@ public:
 
     [[nodiscard]] world::World& world() { return world_; }
     [[nodiscard]] Cluster& cluster() { return cluster_; }
+    [[nodiscard]] Users& users() { return users_; }
+    [[nodiscard]] Logins& logins() { return logins_; }
+    [[nodiscard]] AuditLog& audit() { return audit_; }
     [[nodiscard]] Counters& counters() { return counters_; }  // For RESP.
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
     [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
@@ -36,6 +42,13 @@ public:
     [[nodiscard]] std::optional<ProcessFacts> process() {
         return process_ ? process_() : std::nullopt;
     }
+
+    void write_access_metrics(metrics::MetricsText& text);
+
+    // The names by which HTTP clients without credentials may call this node, besides its addresses
+    // and localhost. Until they are set, any name will do.
+    void set_own_hosts(std::vector<std::string> names) { own_hosts_ = std::move(names); }
+    [[nodiscard]] const auto& own_hosts() const { return own_hosts_; }
 
     // Returns the budget of a request that begins now.
     [[nodiscard]] time::Budget budget() {
@@ -50,6 +63,10 @@ private:
     Counters counters_;
     HttpCounters http_counters_;
     AskProcess process_;
+    std::optional<std::vector<std::string>> own_hosts_;
+    AuditLog audit_{world_};
+    Users users_{world_, cluster_};
+    Logins logins_{world_, cluster_, users_, audit_};
 };
 
 }  // namespace distkv::service

@@ -31,6 +31,8 @@ public:
 
     // Set by the server. It ends run() wherever that waits.
     std::function<void()> cancel = [] {};
+    // Set by the server. Lowers its `silence_max` for this session; zero takes that back.
+    std::function<void(time::Duration)> limit_silence = [](time::Duration) {};
 
 protected:
     void begin_waiting() { waits_ = true; }

@@ -302,6 +302,18 @@ base::Result<Settings> settle(const std::vector<Said>& said, const std::string& 
     return settling.finish();
 }
 
+std::vector<std::string> own_hosts(const Settings& settings) {
+    std::vector<std::string> hosts = settings.listen_hosts;
+    for (const Listener& each : kListeners) {
+        for (const std::string& text : {settings.*each.listen, settings.*each.advertise}) {
+            if (const auto at = world::parse_endpoint(text)) {
+                hosts.push_back(at->host);
+            }
+        }
+    }
+    return hosts;
+}
+
 std::uint64_t feature_level_known(const Settings& settings) {
     const std::uint64_t max = settings.feature_level_max;
     if (max == model::kFeatureLevelMadeUp) {

@@ -36,7 +36,8 @@ struct Settings {
     std::string listen_peer = "127.0.0.1:7400";
     std::string listen_resp = "127.0.0.1:6379";
     std::string listen_http = "127.0.0.1:8009";
-    std::string listen_cluster;  // Empty: nowhere.
+    std::string listen_cluster;             // Empty: nowhere.
+    std::vector<std::string> listen_hosts;  // See own_hosts().
     // See advertised().
     std::string advertise_peer;
     std::string advertise_resp;
@@ -56,6 +57,8 @@ struct Settings {
     base::LogLevel log_level = base::LogLevel::kInfo;
     std::uint64_t connections = 10'000;  // Per listener for clients.
     std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
+    std::uint64_t reply_bytes = std::uint64_t{128} << 20;  // These two: service::ClientLimits.
+    std::uint64_t in_flight_bytes = std::uint64_t{1} << 30;
     ClientNetworks client_networks;
 
     bool operator==(const Settings&) const = default;
@@ -77,6 +80,9 @@ std::vector<std::string> names_of_settings();
 
 // Returns the endpoints that this node announces, once it listens and knows its ports.
 directory::Endpoints advertised(const Settings& settings, const Ports& ports);
+
+// Returns the names under which clients without credentials may call the HTTP port.
+std::vector<std::string> own_hosts(const Settings& settings);
 
 // Returns the feature level that the node claims to know (model/feature_level.h).
 std::uint64_t feature_level_known(const Settings& settings);

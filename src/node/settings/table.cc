@@ -52,6 +52,9 @@ bool is_place(std::string_view text) {
 bool is_address(std::string_view text) {
     return directory::is_endpoint(text) && world::parse_endpoint(text);
 }
+bool is_host(std::string_view text) {
+    return !text.contains(':') && is_address(std::string(text) + ":1");
+}
 bool is_listener(std::string_view text) {
     const auto at = world::parse_endpoint(text);
     return at && is_address(to_string(world::Endpoint{.host = at->host, .port = 1}));
@@ -79,7 +82,8 @@ constexpr auto kSettings = std::to_array<Setting>({
      Text{&S::rack, directory::is_label, "up to 64 printable ASCII characters"}},
     {"node.weight", When::kAfterRestart, Whole{&S::weight, 0, directory::kWeightMax}},
 
-    {"cluster.join", When::kAfterRestart, Addresses{&S::join}},
+    {"cluster.join", When::kAfterRestart,
+     Texts{&S::join, is_address, R"(["10.0.0.1:8009", "10.0.0.2:8009"])"}},
     {"cluster.secret_file", When::kNever, Text{&S::secret_file, is_nothing_or<is_path>, kFile}},
     {"cluster.name", When::kNever,
      Text{&S::cluster_name, is_nothing_or<directory::is_name>, kName}},
@@ -94,6 +98,8 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"listen.http", When::kAfterRestart, Text{&S::listen_http, is_listener, kListen}},
     {"listen.cluster", When::kAfterRestart,
      Text{&S::listen_cluster, is_nothing_or<is_listener>, kListen}},
+    {"listen.hosts", When::kAfterRestart,
+     Texts{&S::listen_hosts, is_host, R"(["db.example.com"])"}},
     {"advertise.peer", When::kAfterRestart,
      Text{&S::advertise_peer, is_nothing_or<is_address>, kAdvertise}},
     {"advertise.resp", When::kAfterRestart,
@@ -117,6 +123,10 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"limits.connections", When::kAtOnce,
      Whole{&S::connections, 1, limits::kStreamsPerListenerMax}},
     {"limits.idle_seconds", When::kAfterRestart, Whole{&S::idle_seconds, 0, kIdleSecondsMax}},
+    {"limits.reply", When::kAtOnce,
+     Size{&S::reply_bytes, 64 * kKiB, "smaller ones are never refused"}},
+    {"limits.in_flight", When::kAtOnce,
+     Size{&S::in_flight_bytes, 64 * kKiB, "smaller ones are never refused"}},
     {"client.networks", When::kAtOnce, Networks{&S::client_networks}},
 });
 
@@ -167,12 +177,12 @@ std::string RegionName::take(const Value& value, Settings& into) const {
     return "";
 }
 
-std::string Addresses::take(const Value& value, Settings& into) const {
+std::string Texts::take(const Value& value, Settings& into) const {
     const auto* list = std::get_if<std::vector<std::string>>(&value);
     if (list == nullptr || list->size() > directory::kNodesMax ||
-        !std::ranges::all_of(*list, is_address)) {
-        return "a list of up to " + std::to_string(directory::kNodesMax) +
-               R"( like ["10.0.0.1:8009", "10.0.0.2:8009"])";
+        !std::ranges::all_of(*list, fits)) {
+        return "a list of up to " + std::to_string(directory::kNodesMax) + " like " +
+               std::string(example);
     }
     into.*at = *list;
     return "";

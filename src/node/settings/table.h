@@ -28,8 +28,10 @@ struct RegionName {  // US-EAST is written us-east everywhere else.
     std::string Settings::* at;
     std::string take(const Value& value, Settings& into) const;
 };
-struct Addresses {
+struct Texts {
     std::vector<std::string> Settings::* at;
+    bool (*fits)(std::string_view);
+    std::string_view example;
     std::string take(const Value& value, Settings& into) const;
 };
 struct Networks {
@@ -66,7 +68,7 @@ enum class When : std::uint8_t {
 struct Setting {
     std::string_view name;  // "listen.resp"
     When when;
-    std::variant<Text, RegionName, Addresses, Networks, Flag, Level, Whole, Size> kind;
+    std::variant<Text, RegionName, Texts, Networks, Flag, Level, Whole, Size> kind;
 };
 
 // In the order of docs/examples/node.toml.

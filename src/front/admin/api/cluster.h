@@ -127,13 +127,17 @@ struct ClusterSummary {
     std::vector<base::NodeId> held_back_by;
     std::uint64_t revision = 0;
     std::uint64_t leaderless = 0;
+    std::uint64_t users = 0;
+    bool is_open = false;
     Fields fields() {
         return {{"id", id},
                 {"name", name},
                 {"feature_level", feature_level},
                 {"held_back_by", held_back_by, "The nodes that know no higher feature level."},
                 {"revision", revision},
-                {"leaderless", leaderless}};
+                {"leaderless", leaderless},
+                {"users", users},
+                {"open", is_open, "Whether clients need no credentials."}};
     }
 };
 

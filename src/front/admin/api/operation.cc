@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format.h"
+#include "http/caller.h"
 
 namespace distkv::admin {
 
@@ -15,15 +16,6 @@ using wire::Json;
 using world::Task;
 
 namespace {
-
-constexpr std::string_view kPermissionNames[] = {"monitor", "keyspace-admin", "cluster-admin",
-                                                 "node"};
-
-// Every admin request passes here before anything is done for it. There are no users yet, so every
-// caller has every permission.
-Result<void> authorize(Permission /*needed*/, Call& /*call*/) {
-    return {};
-}
 
 // The fields of a request, by where they travel.
 struct RequestParts {
@@ -67,13 +59,8 @@ Result<void> read_parameter(const Field& field, const std::string& text) {
 }  // namespace
 
 HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
-    const auto answer = [permission = endpoint.permission,
-                         respond = std::move(respond)](const HttpTurn& turn) -> Task<HttpReply> {
+    const auto answer = [respond = std::move(respond)](const HttpTurn& turn) -> Task<HttpReply> {
         Call call{turn};
-        const Result<void> allowed = authorize(permission, call);
-        if (!allowed) {
-            co_return call.refusal(allowed.error());
-        }
         Result<HttpReply> reply = co_await respond(call);
         co_return reply ? *std::move(reply) : call.refusal(reply.error());
     };
@@ -81,9 +68,18 @@ HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
             .path = std::string(endpoint.path),
             .what = std::string(endpoint.help),
             .answer = answer,
+            .permission = endpoint.permission,
             .body_bytes_max = endpoint.method == "GET" ? 0 : endpoint.body_bytes_max,
-            .json = std::string(endpoint.example),
-            .permission = kPermissionNames[std::to_underlying(endpoint.permission)]};
+            .json = std::string(endpoint.example)};
+}
+
+Result<void> Call::authorize(const Fields& request, std::optional<access::KeyUse> all_keys) {
+    const Json all = write_object(request);
+    const Json* const named = all.find("name") != nullptr ? all.find("name") : all.find("keyspace");
+    const std::string* const name = named == nullptr ? nullptr : named->text();
+    const Result<void> allowed = turn.caller->check_keyspace(
+        name == nullptr ? std::nullopt : std::optional<base::ByteView>(*name), all_keys);
+    return allowed ? allowed : fail(http::Problem::kForbidden, allowed.error().detail);
 }
 
 HttpReply Call::refusal(const base::Error& error) const {

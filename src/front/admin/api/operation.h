@@ -14,6 +14,7 @@
 #include <string_view>
 #include <utility>
 
+#include "access/rights.h"
 #include "admin/api/fields.h"
 #include "admin/http_call.h"
 #include "http/problem.h"
@@ -21,13 +22,7 @@
 
 namespace distkv::admin {
 
-// What a caller must be allowed to do.
-enum class Permission : std::uint8_t {
-    kMonitor,        // Read the state of the cluster, but no keys or values.
-    kKeyspaceAdmin,  // Manage the keyspace that the request names, and see its keys and values.
-    kClusterAdmin,   // Change nodes and regions, and fail over.
-    kNode,           // Speak as a node of the cluster.
-};
+using http::Permission;
 
 struct Endpoint {
     std::string_view method;
@@ -62,6 +57,10 @@ struct Call {
         problem = kind;
         return base::fail(base::Errc::kInvalid, std::move(detail));
     }
+    // Fails unless the caller may manage the keyspace in the request's field `name` or `keyspace`;
+    // without one, all keyspaces. See http::HttpCaller::check_keyspace().
+    base::Result<void> authorize(const Fields& request,
+                                 std::optional<access::KeyUse> all_keys = {});
     [[nodiscard]] http::HttpReply refusal(const base::Error& error) const;
 };
 
@@ -83,6 +82,9 @@ http::HttpRoute route(const Operation<Request, Answer>& operation, auto context,
     const auto respond = [=](Call& call) -> world::Task<base::Result<http::HttpReply>> {
         Request request = blank;
         CO_TRY(read_request(operation, call.turn, request.fields()));
+        if (operation.permission == Permission::kKeyspaceAdmin) {
+            CO_TRY(call.authorize(request.fields()));
+        }
         const Answer answer = CO_TRY(co_await handle(context, request, call));
         co_return http::http_json(to_json(answer).line() + "\n");
     };

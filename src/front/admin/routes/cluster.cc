@@ -6,6 +6,7 @@
 #include "admin/status/cluster_info.h"
 #include "base/format.h"
 #include "directory/branch.h"
+#include "http/caller.h"
 #include "world/scope.h"
 
 namespace distkv::admin {
@@ -19,7 +20,10 @@ namespace {
 
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
-    co_return cluster_info(parts.state(), parts.probes);
+    ClusterInfo info = cluster_info(parts.state(), parts.probes);
+    info.cluster.users = parts.service.users().all().size();
+    info.cluster.is_open = parts.service.users().is_open();
+    co_return info;
 }
 
 Task<Result<RebalancePlan>> show_rebalancing(const Parts& parts, NoFields /*request*/, Call& call) {
@@ -81,28 +85,30 @@ std::uint64_t requests_in(const metrics::Histogram& times) {
 }
 
 // Leaves `traffic` as it is unless the node answers in time.
-Task<void> ask_for_traffic(world::World& world, std::string at, NodeTraffic& traffic) {
+Task<void> ask_for_traffic(world::World& world, HttpQuestion question, NodeTraffic& traffic) {
     constexpr time::Duration kTimeout = std::chrono::milliseconds(500);
-    const auto said =
-        co_await http_call(world, question_for(kTraffic, {.here = true}, std::move(at)),
-                           time::Budget::starting(world.mono_now(), kTimeout));
+    const auto said = co_await http_call(world, std::move(question),
+                                         time::Budget::starting(world.mono_now(), kTimeout));
     if (const auto its = answer_in(kTraffic, said.value_or(HttpCallResult()));
         its && its->nodes.size() == 1) {
         traffic = its->nodes.front();
     }
 }
 
-Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& /*call*/) {
+Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& call) {
     const service::Counters& resp = parts.service.counters();
     const service::Counters& http = parts.service.http_counters();
     std::map<base::NodeId, NodeTraffic> nodes;
     nodes[parts.world.node()] = {.reads = requests_in(resp.reads) + requests_in(http.reads),
                                  .writes = requests_in(resp.writes) + requests_in(http.writes)};
+    const std::string token = parts.service.logins().token_for(call.turn.caller->login());
     world::Scope asking(parts.world.scheduler());
     for (const auto& [node, member] : parts.state().contents().members) {
         const std::string& at = member.info.endpoints.http;
         if (!request.here && !member.is_removed() && !nodes.contains(node) && !at.empty()) {
-            asking.spawn("ask", ask_for_traffic(parts.world, at, nodes[node]));
+            HttpQuestion question = question_for(kTraffic, {.here = true}, at);
+            question.fields.push_back({"Authorization", "Bearer " + token});
+            asking.spawn("ask", ask_for_traffic(parts.world, std::move(question), nodes[node]));
         }
     }
     co_await asking.join();

@@ -5,6 +5,7 @@
 
 #include "admin/routes/handlers.h"
 #include "base/format.h"
+#include "http/caller.h"
 #include "orphans/resolve.h"
 #include "wire/base64.h"
 #include "wire/json_string.h"
@@ -77,14 +78,16 @@ Task<Result<std::vector<orphans::List>>> lists_of(const Parts& parts,
     co_return lists;
 }
 
-Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& request,
-                                      Call& /*call*/) {
+Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& request, Call& call) {
     const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
     OrphanList shown;
     for (const orphans::List& list : lists) {
         std::vector<orphans::Listed> all = CO_TRY(co_await list.read());
         for (orphans::Listed& one : all) {
-            if (request.id && *request.id != one.id()) {
+            const directory::Keyspace* const its = parts.state().find(one.keyspace);
+            const bool is_hidden = one.has_key() && !call.turn.caller->may_see(
+                                                        its == nullptr ? "" : its->name, one.key);
+            if (is_hidden || (request.id && *request.id != one.id())) {
                 continue;
             }
             if (request.id) {
@@ -123,6 +126,8 @@ Result<orphans::Order> order_for(const ResolveOrphans& request) {
 Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveOrphans& request,
                                               Call& call) {
     constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
+    // It writes whatever keys were lost.
+    CO_TRY(call.authorize(ResolveOrphans(request).fields(), access::KeyUse::kReadWrite));
     orphans::Order order = CO_TRY(order_for(request));
     order.until = parts.world.mono_now() + kResolveFor;
     const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));

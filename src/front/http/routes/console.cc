@@ -54,7 +54,8 @@ HttpRoute page_files_route() {
             .what = "Returns a file of the console.",
             .answer = [](const HttpTurn& turn) -> world::Task<HttpReply> {
                 co_return page_file(turn.target.segments[1]);
-            }};
+            },
+            .permission = Permission::kAnyone};
 }
 
 }  // namespace distkv::http

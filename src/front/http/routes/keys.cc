@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "commands/plan.h"
+#include "http/caller.h"
 #include "http/context.h"
 #include "http/problem.h"
 #include "http/routes/past.h"
@@ -48,7 +49,7 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
     if (!from) {
         co_return http_problem(from.error(), false);
     }
-    auto context = http_context(service, turn, turn.target.segments.at(kNameSegment));
+    auto context = http_context(service, turn, turn.target.segments.at(kNameSegment), {"scan"});
     if (!context) {
         co_return context.error();
     }
@@ -58,7 +59,10 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
     const model::Context asked = *context;  // A page need not be as recent as the one before.
     const std::size_t wanted = from->keys_max;
     Json::Array keys;
-    do {  // A page from the cluster may be empty without being the last.
+    // A page from the cluster may be empty without being the last, or have only hidden keys.
+    const time::MonoTime due =
+        turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
+    do {
         from->keys_max = wanted - keys.size();
         const auto page = co_await service.cluster().scan(asked, *from);
         if (!page) {
@@ -66,13 +70,16 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
         }
         note_seen(*context, page->at);
         for (const service::ScannedKey& each : page->keys) {
+            if (!turn.caller->may_see(context->keyspace_name, each.key)) {
+                continue;
+            }
             Json::Object key;
             add_bytes(key, "key", each.key);
             key.emplace_back("type", commands::type_name(each.type));
             keys.emplace_back(std::move(key));
         }
         from->cursor = page->next;
-    } while (from->cursor != 0 && keys.size() < wanted);
+    } while (from->cursor != 0 && keys.size() < wanted && service.world().mono_now() < due);
     HttpReply reply = http_json(
         Json(
             Json::Object{{"keys", std::move(keys)},
@@ -92,6 +99,7 @@ HttpRoute keys_route(service::Service& service) {
                 "Lists the keys of a keyspace in pages of about 100, or ?limit=; ?after= takes the "
                 "previous page's `next`.",
             .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
+            .permission = Permission::kUser,
             .query = {{"after", "0"}, {"limit", "100"}}};
 }
 

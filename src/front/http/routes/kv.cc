@@ -70,7 +70,11 @@ OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
             Problem::kTargetTooLong,
             "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes"));
     }
-    auto context = http_context(service, turn, turn.target.segments[2]);
+    const base::ByteView keyspace = turn.target.segments[2];
+    auto context =
+        turn.request.method == "PUT"      ? http_context(service, turn, keyspace, {"set", key, ""})
+        : turn.request.method == "DELETE" ? http_context(service, turn, keyspace, {"del", key})
+                                          : http_context(service, turn, keyspace, {"get", key});
     if (!context) {
         return std::unexpected(context.error());
     }
@@ -305,12 +309,14 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
                  "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
          .answer = by(get),
+         .permission = Permission::kUser,
          .measured = service::Measured::kRead,
          .query = {{"level", "eventual"}, {"as_of", "-1s"}, {"history", "true"}, {"limit", "10"}}},
         {.method = "PUT",
          .path = Bytes(kPath),
          .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
          .answer = by(put),
+         .permission = Permission::kUser,
          .refuse = refuse,
          .body_bytes_max = base::limits::kValueBytesMax,
          .measured = service::Measured::kWrite,
@@ -319,6 +325,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .path = Bytes(kPath),
          .what = "Deletes a key.",
          .answer = by(remove),
+         .permission = Permission::kUser,
          .measured = service::Measured::kWrite,
          .query = {{"write_level", "quorum"}}}};
 }

@@ -54,6 +54,7 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
         [&service, add = std::move(node.add_metrics)](const HttpTurn&) -> Task<HttpReply> {
         metrics::MetricsText text;
         service::write_metrics(service.counters(), service.http_counters(), text);
+        service.write_access_metrics(text);
         if (add) {
             co_await add(text);
         }
@@ -63,15 +64,18 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
     return {{.method = "GET",
              .path = "/health",
              .what = "Reports whether this node is ready, or what it waits for (503).",
-             .answer = health},
+             .answer = health,
+             .permission = Permission::kAnyone},
             {.method = "GET",
              .path = "/metrics",
              .what = "Returns this node's metrics for Prometheus.",
-             .answer = metrics_page},
+             .answer = metrics_page,
+             .permission = Permission::kMonitor},
             {.method = "GET",
              .path = Bytes(kProblemPath) + "{kind}",
              .what = "Explains a kind of error.",
-             .answer = [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); }}};
+             .answer = [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); },
+             .permission = Permission::kAnyone}};
 }
 
 }  // namespace distkv::http

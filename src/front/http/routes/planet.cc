@@ -134,8 +134,9 @@ public:
     [[nodiscard]] Task<HttpReply> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const auto asked = parse_write(turn.request.body);
-        auto context = asked ? http_context(service_, turn, service::kDefaultKeyspace)
-                             : std::unexpected(http_problem(asked.error(), true));
+        auto context =
+            asked ? http_context(service_, turn, service::kDefaultKeyspace, {"set", asked->key, ""})
+                  : std::unexpected(http_problem(asked.error(), true));
         if (!context) {
             co_return context.error();
         }
@@ -166,7 +167,7 @@ public:
     [[nodiscard]] Task<HttpReply> read(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
-        auto context = http_context(service_, turn, service::kDefaultKeyspace);
+        auto context = http_context(service_, turn, service::kDefaultKeyspace, {"get", key});
         if (!context) {
             co_return context.error();
         }
@@ -237,6 +238,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .path = "/write",
              .what = "Writes a key, and reports which regions have it.",
              .answer = by(&Planet::write),
+             .permission = Permission::kUser,
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
              .json = R"({"key":"user:123","value":"data"})"},
@@ -245,12 +247,14 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .what = "Returns a value and a bound on its staleness; ?level= overrides the "
                      "keyspace's consistency level.",
              .answer = by(&Planet::read),
+             .permission = Permission::kUser,
              .measured = service::Measured::kRead,
              .query = {{"level", "strong"}}},
             {.method = "GET",
              .path = "/stats",
              .what = "Lists the regions with their health and key counts.",
-             .answer = by(&Planet::stats)}};
+             .answer = by(&Planet::stats),
+             .permission = Permission::kMonitor}};
 }
 
 }  // namespace distkv::http

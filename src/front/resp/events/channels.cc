@@ -18,23 +18,31 @@ namespace {
 
 constexpr std::size_t kAudiencesBytesMax = 4096;
 
+// A notification tells of a key, so it goes only to those who may see that key.
+struct About {
+    ByteView keyspace;
+    ByteView key;
+};
+
 // The push is encoded once; versions differ only in its first byte.
 void push_to(const std::map<std::uint64_t, Connection*>& clients,
-             std::initializer_list<ByteView> words) {
+             std::initializer_list<ByteView> words, const std::optional<About>& about) {
     Bytes push;
     wire::RespWriter out(push);
     out.array(words.size());
     std::ranges::for_each(words, [&out](ByteView word) { out.bulk(word); });
     for (const auto& [id, client] : clients) {
         push[0] = client->version == wire::RespVersion::k3 ? '>' : '*';
-        client->push(push);
+        if (!about || client->may_see(about->keyspace, about->key)) {
+            client->push(push);
+        }
     }
 }
 
 void deliver(const Channels::Subscribers& subscribers, ByteView word, ByteView channel,
-             ByteView message) {
+             ByteView message, const std::optional<About>& about = {}) {
     if (const auto found = subscribers.find(channel); found != subscribers.end()) {
-        push_to(found->second, {word, channel, message});
+        push_to(found->second, {word, channel, message}, about);
     }
 }
 
@@ -47,13 +55,13 @@ KeyspaceId Channels::space_of(const Keyspace& keyspace) {
 world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
     const KeyspaceId space = space_of(keyspace);
     if (space != KeyspaceId{}) {
-        heard_[space] = {space, keyspace.name};
+        heard_[space] = {space, keyspace.name, keyspace.name};
         return feeds_.begun({space}, budget);
     }
     std::vector<KeyspaceId> databases;
     for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
         if (const auto database = cluster_.find_keyspace(service::database_name(number))) {
-            heard_[database->id] = {space, std::to_string(number)};
+            heard_[database->id] = {space, std::to_string(number), database->name};
             databases.push_back(database->id);
         }
     }
@@ -63,6 +71,7 @@ world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time
 void Channels::subscribe(Connection& client, Kind kind, ByteView name) {
     if (client.subscribed.empty()) {
         client.subscribed.space = space_of(*client.keyspace);
+        client.subscribed.keyspace = client.keyspace->name;
     }
     if (client.subscribed.names[kind].emplace(name).second) {
         client.subscribed.bytes += Subscriptions::kBytesOfEach + name.size();
@@ -155,11 +164,12 @@ bool Channels::wants(KeyspaceId keyspace) const {
 void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
     const Heard& from = heard_.at(keyspace);
     const Space& space = spaces_[from.space];
-    const auto publish = [&space](ByteView channel, ByteView message) {
-        deliver(space[Kind::kChannel], "message", channel, message);
+    std::optional<About> about;
+    const auto publish = [&](ByteView channel, ByteView message) {
+        deliver(space[Kind::kChannel], "message", channel, message, about);
         for (const auto& [pattern, clients] : space[Kind::kPattern]) {
             if (matches(pattern, channel)) {
-                push_to(clients, {"pmessage", pattern, channel, message});
+                push_to(clients, {"pmessage", pattern, channel, message}, about);
             }
         }
     };
@@ -168,6 +178,7 @@ void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
     } else if (event.kind == model::Event::Kind::kPublished) {
         publish(event.name, event.text);
     } else {
+        about = {from.name, event.name};
         const ByteView wanted = cluster_.settings().text_of(model::kNotifiedSetting);
         if (wanted.contains('K')) {
             publish("__keyspace@" + from.label + "__:" + event.name, event.text);

@@ -48,6 +48,7 @@ private:
     struct Heard {
         model::KeyspaceId space;
         std::string label;  // In the channels of notifications: "0", or the keyspace's name.
+        std::string name;
     };
     using Space = std::array<Subscribers, Subscriptions::kKinds>;
 

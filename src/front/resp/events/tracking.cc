@@ -23,6 +23,7 @@ constexpr std::size_t kBytesOfReader = 128;
 Tracking::Watch& Tracking::join(const Connection& client) {
     Watch& watch = watches_[client.keyspace->id];
     if (watch.clients.insert(client.id).second) {
+        watch.keyspace = client.keyspace->name;
         feeds_.listen(client.keyspace->id);
         if (client.tracked->broadcasts) {
             watch.broadcast.insert(client.id);
@@ -125,9 +126,10 @@ void Tracking::hear(KeyspaceId keyspace, const model::Event& event) {
         forget(watch, found, event.text);
     }
     for (const std::uint64_t id : watch.broadcast) {
-        const auto& prefixes = clients_.at(id)->tracked->prefixes;
-        if (std::ranges::any_of(prefixes,
-                                [&](ByteView each) { return event.name.starts_with(each); })) {
+        const Connection& client = *clients_.at(id);
+        if (std::ranges::any_of(client.tracked->prefixes,
+                                [&](ByteView each) { return event.name.starts_with(each); }) &&
+            client.may_see(watch.keyspace, event.name)) {
             invalidate(id, event.name, event.text);
         }
     }

@@ -45,6 +45,7 @@ private:
     // Clients that have stopped stay among the readers until the key changes.
     using Readers = std::map<base::Bytes, std::set<std::uint64_t>, std::less<>>;
     struct Watch {
+        std::string keyspace;
         std::set<std::uint64_t> clients;
         std::set<std::uint64_t> broadcast;
         Readers readers;

@@ -25,10 +25,13 @@ std::string flags_of(RespService& service, const Connection& client) {
     return flags.empty() ? "N" : flags;
 }
 
+std::string user_of(const Connection& client) {
+    return client.login ? client.login.user().name : std::string(access::kDefaultUser);
+}
+
 std::string line_of(RespService& service, RespSession& session, distkv::time::MonoTime now) {
     const Connection& client = session.client();
-    const std::string keyspace(client.keyspace ? ByteView(client.keyspace->name)
-                                               : service::kDefaultKeyspace);
+    const std::string keyspace(client.keyspace_name());
     const auto database = service::database_named(keyspace);
     const Command* const last = session.watch().last();
     const auto count = [&client](Subscriptions::Kind kind) {
@@ -44,7 +47,8 @@ std::string line_of(RespService& service, RespSession& session, distkv::time::Mo
            (client.transaction ? std::to_string(client.transaction->queue.size()) : "-1") +
            " watch=" + std::to_string(client.watched.size()) +
            " cmd=" + std::string(last == nullptr ? "NULL" : last->name) +
-           " user=default resp=" + std::to_string(static_cast<int>(client.version)) +
+           " user=" + user_of(client) +
+           " resp=" + std::to_string(static_cast<int>(client.version)) +
            " lib-name=" + client.library + " lib-ver=" + client.library_version + "\n";
 }
 
@@ -53,6 +57,7 @@ struct Filter {
     std::set<std::uint64_t> ids;
     std::optional<ByteView> address;
     std::optional<std::string> type;
+    std::optional<ByteView> user;
     bool skips_caller = false;
 
     [[nodiscard]] std::vector<RespSession*> sessions(const Turn& turn) const {
@@ -61,6 +66,7 @@ struct Filter {
             if ((ids.empty() || ids.contains(id)) &&
                 (!address || *address == session->client().peer) &&
                 (!type || *type == (session->client().subscribed.empty() ? "normal" : "pubsub")) &&
+                (!user || *user == user_of(session->client())) &&
                 (!skips_caller || id != turn.client.id)) {
                 found.push_back(session);
             }
@@ -110,10 +116,10 @@ Result<void> add_condition(ByteView name, ByteView value, Filter& filter) {
         filter.skips_caller = says(value, "YES");
     } else if (says(name, "LADDR")) {
         return refuse("ERR LADDR is not supported; use ADDR or ID");
-    } else if (!says(name, "USER")) {
+    } else if (says(name, "USER")) {
+        filter.user = value;
+    } else {
         return refuse(kSyntaxError);
-    } else if (value != "default") {
-        return refuse("ERR No such user " + quoted(value));
     }
     return {};
 }
@@ -159,6 +165,10 @@ void client_kill(Turn& turn) {
     const auto filter = filter_of_kill(turn.words.subspan(2));
     if (!filter) {
         turn.out.error(filter.error().detail);
+        return;
+    }
+    if (filter->user && turn.service.users().find(*filter->user) == nullptr) {
+        turn.out.error("ERR No such user " + quoted(*filter->user));
         return;
     }
     const std::vector<RespSession*> sessions = filter->sessions(turn);

@@ -29,26 +29,13 @@ std::vector<ByteView> flag_names(const Command& command) {
 }
 
 std::vector<std::string> category_names(const Command& command) {
+    const access::Categories its = commands::categories_of(commands::facts_of(command));
     std::vector<std::string> names;
-    if ((command.flags & flag::kWrite) != 0) {
-        names.emplace_back("@write");
+    for (const ByteView name : access::kCategoryNames) {
+        if ((its & access::category(name)) != 0) {
+            names.push_back("@" + std::string(name));
+        }
     }
-    if ((command.flags & flag::kReadonly) != 0) {
-        names.emplace_back("@read");
-    }
-    if ((command.flags & flag::kAdmin) != 0) {
-        names.insert(names.end(), {"@admin", "@dangerous"});
-    }
-    if ((command.flags & flag::kBlocking) != 0) {
-        names.emplace_back("@blocking");
-    }
-    if (const ByteView group = command.group; group != "server" && group != "cluster") {
-        names.push_back(group == "generic"        ? "@keyspace"
-                        : group == "sorted-set"   ? "@sortedset"
-                        : group == "transactions" ? "@transaction"
-                                                  : "@" + std::string(group));
-    }
-    names.emplace_back((command.flags & flag::kFast) != 0 ? "@fast" : "@slow");
     return names;
 }
 

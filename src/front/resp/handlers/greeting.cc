@@ -5,6 +5,7 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
+#include "resp/rights.h"
 #include "resp/words.h"
 #include "service/database.h"
 
@@ -19,13 +20,25 @@ constexpr ByteView kNoUsers =
     "ERR AUTH <password> called without any password configured for the default user. Are you "
     "sure your configuration is correct?";
 
-// There are no passwords yet. As in Redis, the user "default" may then give any password, so that
-// programs that are configured with one can connect.
-base::Result<void> check_user(ByteView user) {
-    if (user != "default") {
-        return refuse("WRONGPASS invalid username-password pair or user is disabled.");
+constexpr ByteView kHelloNeedsLogin =
+    "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
+    "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP "
+    "protocol version at the same time";
+
+using Credentials = service::Logins::Credentials;
+
+// Returns true if it has replied with an error. The client then stays who it was.
+Task<bool> fails_to_log_in(Turn& turn, Credentials given) {
+    auto login = co_await turn.service.logins().by_password(std::move(given), turn.client.peer,
+                                                            turn.service.budget());
+    if (!login) {
+        turn.out.error(login.error().code == base::Errc::kNotFound
+                           ? "WRONGPASS " + login.error().detail
+                           : error_text(login.error(), false));
+        co_return true;
     }
-    return {};
+    log_in(turn.service, turn.client, *std::move(login));
+    co_return false;
 }
 
 // A name appears in lists with one line per connection, so it must be one printable word.
@@ -49,6 +62,7 @@ base::Result<void> check_name(ByteView name, ByteView what) {
 struct Hello {
     RespVersion version;
     std::optional<ByteView> name;
+    std::optional<Credentials> credentials = {};
 };
 
 base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
@@ -65,7 +79,7 @@ base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
     }
     for (std::size_t i = 2; i < words.size();) {
         if (says(words[i], "AUTH") && i + 2 < words.size()) {
-            TRY(check_user(words[i + 1]));
+            hello.credentials = {std::string(words[i + 1]), std::string(words[i + 2])};
             i += 3;
             continue;
         }
@@ -121,11 +135,19 @@ void echo(Turn& turn) {
     turn.out.bulk(turn.words[1]);
 }
 
-void hello(Turn& turn) {
+Task<void> hello(Turn& turn) {
     const auto hello = hello_in(turn.words, turn.client.version);
     if (!hello) {
         turn.out.error(hello.error().detail);
-        return;
+        co_return;
+    }
+    if (hello->credentials && co_await fails_to_log_in(turn, *hello->credentials)) {
+        co_return;
+    }
+    if (const auto known = recognise(turn.service, turn.client); !known) {
+        turn.out.error(known.error().detail.starts_with("NOAUTH") ? kHelloNeedsLogin
+                                                                  : known.error().detail);
+        co_return;
     }
     turn.client.version = hello->version;
     turn.out.set_version(hello->version);
@@ -154,14 +176,14 @@ void hello(Turn& turn) {
     turn.out.array(0);
 }
 
-void auth(Turn& turn) {
-    if (turn.words.size() == 2) {
-        turn.out.error(kNoUsers);
-    } else if (turn.words.size() > 3) {
+Task<void> auth(Turn& turn) {
+    const ByteView user = turn.words.size() == 2 ? access::kDefaultUser : turn.words[1];
+    Credentials given{std::string(user), std::string(turn.words.back())};
+    if (turn.words.size() > 3) {
         turn.out.error(kSyntaxError);
-    } else if (const auto fine = check_user(turn.words[1]); !fine) {
-        turn.out.error(fine.error().detail);
-    } else {
+    } else if (turn.words.size() == 2 && turn.service.users().is_open()) {
+        turn.out.error(kNoUsers);
+    } else if (!co_await fails_to_log_in(turn, std::move(given))) {
         turn.out.simple("OK");
     }
 }
@@ -175,6 +197,12 @@ void select(Turn& turn) {
         }
         name = service::database_name(static_cast<std::uint64_t>(*number));
     }
+    if (std::ranges::none_of(turn.client.login.user().rights,
+                             [&name](const access::Grant& each) { return each.covers(name); })) {
+        turn.out.error(
+            deny(turn.service, turn.client, {commands::Denial::Reason::kKeyspace, name}));
+        return;
+    }
     auto found = turn.service.cluster().find_keyspace(name);
     if (!found) {
         turn.out.error(error_text(found.error(), false));
@@ -187,6 +215,7 @@ void select(Turn& turn) {
     }
     turn.client.selected.insert(found->id);
     turn.client.keyspace = *std::move(found);
+    renew_permit(turn.client);
     turn.out.simple("OK");
 }
 
@@ -199,6 +228,7 @@ void reset(Turn& turn) {
     turn.service.channels().unsubscribe_all(turn.client);
     turn.service.tracking().stop(turn.client);
     turn.client.forget();
+    start_afresh(turn.service, turn.client);
     turn.out.set_version(turn.client.version);
     turn.out.simple("RESET");
 }

@@ -59,8 +59,8 @@ void function_stats(Turn& turn);
 // greeting.cc
 void ping(Turn& turn);
 void echo(Turn& turn);
-void hello(Turn& turn);
-void auth(Turn& turn);
+Task<void> hello(Turn& turn);
+Task<void> auth(Turn& turn);
 void select(Turn& turn);
 void quit(Turn& turn);
 void reset(Turn& turn);
@@ -71,6 +71,17 @@ void client_setname(Turn& turn);
 void client_setinfo(Turn& turn);
 void client_maint_notifications(Turn& turn);
 void client_on_or_off(Turn& turn);
+
+// acl.cc
+Task<void> acl_setuser(Turn& turn);
+Task<void> acl_deluser(Turn& turn);
+void acl_getuser(Turn& turn);
+void acl_list(Turn& turn);
+void acl_whoami(Turn& turn);
+void acl_cat(Turn& turn);
+void acl_dryrun(Turn& turn);
+void acl_genpass(Turn& turn);
+void acl_log(Turn& turn);
 
 // channel_commands.cc
 Task<void> subscribe(Turn& turn);

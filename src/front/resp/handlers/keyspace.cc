@@ -38,6 +38,12 @@ bool fits(const commands::ScanOptions& scan, const service::ScannedKey& key) {
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
 
+void hide_keys(const Connection& client, service::ScanPage& page) {
+    std::erase_if(page.keys, [&client](const service::ScannedKey& each) {
+        return !client.may_see(client.keyspace_name(), each.key);
+    });
+}
+
 // The client's session continues from that stamp.
 void note_seen(Turn& turn, time::Hlc at) {
     turn.client.seen = std::max(turn.client.seen, at);
@@ -104,10 +110,11 @@ Task<void> scan(Turn& turn) {
     if (said_error(turn, context)) {
         co_return;
     }
-    const auto page = co_await turn.service.cluster().scan(*context, scan->from);
+    auto page = co_await turn.service.cluster().scan(*context, scan->from);
     if (said_error(turn, page)) {
         co_return;
     }
+    hide_keys(turn.client, *page);
     note_seen(turn, page->at);
     turn.out.array(2);
     turn.out.bulk(std::to_string(page->next));
@@ -129,7 +136,8 @@ Task<void> keys(Turn& turn) {
     std::vector<Bytes> found;
     std::size_t bytes = 0;
     const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
-        if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key)) {
+        if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key) &&
+            turn.client.may_see(turn.client.keyspace_name(), key)) {
             bytes += key.size() + sizeof(Bytes);
             found.push_back(std::move(key));
         }
@@ -171,10 +179,11 @@ Task<void> randomkey(Turn& turn) {
         co_return;
     }
     const service::ScanFrom from{.keys_max = 16, .is_anywhere = true};
-    const auto page = co_await turn.service.cluster().scan(*context, from);
+    auto page = co_await turn.service.cluster().scan(*context, from);
     if (said_error(turn, page)) {
         co_return;
     }
+    hide_keys(turn.client, *page);
     note_seen(turn, page->at);
     if (page->keys.empty()) {
         turn.out.null();

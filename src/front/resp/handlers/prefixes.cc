@@ -6,9 +6,9 @@
 #include "base/format.h"
 #include "model/session_token.h"
 #include "resp/answer.h"
-#include "resp/command_table.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
+#include "resp/rights.h"
 #include "resp/words.h"
 #include "time/moment_text.h"
 
@@ -25,7 +25,7 @@ struct Inner {
 };
 
 Result<Inner> plan_inner(const Turn& outer, wire::RespArguments words, bool only_reads) {
-    const Command& command = *TRY(admit(outer.client, words));
+    const Command& command = *TRY(admit(outer.service, outer.client, words));
     if (!is_planned(command) || (only_reads && (command.flags & flag::kReadonly) == 0)) {
         return refuse(fmt::format("ERR {} needs a command that {}, not '{}'",
                                   commands::upper_case(outer.command.name),

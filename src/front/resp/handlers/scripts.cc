@@ -52,7 +52,9 @@ Result<void> plan_script(const Turn& turn, const lua::Script& script,
         return refuse("ERR Can not execute a script with write flag using *_ro command.");
     }
     plan.ops.push_back(commands::call_of(script, flags, turn.client.version));
-    std::get<model::Call>(plan.ops.back().action).audiences = audiences_for(turn, script);
+    auto& call = std::get<model::Call>(plan.ops.back().action);
+    call.audiences = audiences_for(turn, script);
+    call.rights = turn.client.permit.for_scripts();
     plan.say = commands::say::encoded;
     return {};
 }

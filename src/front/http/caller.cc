@@ -1,0 +1,192 @@
+#include "http/caller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "commands/words.h"
+#include "http/problem.h"
+#include "wire/base64.h"
+#include "wire/http.h"
+
+namespace distkv::http {
+
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using commands::Denial;
+using service::AuditEntry;
+using world::Task;
+
+namespace {
+
+// Returns what stands for the permission in a user's rules; empty if any user will do.
+ByteView command_for(Permission permission) {
+    return permission == Permission::kMonitor         ? access::kMonitor
+           : permission == Permission::kKeyspaceAdmin ? access::kKeyspaceAdmin
+           : permission == Permission::kClusterAdmin  ? access::kClusterAdmin
+                                                      : "";
+}
+
+// A page's script gets no Basic challenge, so that the browser opens no dialog of its own.
+HttpReply ask_for_credentials(const wire::HttpRequest& head, ByteView why) {
+    HttpReply reply = http_problem(Problem::kNotLoggedIn, why);
+    if (!wire::find_field(head.fields, "X-Requested-With")) {
+        reply.fields.push_back({"WWW-Authenticate", R"(Basic realm="DistKV", charset="UTF-8")"});
+    }
+    reply.fields.push_back({"WWW-Authenticate", R"(Bearer realm="DistKV")"});
+    return reply;
+}
+
+}  // namespace
+
+ByteView name_of(Permission permission) {
+    constexpr ByteView kNames[] = {"anyone",         "user",          "monitor",
+                                   "keyspace-admin", "cluster-admin", "node"};
+    return kNames[std::to_underlying(permission)];
+}
+
+// A site can make its own name resolve to this node, and the browser then takes our answers for
+// that site's. Only Host gives it away. No site owns an address, or the name localhost.
+bool HttpCaller::is_own_host(const wire::HttpRequest& head) const {
+    const ByteView said = wire::find_field(head.fields, "Host").value_or("");
+    const std::string host = commands::lower_case(said.substr(0, said.find(':')));
+    return !service_.own_hosts() || host.starts_with('[') ||
+           host.find_first_not_of("0123456789.") == ByteView::npos || host == "localhost" ||
+           std::ranges::any_of(*service_.own_hosts(),
+                               [&host](ByteView own) { return wire::same_name(own, host); });
+}
+
+Task<Result<void>> HttpCaller::identify(ByteView authorization) {
+    service::Logins& logins = service_.logins();
+    const ByteView scheme = authorization.substr(0, authorization.find(' '));
+    ByteView rest = authorization.substr(scheme.size());
+    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    login_ = {};
+    authorization_ = authorization;
+    has_token_ = wire::same_name(scheme, "Bearer");
+    if (authorization.empty()) {
+        login_ = CO_TRY(logins.by_connection(stream_.certified_name(), peer_));
+    } else if (has_token_) {
+        login_ = CO_TRY(logins.by_token(rest, peer_));
+    } else {
+        const std::string pair = wire::from_base64(rest).value_or("");
+        const std::size_t colon = pair.find(':');
+        if (!wire::same_name(scheme, "Basic") || colon == std::string::npos) {
+            co_return base::fail(Errc::kNotFound,
+                                 "Authorization must be Basic, with the base64 of user:password, "
+                                 "or Bearer, with a token from POST /v1/login");
+        }
+        service::Logins::Credentials given{
+            colon == 0 ? std::string(access::kDefaultUser) : pair.substr(0, colon),
+            pair.substr(colon + 1)};
+        login_ = CO_TRY(co_await logins.by_password(std::move(given), peer_, service_.budget()));
+    }
+    co_return Result<void>();
+}
+
+Task<std::optional<HttpReply>> HttpCaller::admit(const wire::HttpRequest& head,
+                                                 const HttpRoute& route) {
+    if (route.permission == Permission::kAnyone) {
+        co_return std::nullopt;
+    }
+    if (route.permission != Permission::kNode) {
+        const ByteView authorization = wire::find_field(head.fields, "Authorization").value_or("");
+        service_.users().follow();
+        // A token is checked each time, because it expires.
+        if (!login_ || !login_.is_valid() || has_token_ || authorization != authorization_) {
+            if (const Result<void> known = co_await identify(authorization); !known) {
+                co_return known.error().code == Errc::kNotFound
+                    ? ask_for_credentials(head, known.error().detail)
+                    : http_problem(known.error(), false);
+            }
+        }
+    }
+    const bool needs_no_secret = route.permission == Permission::kNode
+                                     ? service_.users().is_open()
+                                     : login_.proof() == service::Account::kNoPassword;
+    if (needs_no_secret && !is_own_host(head)) {
+        service_.audit().note({AuditEntry::kRefusal, {}, peer_, "host", {}});
+        co_return http_problem(Problem::kForeignHost,
+                               "use an address or localhost, or add the name to listen.hosts");
+    }
+    const ByteView needed = command_for(route.permission);
+    if (!needed.empty() && std::ranges::none_of(login_.user().rights, [needed](const auto& grant) {
+            return grant.allows_command(needed, access::kAdminCategories);
+        })) {
+        co_return deny({Denial::Reason::kCommand, std::string(needed)});
+    }
+    co_return std::nullopt;
+}
+
+std::string HttpCaller::note_denial(const Denial& denial) {
+    const std::string& user = login_.user().name;
+    service_.audit().note(
+        {AuditEntry::kRefusal, user, peer_, std::string(denial.reason_name()), denial.object});
+    return "user " + user + " " + denial.text();
+}
+
+HttpReply HttpCaller::deny(const Denial& denial) {
+    return http_problem(Problem::kForbidden, note_denial(denial));
+}
+
+std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::RespArguments words) {
+    static const commands::Table<commands::Command> kScan(
+        {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}}});
+    const access::Rights& rights = login_.user().rights;
+    if (std::ranges::none_of(rights, [&](const auto& grant) { return grant.covers(keyspace); })) {
+        return deny({Denial::Reason::kKeyspace, std::string(keyspace)});
+    }
+    if (words.empty()) {
+        return std::nullopt;
+    }
+    const auto& table = words[0] == "scan" ? kScan : commands::table();
+    const commands::Command* const row = table.row_for(words);
+    CHECK(row != nullptr && row->takes(words.size()));
+    const auto denial = commands::Permit(rights, keyspace).check(table, *row, words);
+    return denial ? std::optional(deny(*denial)) : std::nullopt;
+}
+
+Result<void> HttpCaller::check_keyspace(std::optional<ByteView> keyspace,
+                                        std::optional<access::KeyUse> all_keys) {
+    Denial denial{Denial::Reason::kKeyspace, std::string(keyspace.value_or("*"))};
+    for (const access::Grant& grant : login_.user().rights) {
+        if (grant.allows_command(access::kKeyspaceAdmin, access::kAdminCategories) &&
+            (keyspace ? grant.covers(*keyspace) : grant.covers_all_keyspaces())) {
+            if (!all_keys || grant.allows_all_keys(*all_keys)) {
+                return {};
+            }
+            denial = {Denial::Reason::kKey, "*"};
+        }
+    }
+    return base::fail(Errc::kInvalid, note_denial(denial));
+}
+
+void HttpCaller::note_act(const wire::HttpRequest& request) {
+    const ByteView body = request.body.starts_with('{') ? ByteView(request.body) : "";
+    service_.audit().note({AuditEntry::kAct, login_.user().name, peer_,
+                           fmt::format("{} {}", request.method, request.target.substr(0, 256)),
+                           std::string(body.substr(0, service::AuditLog::kObjectBytesMax))});
+}
+
+HttpRoute login_route(service::Service& service) {
+    const auto answer = [&service](const HttpTurn& turn) -> Task<HttpReply> {
+        if (turn.caller->has_token()) {
+            co_return ask_for_credentials(turn.request, "a token does not renew itself; use Basic");
+        }
+        const service::Login& login = turn.caller->login();
+        const wire::Json::Object json{
+            {"token", service.logins().token_for(login)},
+            {"user", login.user().name},
+            {"expires_in_s", std::int64_t{service::Logins::kTokenLasts / std::chrono::seconds(1)}}};
+        co_return http_json(wire::Json(json).line() + '\n');
+    };
+    return {.method = "POST",
+            .path = "/v1/login",
+            .what = "Gives a bearer token that holds at every node for an hour.",
+            .answer = answer,
+            .permission = Permission::kUser};
+}
+
+}  // namespace distkv::http

@@ -1,0 +1,65 @@
+// Who sends the requests of one HTTP connection, and what they may do. A request says it with
+// "Authorization: Basic" or "Bearer"; without that, service::Logins::by_connection() decides.
+// Each refusal is an answer, and is noted in the audit log.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "commands/permit.h"
+#include "http/route.h"
+#include "service/service.h"
+#include "world/stream.h"
+
+namespace distkv::http {
+
+// Returns how OpenAPI and errors name it: "monitor", "cluster-admin".
+base::ByteView name_of(Permission permission);
+
+class HttpCaller {
+public:
+    // The arguments must outlive the caller.
+    HttpCaller(service::Service& service, const world::Stream& stream)
+        : service_(service), stream_(stream), peer_(stream.peer()) {}
+
+    // Every request passes here before its body is read.
+    world::Task<std::optional<HttpReply>> admit(const wire::HttpRequest& head,
+                                                const HttpRoute& route);
+
+    // The rest is for a request that was admitted to a route that needs a user.
+    [[nodiscard]] service::Login& login() { return login_; }
+    [[nodiscard]] bool has_token() const { return has_token_; }
+
+    // Judges the request as that Redis command, which must be one of commands::table() or "scan".
+    // Without words it asks only whether the user has anything to do with the keyspace.
+    std::optional<HttpReply> check_command(base::ByteView keyspace, wire::RespArguments words);
+    // For Permission::kKeyspaceAdmin. nullopt stands for all keyspaces. The same grant must allow
+    // that use of all keys, if one is given. An error has the detail for kForbidden.
+    base::Result<void> check_keyspace(std::optional<base::ByteView> keyspace,
+                                      std::optional<access::KeyUse> all_keys = {});
+    [[nodiscard]] bool may_see(base::ByteView keyspace, base::ByteView key) const {
+        return access::may_see(login_.user().rights, keyspace, key);
+    }
+
+    // Notes a request that changes the cluster.
+    void note_act(const wire::HttpRequest& request);
+
+private:
+    world::Task<base::Result<void>> identify(base::ByteView authorization);
+    [[nodiscard]] bool is_own_host(const wire::HttpRequest& head) const;
+    std::string note_denial(const commands::Denial& denial);
+    HttpReply deny(const commands::Denial& denial);
+
+    service::Service& service_;
+    const world::Stream& stream_;
+    const std::string peer_;
+    service::Login login_;
+    std::string authorization_;  // What `login_` was made of.
+    bool has_token_ = false;
+};
+
+// POST /v1/login gives a bearer token.
+HttpRoute login_route(service::Service& service);
+
+}  // namespace distkv::http

@@ -1,0 +1,253 @@
+// ACL and its subcommands. Users belong to the whole cluster; the log belongs to this node.
+#include <algorithm>
+
+#include "base/digits.h"
+#include "base/format.h"
+#include "commands/not_built.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/rights.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using access::User;
+using base::ByteView;
+using base::Result;
+using service::AuditEntry;
+
+namespace {
+
+void say_texts(wire::RespWriter& out, const auto& texts) {
+    out.array(std::size(texts));
+    for (const auto& each : texts) {
+        out.bulk(each);
+    }
+}
+
+void say_pair(wire::RespWriter& out, ByteView name, ByteView text) {
+    out.bulk(name);
+    out.bulk(text);
+}
+
+void say_grant(wire::RespWriter& out, const access::Grant& grant) {
+    say_pair(out, "commands", grant.commands_text());
+    say_pair(out, "keys", grant.keys_text());
+    say_pair(out, "channels", grant.channels_text());
+    say_pair(out, "keyspaces",
+             grant.covers_all_keyspaces() ? "allkeyspaces" : grant.keyspaces_text());
+}
+
+std::string with_blanks(const std::vector<std::string>& words) {
+    std::string line;
+    for (const std::string& word : words) {
+        line.append(line.empty() ? "" : " ").append(word);
+    }
+    return line;
+}
+
+// A rule may name a command of Redis that is not here, so that its rules can be taken over.
+bool is_known_to_rules(ByteView name) {
+    return command_table().find(name) != nullptr || commands::is_not_built(name) ||
+           name == "admin" || name == access::kMonitor || name == access::kKeyspaceAdmin ||
+           name == access::kClusterAdmin;
+}
+
+Task<Result<void>> set_user(Turn& turn) {
+    const std::string name(turn.words[2]);
+    if (!access::is_user_name(name)) {
+        co_return refuse("ERR A user's name has 1 to 64 printable characters, and no blank or ':'");
+    }
+    std::vector<std::string> rules = CO_TRY(access::rules_in(turn.words.subspan(3)));
+    for (const std::string& command : access::commands_named(rules)) {
+        if (!is_known_to_rules(command)) {
+            co_return refuse(fmt::format(
+                "ERR Error in ACL SETUSER modifier {}: Unknown command or category name in ACL{}",
+                quoted(command),
+                command.starts_with("select|") ? "; use keyspaces=default,db1" : ""));
+        }
+    }
+    std::string act = name;
+    for (const std::string& rule : rules) {
+        act += ' ' + access::redacted(rule);
+    }
+    const Result<void> done =
+        co_await turn.service.users().set(name, std::move(rules), turn.service.budget());
+    // Words that are no rules stay out of the log: one may be a password that lacks its '>'.
+    const bool were_rules = done || done.error().code == base::Errc::kUnknown;
+    turn.service.audit().note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer,
+                               "acl|setuser", were_rules ? act : name + " (failed)"});
+    co_return done;
+}
+
+// A client that changes its own user gets the reply, and stays logged in if the user is still on.
+void after_change(Turn& turn) {
+    turn.client.changes_users = false;
+    turn.client.closing = !turn.client.login.renew();
+    if (!turn.client.closing) {
+        apply_user_change(turn.service, turn.client);
+    }
+}
+
+void say_refusal(wire::RespWriter& out, const AuditEntry& entry, distkv::time::WallTime now) {
+    const auto say_number = [&out](ByteView name, auto number) {
+        out.bulk(name);
+        out.integer(static_cast<std::int64_t>(number));
+    };
+    const auto millis = [](distkv::time::WallTime at) {
+        return distkv::time::Hlc::at(at).micros() / 1000;
+    };
+    out.map(10);
+    say_number("count", entry.count);
+    say_pair(out, "reason", entry.what);
+    say_pair(out, "context", "toplevel");
+    say_pair(out, "object", entry.object);
+    say_pair(out, "username", entry.user);
+    out.bulk("age-seconds");
+    out.real(std::chrono::duration<double>(now - entry.last).count());
+    say_pair(out, "client-info", "addr=" + entry.peer);
+    say_number("entry-id", entry.id);
+    say_number("timestamp-created", millis(entry.first));
+    say_number("timestamp-last-updated", millis(entry.last));
+}
+
+}  // namespace
+
+Task<void> acl_setuser(Turn& turn) {
+    turn.client.changes_users = true;
+    const Result<void> done = co_await set_user(turn);
+    done ? turn.out.simple("OK") : turn.out.error(error_text(done.error(), true));
+    after_change(turn);
+}
+
+Task<void> acl_deluser(Turn& turn) {
+    std::vector<std::string> names(turn.words.begin() + 2, turn.words.end());
+    if (std::ranges::count(names, access::kDefaultUser) > 0) {
+        turn.out.error("ERR The 'default' user cannot be removed");
+        co_return;
+    }
+    turn.client.changes_users = true;
+    const auto count =
+        co_await turn.service.users().remove(std::move(names), turn.service.budget());
+    count ? turn.out.integer(static_cast<std::int64_t>(*count))
+          : turn.out.error(error_text(count.error(), true));
+    after_change(turn);
+}
+
+void acl_getuser(Turn& turn) {
+    const service::Account* const account = turn.service.users().find(turn.words[2]);
+    if (account == nullptr) {
+        turn.out.null();
+        return;
+    }
+    const User& user = account->user;
+    turn.out.map(8);
+    turn.out.bulk("flags");
+    turn.out.set(user.needs_no_password ? 2 : 1);
+    turn.out.bulk(user.is_enabled ? "on" : "off");
+    if (user.needs_no_password) {
+        turn.out.bulk("nopass");
+    }
+    turn.out.bulk("passwords");
+    say_texts(turn.out, user.passwords);
+    say_grant(turn.out, user.rights.front());
+    say_pair(turn.out, "limits", with_blanks(user.limits.rules()));
+    turn.out.bulk("selectors");
+    turn.out.array(user.rights.size() - 1);
+    for (const access::Grant& grant : std::span(user.rights).subspan(1)) {
+        turn.out.map(4);
+        say_grant(turn.out, grant);
+    }
+}
+
+void acl_list(Turn& turn) {
+    const std::vector<const User*> users = turn.service.users().all();
+    turn.out.array(users.size());
+    for (const User* user : users) {
+        turn.out.bulk(turn.command.name == "acl|users"
+                          ? user->name
+                          : "user " + user->name + ' ' + with_blanks(user->rules()));
+    }
+}
+
+void acl_whoami(Turn& turn) {
+    turn.out.bulk(turn.client.login.user().name);
+}
+
+void acl_cat(Turn& turn) {
+    if (turn.words.size() == 2) {
+        say_texts(turn.out, access::kCategoryNames);
+        return;
+    }
+    const access::Categories wanted = access::category(lower_case(turn.words[2]));
+    if (wanted == 0 || turn.words.size() > 3) {
+        turn.out.error(wanted == 0 ? "ERR Unknown category " + quoted(turn.words[2])
+                                   : std::string(kSyntaxError));
+        return;
+    }
+    std::vector<ByteView> names;
+    for (const Command& each : all_commands()) {
+        if (!std::holds_alternative<Container>(each.how) &&
+            (commands::categories_of(commands::facts_of(each)) & wanted) != 0) {
+            names.push_back(each.name);
+        }
+    }
+    say_texts(turn.out, names);
+}
+
+void acl_dryrun(Turn& turn) {
+    const service::Account* const account = turn.service.users().find(turn.words[2]);
+    const wire::RespArguments words = turn.words.subspan(3);
+    const auto command = commands::admit(command_table(), words, commands::Caller::kClient);
+    if (account == nullptr || !command) {
+        turn.out.error(command ? "ERR User " + quoted(turn.words[2]) + " not found"
+                               : command.error().detail);
+        return;
+    }
+    commands::Permit permit(account->user.rights, turn.client.keyspace_name());
+    const auto denial = permit.check(command_table(), **command, words);
+    denial ? turn.out.bulk("User " + account->user.name + ' ' + denial->text())
+           : turn.out.simple("OK");
+}
+
+// The world's random numbers can be predicted, but not what the cluster's key makes of them.
+void acl_genpass(Turn& turn) {
+    constexpr std::int64_t kBitsMax = 4096;
+    const std::int64_t bits = turn.words.size() == 2 ? 256 : integer_in(turn.words[2]).value_or(0);
+    if (bits < 1 || bits > kBitsMax || turn.words.size() > 3) {
+        turn.out.error("ERR ACL GENPASS takes the number of bits of the password, from 1 to 4096");
+        return;
+    }
+    const auto digits = static_cast<std::size_t>(bits + 3) / 4;
+    base::Rng& rng = turn.service.world().rng();
+    std::string password;
+    while (password.size() < digits) {
+        password += base::hex(turn.service.users().signer().digest(
+            access::Purpose::kInternal, fmt::format("random {} {}", rng.next(), rng.next())));
+    }
+    turn.out.bulk(password.substr(0, digits));
+}
+
+void acl_log(Turn& turn) {
+    service::AuditLog& audit = turn.service.audit();
+    if (turn.words.size() == 3 && says(turn.words[2], "RESET")) {
+        audit.note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer, "acl|log",
+                    "RESET"});
+        audit.forget_refusals();
+        turn.out.simple("OK");
+        return;
+    }
+    const std::int64_t most = turn.words.size() == 2 ? 10 : integer_in(turn.words[2]).value_or(-1);
+    if (most < 0 || turn.words.size() > 3) {
+        turn.out.error("ERR ACL LOG takes a number of entries, or RESET");
+        return;
+    }
+    const auto& entries = audit.latest(AuditEntry::kRefusal);
+    const std::size_t count = std::min(entries.size(), static_cast<std::size_t>(most));
+    turn.out.array(count);
+    for (std::size_t i = 0; i < count; ++i) {
+        say_refusal(turn.out, entries[i], turn.service.world().wall_now());
+    }
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,136 @@
+#include "resp/rights.h"
+
+#include <utility>
+
+#include "resp/error_text.h"
+#include "resp/session.h"
+#include "resp/words.h"
+
+namespace distkv::resp {
+
+using base::ByteView;
+using base::Result;
+using service::AuditEntry;
+
+namespace {
+
+// A stranger that stays silent for this long is disconnected.
+constexpr time::Duration kStrangerSilenceMax = std::chrono::seconds(10);
+
+bool is_for_strangers(const Command& command) {
+    return command.name == "auth" || command.name == "hello" || command.name == "quit" ||
+           command.name == "reset";
+}
+
+bool keeps_subscriptions(Connection& client) {
+    constexpr ByteView kCommands[] = {"subscribe", "psubscribe", "ssubscribe"};
+    if (client.subscribed.empty()) {
+        return true;
+    }
+    commands::Permit there(client.login.user().rights, client.subscribed.keyspace);
+    for (std::size_t kind = 0; kind < Subscriptions::kKinds; ++kind) {
+        for (const ByteView name : client.subscribed.names.at(kind)) {
+            const ByteView words[] = {kCommands[kind], name};
+            if (there.check(command_table(), *command_table().find(words[0]), words)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+// What the client has begun under other rights must be allowed under those that it has now.
+void judge_again(RespService& service, Connection& client) {
+    renew_permit(client);
+    if (client.transaction) {
+        client.transaction->refused = true;
+    }
+    if (!keeps_subscriptions(client)) {
+        client.hang_up();
+    }
+    const Turn* const blocked = client.blocked_in;
+    Waiters::Waiter* const waiter = service.waiters().find(client.id);
+    if (waiter != nullptr &&
+        client.permit.check(command_table(), blocked->command, blocked->words)) {
+        // Hanging up at once could lose an element that it is just taking.
+        waiter->release(Waiters::Waiter::Release::kClientIsGone);
+    }
+}
+
+}  // namespace
+
+std::string deny(RespService& service, const Connection& client, const commands::Denial& denial) {
+    const std::string& user = client.login.user().name;
+    service.audit().note({AuditEntry::kRefusal, user, client.peer,
+                          std::string(denial.reason_name()), denial.object});
+    return "NOPERM User " + user + " " + denial.text();
+}
+
+Result<void> recognise(RespService& service, Connection& client) {
+    if (client.login) {
+        return {};
+    }
+    auto login = service.logins().by_connection(client.certified_name, client.peer);
+    if (!login) {
+        return refuse(login.error().code == base::Errc::kNotFound
+                          ? "NOAUTH " + login.error().detail
+                          : error_text(login.error(), false));
+    }
+    log_in(service, client, *std::move(login));
+    return {};
+}
+
+void start_afresh(RespService& service, Connection& client) {
+    client.login = {};
+    const bool may_be_somebody = !client.certified_name.empty() || service.users().is_open();
+    if (!may_be_somebody || !recognise(service, client)) {
+        log_in(service, client, {});
+    }
+}
+
+Result<void> check_rights(RespService& service, Connection& client, const Command& command,
+                          wire::RespArguments words) {
+    if (is_for_strangers(command)) {
+        return {};
+    }
+    TRY(recognise(service, client));
+    const auto denial = client.permit.check(command_table(), command, words);
+    return denial ? refuse(deny(service, client, *denial)) : Result<void>();
+}
+
+void renew_permit(Connection& client) {
+    client.rights_version = client.login.rights_version();
+    client.permit = commands::Permit(client.login.user().rights, client.keyspace_name());
+}
+
+void log_in(RespService& service, Connection& client, service::Login login) {
+    client.login = std::move(login);
+    if (client.login) {
+        judge_again(service, client);
+    }
+    client.on_login(client.login ? std::chrono::seconds(client.login.user().limits.idle_seconds)
+                                 : kStrangerSilenceMax);
+}
+
+void apply_user_change(RespService& service, Connection& client) {
+    if (!client.login || client.changes_users) {
+        return;
+    }
+    if (!client.login.is_valid()) {
+        client.permit = commands::Permit({}, {});  // It may run until it next waits.
+        client.hang_up();
+        return;
+    }
+    if (client.rights_version != client.login.rights_version()) {
+        judge_again(service, client);
+    }
+    client.on_login(std::chrono::seconds(client.login.user().limits.idle_seconds));
+}
+
+void apply_user_changes(RespService& service) {
+    for (const auto& [id, session] : service.sessions().by_id) {
+        apply_user_change(service, session->client());
+    }
+}
+
+}  // namespace distkv::resp

@@ -1,0 +1,49 @@
+// Who a connection is, and what it may do. Every command of a client passes admit() here.
+#pragma once
+
+#include "commands/gate.h"
+#include "resp/command_table.h"
+
+namespace distkv::resp {
+
+// The part of admit() for a stranger, or a user with limited rights.
+base::Result<void> check_rights(RespService& service, Connection& client, const Command& command,
+                                wire::RespArguments words);
+
+// The gate (commands/gate.h) for the commands of a connection.
+inline base::Result<const Command*> admit(RespService& service, Connection& client,
+                                          wire::RespArguments words) {
+    using commands::Caller;
+    const Caller caller = client.transaction             ? Caller::kTransaction
+                          : client.is_resp2_subscriber() ? Caller::kSubscriber
+                                                         : Caller::kClient;
+    const commands::Table<Command>& table = command_table();
+    base::Result<const Command*> command = commands::admit(table, words, caller);
+    if (command &&
+        !(client.login && client.permit.allows_at_once(
+                              static_cast<std::size_t>(*command - table.all().data()), words))) {
+        TRY(check_rights(service, client, **command, words));
+    }
+    return command;
+}
+
+// An empty login logs the client out.
+void log_in(RespService& service, Connection& client, service::Login login);
+
+// Logs a stranger in if it needs no password. kInvalid has the text for the client.
+base::Result<void> recognise(RespService& service, Connection& client);
+
+// Makes the client whoever it is without AUTH, which may be a stranger.
+void start_afresh(RespService& service, Connection& client);
+
+// Call this when the client has changed its keyspace.
+void renew_permit(Connection& client);
+
+// Ends whatever connections may no longer do, after the users have changed.
+void apply_user_changes(RespService& service);
+void apply_user_change(RespService& service, Connection& client);
+
+// Notes the refusal in the audit log, and returns the text for the client.
+std::string deny(RespService& service, const Connection& client, const commands::Denial& denial);
+
+}  // namespace distkv::resp

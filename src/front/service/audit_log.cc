@@ -1,0 +1,55 @@
+#include "service/audit_log.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace distkv::service {
+
+namespace {
+
+constexpr time::Duration kRepeatsWithin = std::chrono::minutes(1);
+
+bool is_power_of_ten(std::uint64_t number) {
+    return number == 1 || (number % 10 == 0 && is_power_of_ten(number / 10));
+}
+
+}  // namespace
+
+base::ByteView AuditEntry::kind_name() const {
+    constexpr base::ByteView kNames[] = {"login", "refusal", "act"};
+    return kNames[kind];
+}
+
+void AuditLog::note(AuditEntry entry) {
+    ++totals_.at(entry.kind);
+    entry.object.resize(std::min(entry.object.size(), kObjectBytesMax));
+    entry.first = entry.last = world_.wall_now();
+    std::deque<AuditEntry>& latest = latest_.at(entry.kind);
+    const auto same = std::ranges::find_if(latest, [&entry](const AuditEntry& each) {
+        return entry.kind != AuditEntry::kAct && entry.last - each.first < kRepeatsWithin &&
+               each.user == entry.user && each.what == entry.what && each.object == entry.object &&
+               host_of_peer(each.peer) == host_of_peer(entry.peer);
+    });
+    if (same == latest.end()) {
+        entry.id = next_id_++;
+    } else {
+        entry.id = same->id;
+        entry.count = same->count + 1;
+        entry.first = same->first;
+        latest.erase(same);
+    }
+    if (keep && is_power_of_ten(entry.count)) {
+        const auto left_out = entry.kind == AuditEntry::kRefusal
+                                  ? refusals_.admit(world_.mono_now())
+                                  : std::optional<std::uint64_t>(0);
+        if (left_out) {
+            keep(entry, *left_out);
+        }
+    }
+    latest.push_front(std::move(entry));
+    if (latest.size() > kEntriesMax) {
+        latest.pop_back();
+    }
+}
+
+}  // namespace distkv::service

@@ -1,0 +1,69 @@
+// Who has logged in at this node, who was refused, and who has asked for an administrative act.
+// The latest entries of each kind stay in memory, so a flood of one kind pushes out no other.
+// node/access/audit_file.h writes them to the disk.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "world/line_budget.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+struct AuditEntry {
+    enum Kind : std::uint8_t { kLogin, kRefusal, kAct, kKinds };
+
+    Kind kind = kAct;
+    std::string user;  // Empty if it is not known.
+    std::string peer;  // "10.0.0.7:51234"
+    // A login: how. A refusal: the reason, as ACL LOG has it. An act: the command or the route.
+    std::string what;
+    std::string object;  // What was refused, or the arguments of the act. Never a secret.
+
+    // The log fills in the rest.
+    std::uint64_t id = 0;
+    std::uint64_t count = 1;  // Logins and refusals that repeat within a minute share an entry.
+    time::WallTime first = {};
+    time::WallTime last = {};
+
+    [[nodiscard]] base::ByteView kind_name() const;
+};
+
+// Returns "10.0.0.7" of "10.0.0.7:51234".
+inline base::ByteView host_of_peer(base::ByteView peer) {
+    return peer.substr(0, peer.rfind(':'));
+}
+
+class AuditLog {
+public:
+    static constexpr std::size_t kEntriesMax = 128;  // Of each kind.
+    static constexpr std::size_t kObjectBytesMax = 1024;
+
+    explicit AuditLog(world::World& world) : world_(world) {}
+
+    void note(AuditEntry entry);
+
+    // Newest first.
+    [[nodiscard]] const std::deque<AuditEntry>& latest(AuditEntry::Kind kind) const {
+        return latest_.at(kind);
+    }
+    [[nodiscard]] std::uint64_t total(AuditEntry::Kind kind) const { return totals_.at(kind); }
+    void forget_refusals() { latest_[AuditEntry::kRefusal].clear(); }
+
+    // Gets each new entry, and an entry again when its count reaches 10, 100, and so on. Strangers
+    // can cause refusals, so a flood of those is thinned out; `left_out` counts what came between.
+    std::function<void(const AuditEntry& entry, std::uint64_t left_out)> keep = nullptr;
+
+private:
+    world::World& world_;
+    std::array<std::deque<AuditEntry>, AuditEntry::kKinds> latest_;
+    std::array<std::uint64_t, AuditEntry::kKinds> totals_{};
+    std::uint64_t next_id_ = 0;
+    world::LineBudget refusals_;
+};
+
+}  // namespace distkv::service

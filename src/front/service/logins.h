@@ -1,0 +1,69 @@
+// Lets clients in: by password, by certificate, by bearer token, or with nothing.
+//
+// Guessing is slow. One host tries one password of a user at a time, and after a wrong one waits
+// kPause for the next. One host has one password hashed at a time, so it cannot keep others waiting.
+//
+// Errors:
+//     kNotFound   the credentials are wrong or missing
+//     kRetry      the node does not know the users yet, is overloaded, or the user is at its limit
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "service/audit_log.h"
+#include "service/users.h"
+#include "world/signal.h"
+
+namespace distkv::service {
+
+class Logins {
+public:
+    static constexpr time::Duration kPause = std::chrono::milliseconds(500);
+    static constexpr time::Duration kTokenLasts = std::chrono::hours(1);
+
+    Logins(world::World& world, Cluster& cluster, Users& users, AuditLog& audit)
+        : world_(world), cluster_(cluster), users_(users), audit_(audit) {}
+
+    // For a client that has given no credentials. It is the user that its certificate names, if it
+    // has one. Otherwise it is the default user, if that needs no password.
+    base::Result<Login> by_connection(base::ByteView certified_name, base::ByteView peer);
+
+    struct Credentials {
+        std::string user;
+        std::string password;
+    };
+    world::Task<base::Result<Login>> by_password(Credentials given, std::string peer,
+                                                 time::Budget budget);
+
+    // A token holds at every node, until it expires or its login would end.
+    [[nodiscard]] std::string token_for(const Login& login);
+    base::Result<Login> by_token(base::ByteView token, base::ByteView peer);
+
+private:
+    // Lets its users through one at a time.
+    struct Line {
+        explicit Line(world::Scheduler& scheduler) : moved(scheduler) {}
+        std::size_t length = 0;  // Counts the one whose turn it is.
+        bool is_busy = false;
+        time::MonoTime opens_at = time::MonoTime::min();
+        world::Signal moved;
+    };
+    class Place;
+
+    world::Task<base::Result<std::string>> find_proof(const Credentials& given, std::string host);
+    base::Result<Login> seat(Account& account, std::string proof, base::ByteView how,
+                             base::ByteView peer);
+    base::Result<void> check_known();
+    std::unexpected<base::Error> turn_away(base::ByteView user, base::ByteView how,
+                                           base::ByteView peer, std::string why);
+
+    world::World& world_;
+    Cluster& cluster_;
+    Users& users_;
+    AuditLog& audit_;
+    std::map<std::string, Line> lines_;  // By host, and by host and user.
+    std::size_t hashing_ = 0;            // Passwords that wait for the thread.
+};
+
+}  // namespace distkv::service

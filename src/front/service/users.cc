@@ -1,0 +1,221 @@
+#include "service/users.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+
+namespace distkv::service {
+
+using access::User;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using model::SettingChange;
+using world::Task;
+
+namespace {
+
+constexpr ByteView kNoManagerLeft =
+    "ERR no user would be left who is on, has a password or nopass, and may run ACL SETUSER; "
+    "create another one first";
+
+bool is_manager(const User& user) {
+    return user.is_enabled && (user.needs_no_password || !user.passwords.empty()) &&
+           std::ranges::any_of(user.rights, [](const access::Grant& grant) {
+               return grant.allows_command("acl|setuser", access::kAdminCategories);
+           });
+}
+
+std::string setting_of_user(ByteView name) {
+    return std::string(access::kUserSetting).append(name);
+}
+
+}  // namespace
+
+bool Account::accepts(ByteView proof) const {
+    return user.is_enabled && (user.needs_no_password || proof == kCertificate ||
+                               std::ranges::count(user.passwords, proof) > 0);
+}
+
+// ---- Login
+
+Login::Login(Users& users, Account& account, std::string proof)
+    : users_(&users), account_(&account), proof_(std::move(proof)) {
+    ++account_->connections;
+}
+
+Login::~Login() {
+    if (account_ != nullptr) {
+        --account_->connections;
+        account_->bytes_in_flight -= held_;
+        users_->bytes_in_flight -= held_;
+    }
+}
+
+void Login::swap(Login& other) noexcept {
+    std::swap(users_, other.users_);
+    std::swap(account_, other.account_);
+    std::swap(proof_, other.proof_);
+    std::swap(held_, other.held_);
+}
+
+bool Login::renew() {
+    if (!is_valid() && !user().passwords.empty()) {
+        proof_ = user().passwords.back();
+    }
+    return is_valid();
+}
+
+std::size_t Login::reply_bytes_max() const {
+    const std::uint64_t own = user().limits.reply_bytes;
+    return own == 0 ? users_->limits.reply_bytes : std::min(own, users_->limits.reply_bytes);
+}
+
+Result<void> Login::hold_many(std::size_t bytes) {
+    if (account_ == nullptr) {
+        return {};  // A stranger can send only a little.
+    }
+    bytes = bytes > access::kSmallBytes ? bytes : 0;
+    const std::uint64_t of_user = account_->bytes_in_flight - held_ + bytes;
+    const std::uint64_t of_all = users_->bytes_in_flight - held_ + bytes;
+    const std::uint64_t own_max = user().limits.bytes_in_flight;
+    const bool is_own = own_max != 0 && of_user > own_max;
+    if (bytes > held_ && (is_own || of_all > users_->limits.bytes_in_flight)) {
+        ++users_->overloads;
+        return base::fail(Errc::kRetry,
+                          fmt::format("overloaded: more than {} bytes would be in flight ({})",
+                                      is_own ? own_max : users_->limits.bytes_in_flight,
+                                      is_own ? "the user's maxinflight" : "limits.in_flight"));
+    }
+    account_->bytes_in_flight = of_user;
+    users_->bytes_in_flight = of_all;
+    held_ = bytes;
+    return {};
+}
+
+// ---- Users
+
+Users::Users(world::World& world, Cluster& cluster) : world_(world), cluster_(cluster) {
+    adopt({}, {});
+}
+
+void Users::follow() {
+    const base::ClusterId cluster = cluster_.id();
+    if (is_known_ && cluster != base::ClusterId{} &&
+        (cluster != known_.cluster || cluster_.settings().version > known_.settings.version)) {
+        adopt(cluster, cluster_.settings());
+    }
+}
+
+void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings) {
+    is_known_ = true;
+    known_ = {.cluster = cluster, .settings = {.version = settings.version}};
+    std::map<std::string, User, std::less<>> users{
+        {std::string(access::kDefaultUser), access::open_user()}};
+    for (const auto& [name, text] : settings.texts) {
+        if (name.starts_with(access::kUserSetting)) {
+            const std::string own = name.substr(access::kUserSetting.size());
+            users[own] = access::user_from_setting(own, text);
+        } else if (name != access::kKeySetting) {
+            continue;
+        }
+        known_.settings.texts.emplace(name, text);
+    }
+    for (const auto& [name, user] : users) {
+        accounts_.try_emplace(name);
+    }
+    for (auto& [name, account] : accounts_) {
+        account.exists = users.contains(name);
+        User now = account.exists ? std::move(users[name]) : User{.name = name};
+        account.rights_version += now.rights != account.user.rights ? 1 : 0;
+        if (now.passwords != account.user.passwords) {
+            account.verified.clear();
+        }
+        account.user = std::move(now);
+    }
+    std::erase_if(accounts_, [](const auto& each) {
+        return !each.second.exists && each.second.connections == 0;
+    });
+    on_change();
+}
+
+Account* Users::find(ByteView name) {
+    const auto found = accounts_.find(name);
+    return is_known_ && found != accounts_.end() && found->second.exists ? &found->second : nullptr;
+}
+
+std::vector<const User*> Users::all() const {
+    std::vector<const User*> users;
+    for (const auto& [name, account] : accounts_) {
+        if (is_known_ && account.exists) {
+            users.push_back(&account.user);
+        }
+    }
+    return users;
+}
+
+bool Users::is_open() {
+    const Account* const anybody = find(access::kDefaultUser);
+    return anybody != nullptr && anybody->accepts(Account::kNoPassword);
+}
+
+bool Users::has_manager_but(std::span<const std::string> names) const {
+    return std::ranges::any_of(all(), [names](const User* user) {
+        return is_manager(*user) && std::ranges::count(names, user->name) == 0;
+    });
+}
+
+Task<Result<void>> Users::catch_up(time::Budget budget) {
+    const Result<void> current = co_await cluster_.change_settings({}, budget);
+    follow();
+    co_return current ? current : base::fail(Errc::kRetry, current.error().detail);
+}
+
+// Two changes of one user at once must not undo each other: that could revive a right.
+Task<Result<void>> Users::set(std::string name, std::vector<std::string> rules,
+                              time::Budget budget) {
+    constexpr int kAttemptsMax = 8;
+    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+        CO_TRY(co_await catch_up(budget));
+        const Account* const old = find(name);
+        SettingChange change{.name = setting_of_user(name),
+                             .only = SettingChange::Only::kIfUnchanged};
+        change.before = known_.settings.text_of(change.name);
+        auto apply = [user = old != nullptr ? old->user : User{.name = name}, rules,
+                      salt = fmt::format("{} {}", world_.rng().next(), world_.rng().next())] {
+            return access::with_rules(user, rules, salt);
+        };
+        const User user = CO_TRY(co_await compute(world_, std::move(apply)));
+        if (!is_manager(user) && !has_manager_but({&name, 1})) {
+            co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
+        }
+        change.text = access::to_setting(user);
+        std::vector<SettingChange> changes{std::move(change)};
+        const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
+        if (done || done.error().code != Errc::kNotFound) {
+            follow();
+            co_return done;
+        }
+    }
+    co_return base::fail(Errc::kRetry, "others keep changing this user");
+}
+
+Task<Result<std::size_t>> Users::remove(std::vector<std::string> names, time::Budget budget) {
+    CO_TRY(co_await catch_up(budget));
+    if (!has_manager_but(names)) {
+        co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
+    }
+    std::vector<SettingChange> changes;
+    for (const User* user : all()) {
+        if (std::ranges::count(names, user->name) > 0) {
+            changes.push_back({.name = setting_of_user(user->name)});
+        }
+    }
+    const std::size_t count = changes.size();
+    CO_TRY(co_await cluster_.change_settings(std::move(changes), budget));
+    follow();
+    co_return count;
+}
+
+}  // namespace distkv::service

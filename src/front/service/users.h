@@ -1,0 +1,146 @@
+// The users as this node knows them, and what their connections take of it. The directory decides
+// who they are (access/users.h); this copy only ever moves forward, so a directory that replays its
+// log revives no right. logins.h lets clients in.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "access/users.h"
+#include "service/cluster.h"
+#include "world/off_reactor.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+// Of all clients of a node together. A user may have lower ones.
+struct ClientLimits {
+    std::uint64_t reply_bytes = std::uint64_t{128} << 20;
+    // Requests that are being received or answered, and replies that are not sent yet. Only those
+    // above access::kSmallBytes count, and only those are refused.
+    std::uint64_t bytes_in_flight = std::uint64_t{1} << 30;
+};
+
+// The shared settings of access, as of one version of all settings.
+struct KnownUsers {
+    base::ClusterId cluster;
+    model::SharedSettings settings;
+};
+
+struct Account {
+    access::User user;  // One that was deleted is off.
+    bool exists = false;
+    std::uint64_t rights_version = 0;  // Grows when its rights change.
+    std::uint64_t connections = 0;
+    std::uint64_t bytes_in_flight = 0;
+    // Spares the hashing: the keyed digest of a password that was right, and its hash.
+    std::map<base::Bytes, std::string> verified;
+
+    // `proof` is how a client has logged in: the hash of its password, or one of those below.
+    [[nodiscard]] bool accepts(base::ByteView proof) const;
+    static constexpr base::ByteView kNoPassword = "no password";
+    static constexpr base::ByteView kCertificate = "certificate";
+};
+
+class Users;
+
+// One connection of a user. An empty one stands for a stranger. It must end before Users does.
+class Login {
+public:
+    Login() = default;
+    Login(Users& users, Account& account, std::string proof);
+    Login(Login&& other) noexcept { swap(other); }
+    Login& operator=(Login&& other) noexcept {
+        Login(std::move(other)).swap(*this);
+        return *this;
+    }
+    ~Login();
+
+    explicit operator bool() const { return account_ != nullptr; }
+    [[nodiscard]] const access::User& user() const { return account_->user; }
+    [[nodiscard]] const std::string& proof() const { return proof_; }
+    [[nodiscard]] std::uint64_t rights_version() const { return account_->rights_version; }
+
+    // False once the user is off or deleted, or has lost the password that was given.
+    [[nodiscard]] bool is_valid() const { return account_->accepts(proof_); }
+    // For the connection that has changed its own user's passwords. False if the user is off.
+    bool renew();
+    // The same login for work on behalf of this connection. No limit refuses it.
+    [[nodiscard]] Login again() const { return {*users_, *account_, proof_}; }
+
+    [[nodiscard]] std::size_t reply_bytes_max() const;
+    // Sets how many bytes this connection has in flight. kRetry names the limit that more would
+    // exceed; nothing changes then.
+    base::Result<void> hold(std::size_t bytes) {
+        return bytes <= access::kSmallBytes && held_ == 0 ? base::Result<void>() : hold_many(bytes);
+    }
+    [[nodiscard]] std::size_t held() const { return held_; }
+
+private:
+    base::Result<void> hold_many(std::size_t bytes);
+    void swap(Login& other) noexcept;
+
+    Users* users_ = nullptr;
+    Account* account_ = nullptr;
+    std::string proof_;
+    std::size_t held_ = 0;
+};
+
+class Users {
+public:
+    // It begins with the open default user.
+    Users(world::World& world, Cluster& cluster);
+
+    // From now on nobody can log in, until adopt() is called.
+    void forget() { is_known_ = false; }
+    [[nodiscard]] bool is_known() const { return is_known_; }
+    void adopt(base::ClusterId cluster, const model::SharedSettings& settings);
+    // Adopts the cluster's settings if they are newer. Cheap if they are not.
+    void follow();
+    [[nodiscard]] const KnownUsers& known() const { return known_; }
+    [[nodiscard]] access::Signer signer() const { return {known_.cluster, known_.settings}; }
+
+    // Returns null if there is no such user. The result is valid until the caller waits.
+    [[nodiscard]] Account* find(base::ByteView name);
+    [[nodiscard]] std::vector<const access::User*> all() const;
+    // Whether a client that gives no credentials is let in.
+    [[nodiscard]] bool is_open();
+
+    // These change the users of the whole cluster; errors are those of cluster.h. On success this
+    // node has the change. Neither leaves the cluster without a user who can manage users.
+    world::Task<base::Result<void>> set(std::string name, std::vector<std::string> rules,
+                                        time::Budget budget);
+    // Returns how many there were.
+    world::Task<base::Result<std::size_t>> remove(std::vector<std::string> names,
+                                                  time::Budget budget);
+
+    std::function<void()> on_change = [] {};
+    ClientLimits limits;
+    std::uint64_t bytes_in_flight = 0;
+    std::uint64_t overloads = 0;  // Refusals by a limit of a user, or by `limits`.
+
+private:
+    world::Task<base::Result<void>> catch_up(time::Budget budget);
+    [[nodiscard]] bool has_manager_but(std::span<const std::string> names) const;
+
+    world::World& world_;
+    Cluster& cluster_;
+    bool is_known_ = true;
+    KnownUsers known_;
+    // Invariant: an account stays while it has connections.
+    std::map<std::string, Account, std::less<>> accounts_;
+};
+
+// Runs `work` on the thread for computations.
+template <class Work>
+auto compute(world::World& world, Work work) {
+    return world::off_reactor_through(
+        world, [&world](world::World::BlockingWork it) { world.start_computing(std::move(it)); },
+        std::move(work));
+}
+
+}  // namespace distkv::service

@@ -1,0 +1,13 @@
+// The file `audit.log` in the data directory: one JSON object on each line, for each entry of the
+// node's service::AuditLog. At 16 MiB it becomes `audit.log.1`, which replaces the one before.
+//
+// No request waits for it, so a crash can lose its last lines.
+#pragma once
+
+#include "service/audit_log.h"
+
+namespace distkv::node {
+
+world::Task<void> write_audit_file(world::World& world, service::AuditLog& log);
+
+}  // namespace distkv::node

@@ -1,0 +1,24 @@
+// The file `users` in the data directory: this node's copy of the users, and the key for tokens.
+//
+// After a restart the directory is known only once a majority of it is heard, and it then replays
+// its log. With this file, a node that is cut off still lets its operators in, and no revoked right
+// returns during the replay.
+#pragma once
+
+#include "control/directory_copy.h"
+#include "service/users.h"
+
+namespace distkv::node {
+
+// Without a sound file, nobody can log in until follow_users() finds this node in the directory.
+world::Task<void> load_users(world::World& world, service::Users& users);
+
+// Applies each change of the directory to the users, and so to their open connections.
+world::Task<void> follow_users(base::NodeId node, control::DirectoryCopy& copy,
+                               service::Users& users);
+
+// Rewrites the file whenever the users have changed.
+world::Task<void> save_users(world::World& world, control::DirectoryCopy& copy,
+                             service::Users& users);
+
+}  // namespace distkv::node
