@@ -39,6 +39,7 @@ STEPS=(
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
+    "users         | waits | docs/guide/users.md; users in three real regions  | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
@@ -257,6 +258,11 @@ step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 step_redis() {
     timeout 300 tests/system/try_page.sh docs/guide/redis.md
     echo "1 0 0" >"$COUNTS"
+}
+
+step_users() {
+    timeout 120 tests/system/try_page.sh docs/guide/users.md
+    timeout 180 tests/system/users.py
 }
 
 step_consistency() {

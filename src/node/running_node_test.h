@@ -42,23 +42,26 @@ inline AssemblyOptions founder(const std::string& secret) {
 }
 
 // Runs `talk` once the node is a member, and then stops the node.
-inline void beside_a_node(const std::string& secret,
-                          std::function<world::Task<void>(world::World&)> talk) {
+inline void beside(AssemblyOptions node, std::function<world::Task<void>(world::World&)> talk,
+                   time::Duration lasts = std::chrono::minutes(2)) {
     bool talked = false;
-    sim::Planet planet(
-        sim::one_calm_node(std::chrono::minutes(2)), [&](world::World& world) -> world::Task<void> {
-            world::Scope scope(world.scheduler());
-            scope.spawn("node",
-                        [](world::World& its, AssemblyOptions options) -> world::Task<void> {
-                            static_cast<void>(co_await run(its, std::move(options), nullptr));
-                        }(world, founder(secret)));
-            co_await world.sleep_for(std::chrono::seconds(10));
-            co_await talk(world);
-            talked = true;
-            co_await world.sleep_for(std::chrono::hours(1));
-        });
+    sim::Planet planet(sim::one_calm_node(lasts), [&](world::World& world) -> world::Task<void> {
+        world::Scope scope(world.scheduler());
+        scope.spawn("node", [](world::World& its, AssemblyOptions options) -> world::Task<void> {
+            static_cast<void>(co_await run(its, std::move(options), nullptr));
+        }(world, node));
+        co_await world.sleep_for(std::chrono::seconds(10));
+        co_await talk(world);
+        talked = true;
+        co_await world.sleep_for(std::chrono::hours(1));
+    });
     planet.run([&talked] { return talked; });
     EXPECT_TRUE(talked) << "it did not come to an end";
+}
+
+inline void beside_a_node(const std::string& secret,
+                          std::function<world::Task<void>(world::World&)> talk) {
+    beside(founder(secret), std::move(talk));
 }
 
 }  // namespace distkv::node::test

@@ -45,6 +45,16 @@ def get_all(clients, keys):
     run(clients, keys, b"*2\r\n$3\r\nGET\r\n$16\r\n%016d\r\n", VALUE)
 
 
+def log_in(clients):
+    """From now on the clients are a user whose rules name commands, keys and a keyspace."""
+    rules = b"ACL SETUSER app on >pw keyspaces=default %R~other:* ~0000* +@all -@dangerous\r\n"
+    for client, line in [(clients[0], rules)] + [(client, b"AUTH app pw\r\n") for client in clients]:
+        client.write(line)
+        client.flush()
+        if (heard := client.readline()) != b"+OK\r\n":
+            sys.exit(f"{line} failed: {heard}")
+
+
 def counted(node, folder, name, work):
     """Returns the process's instructions and allocations during `work`, and the seconds taken."""
     control = ["callgrind_control", str(node.process.pid)]
@@ -86,12 +96,18 @@ def main():
         set_all(clients, range(KEYS))
         *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
         keys = random.Random(1).choices(range(KEYS), k=REQUESTS)
-        for name, work in ("set", set_all), ("get", get_all):
+        counts = {}
+        for name, work in ("set", set_all), ("get", get_all), ("acl-set", set_all), ("acl-get", get_all):
+            if name == "acl-set":
+                log_in(clients)
             *used, took = counted(node, folder, name, functools.partial(work, clients, keys))
             instructions, allocations = ((busy - anyway / idle_took * took) / REQUESTS
                                          for busy, anyway in zip(used, idle))
+            counts[name] = instructions
             print(f"{name.upper()}: {instructions:,.0f} instructions and {allocations:.1f} "
                   f"allocations; {REQUESTS:,} requests, {took:.0f} s")
+        for name in "set", "get":
+            print(f"{name.upper()} as a user with rules: {counts['acl-' + name] / counts[name]:.3f} (target 1.03)")
     finally:
         node.kill()
 

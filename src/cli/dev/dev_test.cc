@@ -11,11 +11,12 @@
 
 #include <gtest/gtest.h>
 
+#include "access/tokens.h"
 #include "admin/http_call.h"
 #include "base/files_test.h"
 #include "cli/dev/plan.h"
+#include "cli/read_file.h"
 #include "cli/verb_test.h"
-#include "model/session_token.h"
 #include "os/child.h"
 #include "os/endpoint.h"
 #include "os/fd.h"
@@ -128,11 +129,17 @@ time::Hlc written(const std::string& endpoint) {
 }
 
 // Tests each `on_lag` choice with a session that is five seconds ahead, so the far region lags.
-void expect_lag(const std::string& far, base::ClusterId cluster) {
+void expect_lag(const std::string& far, base::ClusterId cluster, const std::string& data) {
+    // Only the cluster's key can make such a token. In the file it follows its name and its length.
+    const std::string users = read_config_file(data + "/us-east-1/users").value();
+    const std::size_t at = users.find(access::kKeySetting) + access::kKeySetting.size() + 1;
+    const model::SharedSettings settings{
+        .texts = {{std::string(access::kKeySetting), users.substr(at, 64)}}};
     const auto read = [&](const std::string& query, time::Hlc seen) {
-        return ask({.endpoint = far,
-                    .target = "/read/a?certificate=true" + query,
-                    .fields = {{"X-DistKV-Session", model::to_token(cluster, {seen})}}});
+        return ask(
+            {.endpoint = far,
+             .target = "/read/a?certificate=true" + query,
+             .fields = {{"X-DistKV-Session", access::to_token({cluster, settings}, {seen})}}});
     };
     const auto level = [](const admin::HttpCallResult& said) {
         const auto json = wire::parse_json(said.body);
@@ -279,7 +286,7 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     EXPECT_EQ(process.fault("heal"), "There are no faults.\n");
     EXPECT_EQ(process.fault("skew eu-west -100ms"), "eu-west: clocks are 100ms behind.\n");
     const std::string& id = *cluster->find("cluster")->find("id")->text();
-    expect_lag(far, {std::stoull(id)});
+    expect_lag(far, {std::stoull(id)}, folder.path());
     expect_time_used(far);
 }
 

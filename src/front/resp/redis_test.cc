@@ -215,6 +215,89 @@ TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
     compare_families(Grammar::families());
 }
 
+TEST(Redis, PutsEachCommandInTheSameCategories) {
+    beside_redis([](World&, Client& ours, Client& redis) -> Task<void> {
+        const auto texts = [](const RespValue& list) {
+            std::set<std::string> all;
+            for (const RespValue& each : list.items) {
+                all.insert(each.text);
+            }
+            return all;
+        };
+        EXPECT_EQ(texts(co_await ask(ours, "ACL CAT")), texts(co_await ask(redis, "ACL CAT")));
+        for (const Command& command : all_commands()) {
+            const std::string line = "COMMAND INFO " + std::string(command.name);
+            const RespValue theirs = (co_await ask(redis, line)).items.at(0);
+            if (!theirs.items.empty() && !std::holds_alternative<Container>(command.how)) {
+                EXPECT_EQ(texts((co_await ask(ours, line)).items.at(0).items.at(6)),
+                          texts(theirs.items.at(6)))
+                    << command.name;
+            }
+        }
+    });
+}
+
+std::string any_rules(Rng& rng) {
+    const std::vector<std::vector<const char*>> kinds{
+        {"+@all", "+@all", "+@read", "+@write", "-@write", "-@slow", "-@dangerous", "+@list",
+         "-@hash", "+get", "-set", "-object", "+xinfo|stream", "allcommands"},
+        {"~*", "%R~*", "%W~*", "~*[a-m0-1]", "%R~*[a-m0-1]", "%W~*[g-z1-9]", "%RW~{t}*",
+         "resetkeys"},
+        {"&*", "&*[a-m]", "&c*", "resetchannels"}};
+    std::string rules;
+    for (const auto& kind : kinds) {
+        for (std::uint64_t n = 1 + rng.below(3); n > 0; --n) {
+            rules.append(" ").append(kind[rng.below(kind.size())]);
+        }
+    }
+    return rules;
+}
+
+// The differences are in docs/guide/users.md. Redis judges the patterns of SORT only when it runs.
+bool is_judged_as_in_redis(const Command& command, const std::string& line) {
+    const base::ByteView name = command.name;
+    return command.since != "-" && command.since < "7.2" && name != "xreadgroup" &&
+           !name.ends_with("claim") && !name.starts_with("flush") &&
+           !(name.starts_with("sort") && line.contains('*'));
+}
+
+TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
+    Grammar grammar;
+    for (const std::string& family : Grammar::families()) {
+        grammar.add(family);
+    }
+    beside_redis([&](World&, Client& ours, Client& redis) -> Task<void> {
+        Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
+        std::map<bool, int> verdicts;
+        std::set<base::ByteView> differing;
+        for (int users = 0; users < 150; ++users) {
+            const std::string rules = "ACL SETUSER u reset" + any_rules(rng) +
+                                      (users % 2 == 0 ? "" : " (" + any_rules(rng).substr(1) + ")");
+            const bool is_user = co_await redis.ask(rules) == "OK";
+            EXPECT_EQ(co_await ours.ask(rules) == "OK", is_user) << rules;
+            for (int lines = 0; is_user && lines < 200; ++lines) {
+                const std::string line = grammar.any_line(rng).text;
+                const std::vector<base::ByteView> words = access::split(line, ' ');
+                const Command* const command = command_table().row_for(words);
+                const RespValue theirs = co_await ask(redis, "ACL DRYRUN u " + line);
+                if (command == nullptr || theirs.kind == RespValue::Kind::kError ||
+                    !is_judged_as_in_redis(*command, line)) {
+                    continue;
+                }
+                const std::string here = co_await ours.ask("ACL DRYRUN u " + line);
+                ++verdicts[theirs.text == "OK"];
+                if ((here == "OK") != (theirs.text == "OK") &&
+                    differing.insert(command->name).second) {
+                    ADD_FAILURE() << rules << "\n"
+                                  << line.substr(0, 200) << "\nhere:  " << here
+                                  << "\nRedis: " << theirs.text;
+                }
+            }
+        }
+        EXPECT_GT(std::min(verdicts[true], verdicts[false]), 2000);
+    });
+}
+
 TEST(Redis, HasNoCommandThatIsUnknownHere) {
     beside_redis([](World&, Client&, Client& redis) -> Task<void> {
         co_await redis.send("COMMAND LIST\r\n");
