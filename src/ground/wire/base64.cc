@@ -6,7 +6,7 @@ namespace distkv::wire {
 
 namespace {
 
-constexpr std::string_view kLetters =
+constexpr std::string_view kBase64Letters =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 }  // namespace
@@ -21,7 +21,7 @@ std::string to_base64(base::ByteView bytes) {
             bits = bits << 8U | (i < three.size() ? static_cast<std::uint8_t>(three[i]) : 0U);
         }
         for (std::size_t i = 0; i < 4; ++i) {
-            text += i <= three.size() ? kLetters[bits >> (18 - 6 * i) & 63U] : '=';
+            text += i <= three.size() ? kBase64Letters[bits >> (18 - 6 * i) & 63U] : '=';
         }
     }
     return text;
@@ -32,7 +32,7 @@ std::optional<base::Bytes> from_base64(base::ByteView text) {
     std::size_t bits = 0;
     std::size_t count = 0;
     for (const char letter : text.substr(0, text.find('='))) {
-        bits = bits << 6U | (kLetters.find(letter) & 63U);
+        bits = bits << 6U | (kBase64Letters.find(letter) & 63U);
         count += 6;
         if (count >= 8) {
             count -= 8;
