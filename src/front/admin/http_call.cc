@@ -25,10 +25,12 @@ base::Bytes encode(const HttpQuestion& question) {
     for (const HttpText& field : question.fields) {
         fields.push_back({field.name, field.value});
     }
+    base::ByteView host = question.host.empty() ? question.endpoint : question.host;
+    host.remove_prefix(host.starts_with(kTlsScheme) ? kTlsScheme.size() : 0);
     base::Bytes out;
     wire::append_http_ask(out, {.method = question.method,
                                 .target = question.target,
-                                .host = question.host.empty() ? question.endpoint : question.host,
+                                .host = host,
                                 .fields = fields,
                                 .body = question.body});
     return out;

@@ -11,13 +11,15 @@
 
 namespace distkv::admin {
 
+inline constexpr std::string_view kTlsScheme = "tls://";
+
 struct HttpText {
     std::string name;
     std::string value;
 };
 
 struct HttpQuestion {
-    std::string endpoint;  // "host:port"
+    std::string endpoint;  // "host:port", or "tls://host:port".
     std::string method = "GET";
     std::string target = "/";
     std::string body = {};

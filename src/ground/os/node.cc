@@ -2,6 +2,7 @@
 
 #include <sys/random.h>
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -40,6 +41,9 @@ base::Result<void> Node::prepare() {
     }
     if (options_.tls) {
         tls_ = TRY(TlsContext::load(*options_.tls));
+    }
+    if (options_.client_tls) {
+        client_tls_ = TRY(TlsContext::load(*options_.client_tls, TlsContext::With::kClients));
     }
     if (!options_.data_directory.empty()) {
         directory_ = TRY(DataDirectory::open(options_.data_directory));
@@ -100,7 +104,8 @@ base::Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed,
                                        directory_ ? &*directory_ : nullptr);
     auto streams = std::make_unique<Streams>(*reactor, reactor->poller(), reactor->alarms(),
                                              Streams::Resolving{reactor->mailbox(), *resolver_},
-                                             options_.streams);
+                                             options_.streams,
+                                             Streams::Contexts{tls_.get(), client_tls_.get()});
     reactor->attach(std::move(network), std::move(streams), std::move(disk));
     reactors_.push_back(std::move(reactor));
     return {};
@@ -167,7 +172,17 @@ void Node::set_peer(const world::Address& peer, const Endpoint& endpoint) {
 }
 
 base::Result<void> Node::reload_certificates() {
-    return tls_ ? tls_->reload(options_.node) : base::Result<void>();
+    const base::Result<void> peers = tls_ ? tls_->reload(options_.node) : base::Result<void>();
+    const base::Result<void> clients =
+        client_tls_ ? client_tls_->reload(options_.node) : base::Result<void>();
+    return peers ? clients : peers;
+}
+
+std::optional<time::WallTime> Node::certificates_expire() const {
+    constexpr time::WallTime kNever = time::WallTime::max();
+    const time::WallTime first =
+        std::min(tls_ ? tls_->expires() : kNever, client_tls_ ? client_tls_->expires() : kNever);
+    return first == kNever ? std::nullopt : std::optional(first);
 }
 
 void Node::start(Main main) {

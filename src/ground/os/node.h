@@ -37,7 +37,8 @@ struct NodeOptions {
     // Reactor i listens at port + i, or at a free port if port is 0. If unset, none listens.
     std::optional<Endpoint> listen;
     std::map<world::Address, Endpoint> peers;
-    std::optional<TlsOptions> tls;
+    std::optional<TlsOptions> tls;         // With peers.
+    std::optional<TlsOptions> client_tls;  // For streams with an endpoint "tls://host:port".
     NetworkOptions network;
     StreamOptions streams;
 
@@ -75,6 +76,8 @@ public:
 
     // Call while the node runs, on a thread that may block. See TlsContext::reload().
     base::Result<void> reload_certificates();
+    // Any thread. Returns when the first of its certificates expires; nullopt without any.
+    [[nodiscard]] std::optional<time::WallTime> certificates_expire() const;
 
     void start(Main main);
     void stop();
@@ -95,6 +98,7 @@ private:
     Main main_;
     std::optional<DataDirectory> directory_;
     std::unique_ptr<TlsContext> tls_;
+    std::unique_ptr<TlsContext> client_tls_;
     std::vector<std::uint16_t> ports_;
     Siblings siblings_;  // Outlives the workers, which post to it.
     std::unique_ptr<Worker> resolver_;

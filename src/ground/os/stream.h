@@ -16,6 +16,7 @@
 #include "os/poller.h"
 #include "os/readiness.h"
 #include "os/seats.h"
+#include "os/tls/tls.h"
 #include "world/line_budget.h"
 #include "world/stream.h"
 #include "world/world.h"
@@ -28,6 +29,12 @@ struct StreamOptions {
     // A client may stall for a minute, as in Redis, before unread data breaks its connection. A
     // machine that has vanished is noticed after the same time.
     SocketOptions socket{.unacknowledged_ms_max = 60'000, .keepalive_s = 60};
+
+    // TLS handshakes under way, of each listener. A hostile one holds up to 250 KiB. When there are
+    // too many, the oldest is ended once it has had the least time: three far round trips.
+    std::size_t handshakes_max = 256;
+    time::Duration handshake_time_min = std::chrono::seconds(1);
+    time::Duration handshake_time_max = std::chrono::seconds(10);
 };
 
 // What all streams of one reactor share. Owned by Streams, which outlives them.
@@ -36,6 +43,8 @@ struct Streaming {
     Poller& poller;
     Alarms& alarms;
     StreamOptions options;
+    const TlsContext* peer_tls = nullptr;  // Either may be null.
+    const TlsContext* client_tls = nullptr;
 
     // The writes of a pass are sent together at its end. Each send wakes the other side: if answers
     // went one by one, requests would come back one by one, and each would cost a wait.

@@ -4,6 +4,7 @@
 
 #include "os/off_reactor.h"
 #include "os/stream_listener.h"
+#include "os/tls/tls_stream.h"
 
 namespace distkv::os {
 
@@ -12,9 +13,26 @@ using base::Result;
 using world::Task;
 
 Streams::Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
-                 StreamOptions options)
-    : streaming_{.world = world, .poller = poller, .alarms = alarms, .options = options},
+                 StreamOptions options, Contexts tls)
+    : streaming_{.world = world,
+                 .poller = poller,
+                 .alarms = alarms,
+                 .options = options,
+                 .peer_tls = tls.peers,
+                 .client_tls = tls.clients},
       resolving_(resolving) {}
+
+Result<bool> Streams::take_scheme(std::string& endpoint) const {
+    constexpr std::string_view kScheme = "tls://";
+    if (!endpoint.starts_with(kScheme)) {
+        return false;
+    }
+    if (streaming_.client_tls == nullptr) {
+        return base::fail(Errc::kInvalid, "TLS for clients is not set up");
+    }
+    endpoint.erase(0, kScheme.size());
+    return true;
+}
 
 Task<Result<std::vector<SocketAddress>>> Streams::addresses_of(std::string endpoint) {
     const Endpoint at = CO_TRY(parse_endpoint(endpoint));
@@ -26,11 +44,13 @@ Task<Result<std::vector<SocketAddress>>> Streams::addresses_of(std::string endpo
 }
 
 Task<Result<std::unique_ptr<world::Listener>>> Streams::listen(std::string endpoint) {
+    const bool has_tls = CO_TRY(take_scheme(endpoint));
     const auto addresses = co_await addresses_of(std::move(endpoint));
     if (!addresses) {
         co_return base::fail(Errc::kInvalid, addresses.error().detail);
     }
-    co_return listen_there(addresses->front());
+    auto listener = CO_TRY(listen_there(addresses->front()));
+    co_return has_tls ? listen_with_tls(streaming_, std::move(listener)) : std::move(listener);
 }
 
 Result<std::unique_ptr<world::Listener>> Streams::listen_there(const SocketAddress& at) {
@@ -42,7 +62,8 @@ Result<std::unique_ptr<world::Listener>> Streams::listen_there(const SocketAddre
 }
 
 Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoint) {
-    auto addresses = CO_TRY(co_await addresses_of(std::move(endpoint)));
+    const bool has_tls = CO_TRY(take_scheme(endpoint));
+    auto addresses = CO_TRY(co_await addresses_of(endpoint));
     // A name may resolve to several addresses, and not all of them may have a listener.
     Result<std::unique_ptr<world::Stream>> stream =
         base::fail(Errc::kRetry, "the name has no address");
@@ -51,6 +72,10 @@ Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoi
         if (stream) {
             break;
         }
+    }
+    if (stream && has_tls) {
+        co_return co_await call_with_tls(streaming_, *std::move(stream),
+                                         parse_endpoint(endpoint)->host);
     }
     co_return stream;
 }

@@ -1,4 +1,5 @@
 // The machine's connections with clients, over TCP; apart from those between nodes (network.h).
+// An endpoint "tls://host:port" has TLS on top (tls/tls_stream.h).
 #pragma once
 
 #include <memory>
@@ -19,8 +20,13 @@ public:
         Worker& worker;
     };
 
+    struct Contexts {
+        const TlsContext* peers;  // Either may be null.
+        const TlsContext* clients;
+    };
+
     Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
-            StreamOptions options);
+            StreamOptions options, Contexts tls);
 
     world::Task<base::Result<std::unique_ptr<world::Listener>>> listen(
         std::string endpoint) override;
@@ -32,6 +38,8 @@ public:
     [[nodiscard]] bool has_more() const { return streaming_.pass_ends.has_waiters(); }
 
 private:
+    // Removes "tls://", and returns whether it was there.
+    base::Result<bool> take_scheme(std::string& endpoint) const;
     world::Task<base::Result<std::vector<SocketAddress>>> addresses_of(std::string endpoint);
     base::Result<std::unique_ptr<world::Listener>> listen_there(const SocketAddress& at);
     world::Task<base::Result<std::unique_ptr<world::Stream>>> connect_to(SocketAddress to);

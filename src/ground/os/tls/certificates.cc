@@ -1,5 +1,8 @@
 #include "os/tls/certificates.h"
 
+#include <algorithm>
+#include <cctype>
+
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -36,9 +39,28 @@ std::string pem_of(EVP_PKEY* key) {
     return text_of(memory);
 }
 
-// Keeps OpenSSL from prompting for a password.
-int no_password(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) {
-    return -1;
+Certificate certificate_in(const std::string& pem) {
+    const Memory text(::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+    return Certificate(::PEM_read_bio_X509(text.get(), nullptr, no_password, nullptr));
+}
+
+bool is_ip_address(const std::string& host) {
+    const std::unique_ptr<ASN1_OCTET_STRING, Free<ASN1_OCTET_STRING_free>> address(
+        ::a2i_IPADDRESS(host.c_str()));
+    return address != nullptr;
+}
+
+base::Result<std::string> alternative_names(const CertificateWish& wish) {
+    std::string names = "DNS:" + wish.name;
+    for (const std::string& host : wish.hosts) {
+        if (!is_host(host)) {
+            return base::fail(base::Errc::kInvalid,
+                              "a certificate cannot name the host '" + host +
+                                  "'; use a name like db1.example.com, or an IP address");
+        }
+        names += (is_ip_address(host) ? ",IP:" : ",DNS:") + host;
+    }
+    return names;
 }
 
 struct Signer {
@@ -105,12 +127,10 @@ Credentials make_authority(const CertificateWish& wish) {
 base::Result<Credentials> make_certificate(const Credentials& authority,
                                            const CertificateWish& wish) {
     ::ERR_clear_error();
-    const auto size = [](const std::string& text) { return static_cast<int>(text.size()); };
-    const Memory certificate_text(
-        ::BIO_new_mem_buf(authority.certificate.data(), size(authority.certificate)));
-    const Memory key_text(::BIO_new_mem_buf(authority.key.data(), size(authority.key)));
-    const Certificate issuer(
-        ::PEM_read_bio_X509(certificate_text.get(), nullptr, no_password, nullptr));
+    const std::string names = TRY(alternative_names(wish));
+    const Certificate issuer = certificate_in(authority.certificate);
+    const Memory key_text(
+        ::BIO_new_mem_buf(authority.key.data(), static_cast<int>(authority.key.size())));
     const Key issuer_key(::PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr));
     if (!issuer || !issuer_key) {
         return base::fail(base::Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
@@ -125,10 +145,29 @@ base::Result<Credentials> make_certificate(const Credentials& authority,
     const Certificate made = begin_certificate(wish, key.get());
     add_extension(made.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
     add_extension(made.get(), issuer.get(), NID_key_usage, "critical,digitalSignature");
-    add_extension(made.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
-    add_extension(made.get(), issuer.get(), NID_subject_alt_name, "DNS:" + wish.name);
+    add_extension(made.get(), issuer.get(), NID_ext_key_usage,
+                  wish.is_for_user ? "clientAuth" : "serverAuth,clientAuth");
+    if (!wish.is_for_user) {
+        add_extension(made.get(), issuer.get(), NID_subject_alt_name, names);
+    }
     sign(made.get(), {.certificate = issuer.get(), .key = issuer_key.get()});
     return Credentials{.certificate = pem_of(made.get()), .key = pem_of(key.get())};
+}
+
+bool is_host(const std::string& host) {
+    constexpr std::size_t kDnsNameBytesMax = 253;
+    const auto fits = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+    };
+    const bool is_name = !host.empty() && host.size() <= kDnsNameBytesMax && host.front() != '.' &&
+                         std::ranges::all_of(host, fits);
+    return is_name || (host.find_first_not_of("0123456789abcdefABCDEF:.") == std::string::npos &&
+                       is_ip_address(host));
+}
+
+std::string fingerprint_of(const std::string& certificate) {
+    const Certificate read = certificate_in(certificate);
+    return read ? fingerprint_of(read.get()) : "";
 }
 
 }  // namespace distkv::os

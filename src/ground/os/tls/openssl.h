@@ -9,6 +9,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include "base/digits.h"
+
 namespace distkv::os {
 
 template <auto Function>
@@ -29,6 +31,20 @@ inline std::string complaint(const std::string& what) {
         text.append(text == what ? ": " : "; ").append(line.data());
     }
     return text;
+}
+
+// Keeps OpenSSL from prompting for a password.
+inline int no_password(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) {
+    return -1;
+}
+
+// SHA-256, as 64 hexadecimal digits.
+inline std::string fingerprint_of(const X509* certificate) {
+    std::array<char, EVP_MAX_MD_SIZE> digest{};
+    unsigned size = 0;
+    ::X509_digest(certificate, ::EVP_sha256(), reinterpret_cast<unsigned char*>(digest.data()),
+                  &size);
+    return base::hex({digest.data(), size});
 }
 
 }  // namespace distkv::os

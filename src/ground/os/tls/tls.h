@@ -1,25 +1,41 @@
-// TLS 1.3 between peers, both sides with a certificate (certificates.h makes them). Only this
-// folder sees OpenSSL.
+// The certificates of a node, and whom it trusts. Peers speak TLS 1.3, both sides with a
+// certificate. Clients speak TLS 1.2 or 1.3 (tls_stream.h). Only this folder sees OpenSSL.
+//
+// One authority may sign both nodes and users (certificates.h). A certificate that is valid for a
+// server is a node's, and any other is a user's. Neither is accepted as the other.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "base/result.h"
 #include "os/peers/transport.h"
+#include "time/instant.h"
 
 namespace distkv::os {
 
+enum class ClientCertificates : std::uint8_t { kOff, kOptional, kRequired };
+
+// All files are PEM. Peers need all three. A listener for clients needs a certificate and a key. A
+// caller needs none; without `ca_file` it trusts the system's authorities.
 struct TlsOptions {
-    std::string ca_file;           // PEM; the authority that signs peers. No other is trusted.
-    std::string certificate_file;  // PEM; ours, then the chain above it.
-    std::string key_file;          // PEM.
+    std::string ca_file = {};           // The authorities that sign the other side.
+    std::string certificate_file = {};  // Ours, then the chain above it.
+    std::string key_file = {};
+
+    ClientCertificates client_certificates = ClientCertificates::kOff;  // For a listener.
+    // For a node that has no files yet: it calls only nodes of the authority with this fingerprint.
+    std::string fingerprint = {};
 };
 
 class TlsContext {
 public:
+    enum class With : std::uint8_t { kPeers, kClients };
+
     // Reads the files at once, so that a wrong one fails at startup and not later.
-    static base::Result<std::unique_ptr<TlsContext>> load(const TlsOptions& options);
+    static base::Result<std::unique_ptr<TlsContext>> load(const TlsOptions& options,
+                                                          With with = With::kPeers);
     ~TlsContext();
     TlsContext(const TlsContext&) = delete;
     TlsContext& operator=(const TlsContext&) = delete;
@@ -32,13 +48,17 @@ public:
     // changes.
     base::Result<void> reload(base::NodeId node);
 
-    // Any thread.
+    // Any thread. Returns when our certificate expires, or one of those above it.
+    [[nodiscard]] time::WallTime expires() const;
+
+    // Any thread. For peers.
     [[nodiscard]] std::unique_ptr<Transport> calling(Fd socket) const;
     [[nodiscard]] std::unique_ptr<Transport> answering(Fd socket) const;
 
-private:
-    struct State;
+    struct State;  // In context.h.
+    [[nodiscard]] State& state() const { return *state_; }
 
+private:
     explicit TlsContext(std::unique_ptr<State> state);
 
     std::unique_ptr<State> state_;

@@ -101,6 +101,23 @@ TEST_F(Tls, ACertificateOfAnotherNodeIsRefused) {
     EXPECT_TRUE(lines.contains("is that of node-9, and not of node-2"));
 }
 
+TEST_F(Tls, AUsersCertificateIsNoPeers) {
+    write("alice", make_certificate(authority_, {"alice", 1, {}, true}).value());
+    EXPECT_FALSE(TlsContext::load(files("alice")));
+    Lines lines;
+    const auto node = make_node(options(2, "node-2", &lines));
+    node->start(echo_until_stopped);
+    NodeOptions user = quiet_options(1);
+    user.client_tls = files("alice");
+    user.client_tls->fingerprint = fingerprint_of(authority_.certificate);
+    run_node(user, [&node](World& world) -> Task<void> {
+        const auto stream =
+            co_await world.streams().connect("tls://" + to_string(loopback(node->port({0}))));
+        EXPECT_FALSE(stream && co_await (*stream)->read(1));
+    });
+    EXPECT_TRUE(wait_until([&] { return lines.contains("certificate purpose"); }));
+}
+
 TEST_F(Tls, ACertificateThatNamesNoNodeIsForAny) {
     const auto talk = [](World& world) -> Task<void> {
         EXPECT_TRUE(world.network().send(address(2), "x"));

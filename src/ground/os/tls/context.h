@@ -1,0 +1,47 @@
+// What a TlsContext holds. Only the TLS files include this.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "os/tls/openssl.h"
+#include "os/tls/tls.h"
+
+namespace distkv::os {
+
+using Context = std::unique_ptr<SSL_CTX, Free<SSL_CTX_free>>;
+using Session = std::unique_ptr<SSL, Free<SSL_free>>;
+
+// A node that calls a port for clients asks for this server name. It is then shown the certificate
+// for peers, because it may be unable to verify the one that clients see.
+inline constexpr const char* kServerNameOfNodes = "node.distkv.invalid";
+
+struct TlsContext::State {
+    struct Loaded {
+        Context context;  // A session keeps the context that it began with.
+        time::WallTime expires;
+    };
+
+    const TlsOptions options;
+    const With with;
+    Loaded loaded{};
+    std::mutex mutex{};  // Guards `loaded`.
+
+    // A session that trusts and shows what the files say. It accepts only a node on the other side.
+    [[nodiscard]] Session session();
+    // A session that answers a client, or a node of `peers`. That may be null.
+    [[nodiscard]] Session session_for_client(State* peers);
+};
+
+// Explains why a call on the session has just failed, and empties OpenSSL's queue of errors.
+// `other` is the subject of the sentence: "the peer".
+std::string why_tls_failed(const SSL* session, const std::string& other);
+
+// Checks that a certificate names this node, or no node. `whose` begins the error.
+base::Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose);
+
+// Returns the user that the other side's certificate names; empty if it has none, or a node's.
+std::string user_of(const SSL* session);
+
+}  // namespace distkv::os
