@@ -25,9 +25,20 @@ bool is_digit(char c) {
 
 }  // namespace
 
+std::string without_password(std::string_view text) {
+    const std::size_t scheme = text.find("://");
+    if (const std::size_t at = text.rfind('@'); at != std::string_view::npos && scheme < at) {
+        return std::string(text.substr(0, scheme)) + "://***" + std::string(text.substr(at));
+    }
+    return text.starts_with("--pass") && text.contains('=')
+               ? std::string(text.substr(0, text.find('='))) + "=***"
+               : std::string(text);
+}
+
 std::string in_quotes(std::string_view text) {
-    const std::string clean = printable(text.substr(0, kQuotedMax));
-    return "'" + clean + (text.size() > kQuotedMax ? "...'" : "'");
+    const std::string safe = without_password(text);
+    const std::string clean = printable(safe.substr(0, kQuotedMax));
+    return "'" + clean + (safe.size() > kQuotedMax ? "...'" : "'");
 }
 
 base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {

@@ -34,7 +34,10 @@ base::Result<time::Duration> parse_span(std::string_view text, SpanRange range);
 // Uses the largest unit that leaves no fraction, so parse_span() gives the same span back.
 std::string exact_text(time::Duration span);
 
-// Returns "'x'", cut short. Untrusted text goes into messages only like this.
+// Replaces what may be a password: the part of a URL before its '@', and the value of --password=.
+std::string without_password(std::string_view text);
+
+// Returns "'x'", short and without a password. Untrusted text goes into messages only like this.
 std::string in_quotes(std::string_view text);
 
 // "HOST:PORT,HOST:PORT".

@@ -1,6 +1,7 @@
 #include "cli/admin/admin_client.h"
 
-#include "os/node.h"
+#include "base/format.h"
+#include "wire/base64.h"
 
 namespace distkv::cli {
 
@@ -13,25 +14,71 @@ namespace {
 
 constexpr time::Duration kAnswersWithin = 10s;
 
-}  // namespace
-
-Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion question) const {
-    auto said = co_await admin::http_call(
-        world_, std::move(question), time::Budget::starting(world_.mono_now(), kAnswersWithin));
-    if (!said && said.error().code != Errc::kInvalid) {
-        said.error().detail += "; is a node running there? --at HOST:PORT names another";
+Task<Result<admin::HttpCallResult>> call_as(world::World& world, const Login& login,
+                                            admin::HttpQuestion question) {
+    question.host = question.host.empty() ? address_of(question.endpoint) : question.host;
+    question.endpoint = login.endpoint(question.endpoint);
+    if (login.password) {
+        question.fields.push_back(
+            {"Authorization", "Basic " + wire::to_base64(login.user + ":" + *login.password)});
+    }
+    auto said = co_await admin::http_call(world, std::move(question),
+                                          time::Budget::starting(world.mono_now(), kAnswersWithin));
+    if (!said && (said.error().code != Errc::kInvalid || login.tls)) {
+        said.error().detail = login.unreachable(said.error().detail);
     }
     co_return said;
 }
 
-Exit converse(const std::string& at, const Output& output, const Conversation& talk) {
-    const auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
+Result<ServerUrl> http_url(const std::string& at) {
+    const std::string given = or_variable(at, "DISTKV_AT");
+    const ServerUrl url = TRY(parse_server_url(given.empty() ? "localhost:8009" : given));
+    if (url.is_redis()) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("{} is a URL for Redis clients; this verb needs the node's "
+                                      "HTTP port, like https://HOST:8009",
+                                      at.empty() ? "DISTKV_AT" : "--at"));
+    }
+    return url;
+}
+
+}  // namespace
+
+Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion question) const {
+    Login nobody;
+    Login& login = login_ == nullptr ? nobody : *login_;
+    admin::HttpCallResult said = CO_TRY(co_await call_as(world_, login, question));
+    // A node does nothing for a request that it answers with 401, so that may be sent again.
+    if (said.status == 401 && !login.password && terminal_ != nullptr &&
+        login.ask_for_password(*terminal_)) {
+        said = CO_TRY(co_await call_as(world_, login, std::move(question)));
+    }
+    if (said.status == 401) {
+        co_return base::fail(Errc::kInvalid, login.refused());
+    }
+    if (said.status == 403) {
+        co_return base::fail(
+            Errc::kInvalid,
+            said.problem() + "; --user names another user, and ACL SETUSER grants rights");
+    }
+    co_return said;
+}
+
+std::string AdminClient::url() const {
+    return at_ == address_of(at_) ? at_ : "https://" + address_of(at_);
+}
+
+Exit converse(const std::string& at, const LoginOptions& options, const Output& output,
+              const Conversation& talk) {
+    const Result<ServerUrl> url = http_url(at);
+    Result<Login> login = url ? settle_login(*url, options, output) : std::unexpected(url.error());
+    const auto node = login ? calling_node(*login) : std::unexpected(login.error());
     if (!node) {
-        return complain(output, Exit::kRefused, node.error().detail);
+        return complain(output, Exit::kBadUsage, node.error().detail);
     }
     Result<void> outcome;
     (*node)->start([&](world::World& world) -> Task<void> {
-        const AdminClient client(world, at);
+        const AdminClient client(world, url->address, *login, output);
         outcome = co_await talk(client, output);
     });
     (*node)->join();

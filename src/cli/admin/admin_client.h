@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/api/operation.h"
+#include "cli/login.h"
 #include "cli/output.h"
 #include "world/world.h"
 
@@ -14,6 +15,10 @@ namespace distkv::cli {
 class AdminClient {
 public:
     AdminClient(world::World& world, std::string at) : world_(world), at_(std::move(at)) {}
+    // The world must be that of calling_node(). The client may ask at the terminal for a missing
+    // password, and stores it in `login`.
+    AdminClient(world::World& world, std::string_view at, Login& login, const Output& terminal)
+        : world_(world), at_(login.endpoint(at)), login_(&login), terminal_(&terminal) {}
 
     // An error is the node's own, or says that it did not answer, or not as the operation declares.
     template <class Request, class Answer>
@@ -23,20 +28,25 @@ public:
             CO_TRY(co_await send(admin::question_for(operation, std::move(request), at_)));
         co_return admin::answer_in(operation, said);
     }
+    // The question may go to another node of the cluster. 401 and 403 are errors.
     world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
 
     [[nodiscard]] world::World& world() const { return world_; }
-    [[nodiscard]] const std::string& at() const { return at_; }
+    [[nodiscard]] const std::string& at() const { return at_; }  // May begin with "tls://".
+    [[nodiscard]] std::string url() const;                       // As --at takes it.
 
 private:
     world::World& world_;
     std::string at_;
+    Login* login_ = nullptr;
+    const Output* terminal_ = nullptr;
 };
 
 using Conversation =
     std::function<world::Task<base::Result<void>>(const AdminClient&, const Output&)>;
 
-// Runs `talk` until it ends. `at` is the node's HTTP endpoint.
-Exit converse(const std::string& at, const Output& output, const Conversation& talk);
+// Runs `talk` until it ends. `at` is the value of --at, or empty.
+Exit converse(const std::string& at, const LoginOptions& options, const Output& output,
+              const Conversation& talk);
 
 }  // namespace distkv::cli

@@ -24,43 +24,48 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kSurvivorAnswersWithin = 10s;
 constexpr time::Duration kRecoveredWithin = 90s;
 
 using SurvivorStates =
     std::map<std::string, node::SurvivorState>;  // By the endpoint that answered.
 
 // POST if there is a body, else GET.
-Task<Result<base::Bytes>> ask_survivor(world::World& world, std::string at, base::Bytes body) {
+Task<Result<base::Bytes>> ask_survivor(const AdminClient& client, std::string at,
+                                       base::Bytes body) {
     const std::string method = body.empty() ? "GET" : "POST";
-    const admin::HttpCallResult said = CO_TRY(co_await admin::http_call(
-        world,
-        {.endpoint = at, .method = method, .target = node::kRecoveryPath, .body = std::move(body)},
-        time::Budget::starting(world.mono_now(), kSurvivorAnswersWithin)));
+    const admin::HttpCallResult said = CO_TRY(co_await client.send({.endpoint = at,
+                                                                    .method = method,
+                                                                    .target = node::kRecoveryPath,
+                                                                    .body = std::move(body)}));
     if (said.status != 200) {
         co_return base::fail(Errc::kInvalid, at + ": " + said.problem());
     }
     co_return said.body;
 }
 
-Task<Result<node::SurvivorState>> survivor_state_at(world::World& world, std::string at) {
-    const base::Bytes bytes = CO_TRY(co_await ask_survivor(world, std::move(at), {}));
+Task<Result<node::SurvivorState>> survivor_state_at(const AdminClient& client, std::string at) {
+    const base::Bytes bytes = CO_TRY(co_await ask_survivor(client, std::move(at), {}));
     co_return node::decode_survivor_state(bytes);
 }
 
-// Asks each node that any answer names: the first node's directory may be old.
-Task<Result<SurvivorStates>> find_survivors(world::World& world, std::string first) {
-    const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(world, first));
+// Asks each node that any answer names: the first node's directory may be old. Says why a node
+// does not count: one with a wrong certificate is alive, and must not be removed by mistake.
+Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Output& output) {
+    const std::string first = client.at();
+    const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(client, first));
     SurvivorStates found{{first, asked}};
     std::set<std::string> tried{first, ""};
     const auto ask = [&](std::string at, base::NodeId node) -> Task<void> {
-        if (auto survivor = co_await survivor_state_at(world, at);
-            survivor && survivor->node == node) {
+        auto survivor = co_await survivor_state_at(client, at);
+        if (!survivor) {
+            output.err << fmt::format("Node {} counts as lost: {}\n", node,
+                                      printable(survivor.error().detail));
+        } else if (survivor->node == node) {
             found.emplace(at, *std::move(survivor));
         }
     };
     for (std::size_t before = 0; std::exchange(before, found.size()) != found.size();) {
-        world::Scope asking(world.scheduler());
+        world::Scope asking(client.world().scheduler());
         for (const auto& [at, survivor] : found) {
             for (const auto& [node, member] : survivor.directory.members) {
                 const std::string& http = member.info.endpoints.http;
@@ -189,7 +194,7 @@ Make sure that the other nodes are off and stay off: they would go on serving th
 
 // The lowest node goes first, so of two concurrent operators it refuses one. The others go
 // together, so that all branches are there when the new homes are chosen.
-Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
+Task<Result<void>> hand_out(const AdminClient& client, const node::Recovery& recovery,
                             const SurvivorStates& survivors) {
     std::map<base::NodeId, std::string> waiting;
     for (const auto& [at, survivor] : survivors) {
@@ -199,14 +204,14 @@ Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
     }
     Result<void> outcome;
     const auto give = [&](std::string at) -> Task<void> {
-        if (const auto taken = co_await ask_survivor(world, std::move(at), encode(recovery));
+        if (const auto taken = co_await ask_survivor(client, std::move(at), encode(recovery));
             !taken) {
             outcome = base::fail(
                 taken.error().code,
                 taken.error().detail + "; the recovery is not finished: run the command again");
         }
     };
-    world::Scope others(world.scheduler());
+    world::Scope others(client.world().scheduler());
     for (const auto& [node, at] : waiting) {
         if (node == waiting.begin()->first) {
             co_await give(at);
@@ -235,14 +240,14 @@ bool has_recovered(const node::Recovery& recovery, const Usable& usable,
            });
 }
 
-Task<Result<void>> await_recovery(world::World& world, const node::Recovery& recovery,
+Task<Result<void>> await_recovery(const AdminClient& client, const node::Recovery& recovery,
                                   const Usable& usable, std::string at) {
     for (const Stopwatch since; since.elapsed() < kRecoveredWithin;) {
-        if (const auto now = co_await survivor_state_at(world, at);
+        if (const auto now = co_await survivor_state_at(client, at);
             now && has_recovered(recovery, usable, *now)) {
             co_return Result<void>();
         }
-        co_await world.sleep_for(200ms);
+        co_await client.world().sleep_for(200ms);
     }
     co_return base::fail(Errc::kUnknown,
                          "the recovery goes on, but a node or a home is still missing; `distkv "
@@ -254,7 +259,7 @@ Task<Result<void>> await_recovery(world::World& world, const node::Recovery& rec
 Task<Result<void>> cluster_recover(const AdminClient& client, const std::string& confirm,
                                    const Output& output) {
     world::World& world = client.world();
-    const SurvivorStates found = CO_TRY(co_await find_survivors(world, client.at()));
+    const SurvivorStates found = CO_TRY(co_await find_survivors(client, output));
     std::vector<node::SurvivorState> survivors;
     for (const auto& [at, survivor] : found) {
         survivors.insert(at == client.at() ? survivors.begin() : survivors.end(), survivor);
@@ -272,12 +277,12 @@ Task<Result<void>> cluster_recover(const AdminClient& client, const std::string&
     std::ostream& notes = output.json ? output.err : output.out;
     if (confirm.empty()) {
         notes << "This is only the plan. It cannot be undone once you run:\n"
-              << "  distkv cluster recover --at " << client.at() << " --confirm " << code << "\n";
+              << "  distkv cluster recover --at " << client.url() << " --confirm " << code << "\n";
         co_return Result<void>();
     }
-    CO_TRY(co_await hand_out(world, recovery, found));
+    CO_TRY(co_await hand_out(client, recovery, found));
     notes << "The survivors restart. Lost homes fail over after that.\n" << std::flush;
-    CO_TRY(co_await await_recovery(world, recovery, usable, client.at()));
+    CO_TRY(co_await await_recovery(client, recovery, usable, client.at()));
     notes << "The cluster is recovered. `distkv cluster status` says what is left to do.\n";
     co_return Result<void>();
 }

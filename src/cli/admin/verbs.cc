@@ -60,12 +60,13 @@ Verb AdminVerbs::add(const char* name, const char* one_line, Conversation talk) 
     Verb::Check& check = checks_.emplace_back();
     actions_[&app] = [this, &check, talk = std::move(talk)](const Output& output) {
         const base::Result<void> usable = check ? check(at_) : base::Result<void>();
-        return usable ? converse(at_, output, talk)
+        return usable ? converse(at_, login_, output, talk)
                       : complain(output, Exit::kBadUsage, usable.error().detail);
     };
+    add_login_options(app, login_);
     return Verb(app, check)
-        .option({"--at", "HOST:PORT"}, at_,
-                "The HTTP endpoint of any node (default localhost:8009)")
+        .option({"--at", "URL"}, at_,
+                "Any node: HOST:PORT or https://HOST:PORT (DISTKV_AT; default localhost:8009)")
         .flag("--json", json_, "Print one line of JSON");
 }
 

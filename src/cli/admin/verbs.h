@@ -1,5 +1,5 @@
 // The verbs that ask a running node. Each family has one file, which declares its verbs with their
-// help and options, and prints the answers. Every such verb takes --at and --json.
+// help and options, and prints the answers. Every such verb takes --at, --json and a login.
 #pragma once
 
 #include <any>
@@ -72,7 +72,8 @@ private:
     std::string examples_;
     std::deque<std::any> options_;
     std::deque<Verb::Check> checks_;
-    std::string at_ = "localhost:8009";
+    std::string at_;
+    LoginOptions login_;
     bool json_ = false;  // Verbs read Output::json.
 };
 

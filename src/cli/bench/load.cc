@@ -8,12 +8,14 @@
 #include "base/check.h"
 #include "cli/bench/load_progress.h"
 #include "cli/bench/load_report.h"
+#include "cli/resp_link.h"
 #include "cli/text/number_text.h"
 #include "load/etcd_conversation.h"
 #include "load/etcd_leader.h"
 #include "load/resp_conversation.h"
 #include "load/run.h"
 #include "os/node.h"
+#include "wire/resp.h"
 
 namespace distkv::cli {
 
@@ -51,7 +53,7 @@ Result<void> validate(const BenchLoad& options) {
     return {};
 }
 
-load::RunOptions run_options(const BenchLoad& options) {
+load::RunOptions run_options(const BenchLoad& options, const Login& login) {
     load::RunOptions run{.endpoints = options.endpoints,
                          .workload = {.recipe = options.recipe,
                                       .keys = options.keys,
@@ -69,8 +71,15 @@ load::RunOptions run_options(const BenchLoad& options) {
         run.make_conversation = [] { return std::make_unique<load::EtcdConversation>(); };
         run.clients_a_connection = kEtcdClientsAConnection;
     } else {
-        run.make_conversation = [any = options.any_replica] {
-            return std::make_unique<load::RespConversation>(any);
+        for (std::string& endpoint : run.endpoints) {
+            endpoint = login.endpoint(endpoint);
+        }
+        if (login.password) {
+            const base::ByteView words[] = {"AUTH", login.user, *login.password};
+            wire::append_resp_request(run.login, words);
+        }
+        run.make_conversation = [any = options.any_replica, auth = run.login] {
+            return std::make_unique<load::RespConversation>(any, auth);
         };
     }
     return run;
@@ -94,8 +103,13 @@ Task<Result<load::Outcome>> run_shown(World& world, load::RunOptions run, std::s
     co_return co_await load::run(world, std::move(run));
 }
 
-Task<Result<LoadReport>> measure(World& world, const BenchLoad& options, const Output& output) {
-    load::RunOptions run = run_options(options);
+Task<Result<LoadReport>> measure(World& world, const BenchLoad& options, Login& login,
+                                 const Output& output) {
+    if (login.password || login.tls) {
+        // A wrong login is explained once, and is not tried by every client.
+        CO_TRY(co_await RespLink::open(world, options.endpoints.front(), login, output));
+    }
+    load::RunOptions run = run_options(options, login);
     if (options.server == BenchLoad::Server::kEtcd) {
         run.endpoints = {CO_TRY(co_await load::find_etcd_leader(world, options.endpoints))};
     }
@@ -123,15 +137,18 @@ Exit run_bench_load(const BenchLoad& options, const Output& output) {
     if (const Result<void> valid = validate(options); !valid) {
         return complain(output, Exit::kBadUsage, valid.error().detail);
     }
+    Result<Login> login = options.server == BenchLoad::Server::kEtcd
+                              ? Login{}
+                              : settle_login(options.url, options.login, output);
     // A user at a terminal may end it early, and still sees the results so far.
-    auto node = os::Node::make(
-        {.node = {1}, .stop_on_signals = output.err_terminal, .log_level = base::LogLevel::kOff});
+    auto node = login ? calling_node(*login, output.err_terminal) : std::unexpected(login.error());
     if (!node) {
-        return complain(output, Exit::kRefused, node.error().detail);
+        return complain(output, Exit::kBadUsage, node.error().detail);
     }
     Result<LoadReport> report = fail(Errc::kRetry, "stopped before it began");
-    (*node)->start(
-        [&](World& world) -> Task<void> { report = co_await measure(world, options, output); });
+    (*node)->start([&](World& world) -> Task<void> {
+        report = co_await measure(world, options, *login, output);
+    });
     (*node)->join();
     if (!report) {
         return complain(output, Exit::kRefused, report.error().detail);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/login.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "load/recipe.h"
@@ -18,7 +19,9 @@ namespace distkv::cli {
 struct BenchLoad {
     enum class Server : std::uint8_t { kRedis, kEtcd };
     Server server = Server::kRedis;
-    std::vector<std::string> endpoints;
+    std::vector<std::string> endpoints;  // "host:port"
+    ServerUrl url = {};                  // The first. Its scheme and login hold for all.
+    LoginOptions login = {};
     std::string workload;  // As it was written.
     load::Recipe recipe;
     std::optional<load::Distribution> distribution;  // nullopt: that of the recipe.

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include <CLI/CLI.hpp>
 
@@ -33,6 +34,25 @@ Result<load::ValueSize> parse_size(const std::string& text, std::uint64_t bytes_
                     fmt::format("{} begins above its end; use {}-{}", in_quotes(text), max, min));
     }
     return load::ValueSize{.min = min, .max = max};
+}
+
+// "URL,URL"
+Result<void> take_servers(const std::string& text, BenchLoad& into) {
+    std::string addresses;
+    for (const auto part : std::views::split(text, ',')) {
+        const ServerUrl url = TRY(parse_server_url(std::string_view(part.begin(), part.end())));
+        if (addresses.empty()) {
+            into.url = url;
+        }
+        if (url.is_http() || !url.keyspace.empty() || url.scheme != into.url.scheme) {
+            return fail(Errc::kInvalid,
+                        "these URLs do not fit; use redis:// for all or rediss:// for all, without "
+                        "a keyspace");
+        }
+        addresses += (addresses.empty() ? "" : ",") + url.address;
+    }
+    into.endpoints = TRY(parse_endpoints(addresses));
+    return {};
 }
 
 void add_workload(CLI::App& app, BenchLoad& into) {
@@ -71,9 +91,17 @@ BenchLoad default_load(BenchLoad::Server server) {
 }
 
 void add_load_options(CLI::App& app, BenchLoad& into) {
-    add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, into.endpoints,
-               parse_endpoints)
-        ->description("The servers (default " + into.endpoints.front() + ")");
+    if (into.server == BenchLoad::Server::kRedis) {
+        add_option(app, {.name = "--endpoints", .type = "URL,..."},
+                   [&into](const std::string& text) { return take_servers(text, into); })
+            ->description("The servers: HOST:PORT, redis:// or rediss:// (default " +
+                          into.endpoints.front() + ")");
+        add_login_options(app, into.login);
+    } else {
+        add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, into.endpoints,
+                   parse_endpoints)
+            ->description("The servers (default " + into.endpoints.front() + ")");
+    }
     add_workload(app, into);
     add_whole(app, "--clients", into.clients, {1, kClientsMax})
         ->description("Clients (default 50)");

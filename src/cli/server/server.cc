@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "cli/dev/faults.h"
+#include "cli/login.h"
 #include "cli/read_file.h"
 #include "cli/server/node.h"
 
@@ -31,7 +32,9 @@ std::map<std::string, std::string> environment_of_settings() {
         const std::size_t equals = variable.find('=');
         const bool other = std::ranges::any_of(
             kOthers, [variable](std::string_view name) { return variable.starts_with(name); });
-        if (variable.starts_with("DISTKV_") && !other && equals != std::string_view::npos) {
+        const bool is_login = std::ranges::count(kLoginVariables, variable.substr(0, equals)) > 0;
+        if (variable.starts_with("DISTKV_") && !other && !is_login &&
+            equals != std::string_view::npos) {
             found.emplace(variable.substr(0, equals), variable.substr(equals + 1));
         }
     }

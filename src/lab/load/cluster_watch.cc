@@ -1,6 +1,7 @@
 #include "load/cluster_watch.h"
 
 #include <string>
+#include <utility>
 
 #include "world/deadline.h"
 
@@ -18,30 +19,34 @@ constexpr time::Duration kAnswerTimeout = 2s;
 constexpr time::Duration kLearnEvery = 1s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
 
-Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string endpoint) {
+Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string endpoint,
+                                            base::Bytes login) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
-    CO_TRY(co_await stream->write("*2\r\n$7\r\nCLUSTER\r\n$5\r\nSLOTS\r\n"));
+    CO_TRY(co_await stream->write(login + "*2\r\n$7\r\nCLUSTER\r\n$5\r\nSLOTS\r\n"));
     wire::RespReplyDecoder decoder;
-    for (;;) {
+    for (bool is_logged_in = login.empty();;) {
         const base::Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
         if (bytes.empty()) {
             co_return fail(Errc::kUnknown, "the server closed the connection");
         }
         decoder.feed(bytes);
-        if (auto reply = CO_TRY(decoder.next())) {
-            co_return *std::move(reply);
+        while (auto reply = CO_TRY(decoder.next())) {
+            if (std::exchange(is_logged_in, true)) {
+                co_return *std::move(reply);
+            }
         }
     }
 }
 
 }  // namespace
 
-Task<Result<void>> learn_slots(world::World& world, Routes& routes) {
+Task<Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes login) {
     std::string trouble;
     for (std::size_t i = 0; i < routes.endpoints(); ++i) {
         const std::string endpoint = routes.endpoint(i);
-        const auto slots = co_await world::with_deadline(
-            world.scheduler(), world.mono_now() + kAnswerTimeout, ask_for_slots(world, endpoint));
+        const auto slots =
+            co_await world::with_deadline(world.scheduler(), world.mono_now() + kAnswerTimeout,
+                                          ask_for_slots(world, endpoint, login));
         if (slots && routes.learn(*slots, i)) {
             co_return Result<void>();
         }
@@ -51,10 +56,11 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes) {
     co_return fail(Errc::kRetry, trouble);
 }
 
-Task<void> keep_learning_slots(world::World& world, Routes& routes) {
+Task<void> keep_learning_slots(world::World& world, Routes& routes, base::Bytes login) {
     for (;;) {
         co_await world.sleep_for(kLearnEvery);
-        static_cast<void>(co_await learn_slots(world, routes));  // On failure the old routes stay.
+        // On failure the old routes stay.
+        static_cast<void>(co_await learn_slots(world, routes, login));
     }
 }
 

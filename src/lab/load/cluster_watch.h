@@ -9,9 +9,9 @@
 
 namespace distkv::load {
 
-// Asks one endpoint after the other until one answers.
-world::Task<base::Result<void>> learn_slots(world::World& world, Routes& routes);
+// Asks one endpoint after the other until one answers. `login` is an encoded AUTH, or empty.
+world::Task<base::Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes login);
 
-world::Task<void> keep_learning_slots(world::World& world, Routes& routes);
+world::Task<void> keep_learning_slots(world::World& world, Routes& routes, base::Bytes login);
 
 }  // namespace distkv::load

@@ -1,7 +1,6 @@
 #include "load/resp_conversation.h"
 
 #include <charconv>
-#include <utility>
 
 namespace distkv::load {
 namespace {
@@ -19,9 +18,13 @@ void append_bulk(base::Bytes& out, base::ByteView bytes) {
 }  // namespace
 
 void RespConversation::begin(base::Bytes& out) {
+    if (!login_.empty()) {
+        out.append(login_);
+        greetings_.emplace_back("AUTH");
+    }
     if (any_replica_) {
         out.append("*1\r\n$8\r\nREADONLY\r\n");
-        is_greeted_ = false;
+        greetings_.emplace_back("READONLY");
     }
 }
 
@@ -39,9 +42,10 @@ void RespConversation::ask(const Request& request, Ticket ticket, base::Bytes& o
 
 base::Result<std::optional<Answer>> RespConversation::hear(base::ByteView& in, base::Bytes&) {
     auto reply = TRY(replies_.next(in));
-    if (reply && !std::exchange(is_greeted_, true)) {
+    for (; reply && !greetings_.empty(); greetings_.pop_front()) {
         if (reply->type == '-') {
-            return base::fail(base::Errc::kInvalid, "READONLY: " + base::Bytes(reply->line));
+            return base::fail(base::Errc::kInvalid,
+                              base::Bytes(greetings_.front()) + ": " + base::Bytes(reply->line));
         }
         reply = TRY(replies_.next(in));
     }

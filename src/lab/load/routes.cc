@@ -41,13 +41,15 @@ bool is_range(const RespValue& range) {
            range.items[2].items[1].kind == Kind::kInteger;
 }
 
-// An empty host, or "?", means the host of the endpoint that was asked.
+// An empty host, or "?", means the host of the endpoint that was asked. That one's "tls://"
+// holds for all.
 std::string host_text(ByteView host, ByteView asked) {
     if (host.empty() || host == "?") {
         return std::string(asked.substr(0, asked.rfind(':')));
     }
     const bool is_v6 = host.contains(':') && !host.starts_with('[');
-    return is_v6 ? "[" + std::string(host) + "]" : std::string(host);
+    return (asked.starts_with("tls://") ? "tls://" : "") +
+           (is_v6 ? "[" + std::string(host) + "]" : std::string(host));
 }
 
 }  // namespace

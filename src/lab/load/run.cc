@@ -84,8 +84,8 @@ Task<Result<Outcome>> Run::go() {
 
 Task<Result<void>> Run::gather() {
     if (options_.cluster) {
-        CO_TRY(co_await learn_slots(world_, stage_.routes));
-        scope_.spawn("load_slots", keep_learning_slots(world_, stage_.routes));
+        CO_TRY(co_await learn_slots(world_, stage_.routes, options_.login));
+        scope_.spawn("load_slots", keep_learning_slots(world_, stage_.routes, options_.login));
     }
     scope_.spawn("load_stop", pass_on_stop());
     make_clients();

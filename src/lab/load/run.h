@@ -25,6 +25,7 @@ namespace distkv::load {
 struct RunOptions {
     std::vector<std::string> endpoints;  // At least one.
     MakeConversation make_conversation;
+    base::Bytes login = {};  // An encoded AUTH request, for the connections that ask for slots.
     WorkloadOptions workload;
     std::size_t clients = 50;
     // Operations that a client has in flight. In a closed loop it waits for all answers before it
