@@ -1,5 +1,6 @@
 // The page at "/": asks the node that served it once a second, and shows what it says.
 import {showFailovers} from './failovers.js';
+import {askForLogin, isLoggedIn, startLogin} from './login.js';
 import {drawMap} from './map.js';
 import {copiesIn, hasFault, look, makeFault, span} from './planet.js';
 import {offerRegions, startTrying} from './try.js';
@@ -12,6 +13,7 @@ const find = (selector, within = document) => within.querySelector(selector);
 const histories = new Map(); // The ages of each region's copies, newest last.
 let planet = null;
 let before = null; // What the planet was a look ago.
+let isRefused = false; // Then the page stops asking: each refusal is a line of the audit log.
 
 function setText(element, text) {
   if (element.textContent !== text) {
@@ -31,13 +33,19 @@ function items(list, template, things, nameOf) {
 
 function sayWhatFailed(error) {
   setText(find('#verdict'), error.message);
-  find('#verdict').className = 'bad';
+  find('#verdict').className = error.status === 401 ? '' : 'bad';
+}
+
+// Unlike the verdict, this stays until the next click.
+function act(action) {
+  setText(find('#failed'), '');
+  action().then(refresh, (error) => setText(find('#failed'), error.message));
 }
 
 // A button that makes a fault and, pressed again, takes it back.
 function faultButton(button, isOn, make, heal) {
   button.setAttribute('aria-pressed', isOn);
-  button.onclick = () => (isOn ? heal() : make()).then(refresh, sayWhatFailed);
+  button.onclick = () => act(isOn ? heal : make);
 }
 
 // Requests of clients a second, since the last look. Null if not known yet.
@@ -140,7 +148,17 @@ function show() {
 }
 
 async function refresh() {
-  const now = await look();
+  const now = await look().catch((error) => error);
+  isRefused = Boolean(now?.status);
+  find('main').hidden = isRefused;
+  if (now instanceof Error) {
+    sayWhatFailed(now);
+    find('#heal').hidden = true;
+    if (now.status === 401 || (isRefused && !isLoggedIn())) {
+      askForLogin();
+    }
+    return;
+  }
   if (!now) {
     sayWhatFailed(new Error('The server is not responding; retrying.'));
     return;
@@ -151,14 +169,15 @@ async function refresh() {
 
 async function watch() {
   for (;;) {
-    if (!document.hidden) {
+    if (!document.hidden && !isRefused) {
       await refresh();
     }
     await new Promise((done) => setTimeout(done, lookEveryMs));
   }
 }
 
-find('#heal').onclick = () => makeFault('heal').then(refresh, sayWhatFailed);
+find('#heal').onclick = () => act(() => makeFault('heal'));
 new ResizeObserver(() => planet && drawMap(find('#map'), planet)).observe(find('#map'));
+startLogin(refresh);
 startTrying();
 watch();

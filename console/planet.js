@@ -1,13 +1,19 @@
 // Reads the state of the cluster and injects faults, through the public HTTP API.
+import {credentials} from './login.js';
 
 const timeoutMs = 4000;
 
 // The answer's JSON; an error says what the cluster said, or that it said nothing.
 async function ask(path, {region, ...options} = {}) {
-  const headers = region ? {'X-Region': region} : {};
+  const headers = {...credentials(), ...(region && {'X-Region': region})};
   const signal = AbortSignal.timeout(timeoutMs);
   const response = await fetch(path, {headers, signal, ...options});
   const answer = await response.json();
+  if (response.status === 401 || response.status === 403) {
+    const message = response.status === 401 ? 'This cluster needs a login.'
+                                            : `Not allowed: ${answer.detail ?? answer.title}`;
+    throw Object.assign(new Error(message), {status: response.status});
+  }
   if (!response.ok && !('region' in answer)) { // A key that is not there is an answer.
     throw new Error(answer.detail ?? answer.title);
   }
@@ -17,10 +23,13 @@ async function ask(path, {region, ...options} = {}) {
 // Nothing, if it cannot be asked now.
 const askOrNothing = (path) => ask(path).catch(() => null);
 
-// All that the page shows; null if the server does not respond. Only planets of `distkv dev` have `faults`.
+// All that the page shows; null if the server does not respond. Only planets of `distkv dev` have
+// `faults`. A refusal is an error with a `status`; it comes first, so that there is only one.
 export async function look() {
-  const [planet, lag, cluster, traffic, faults, promised, past] = await Promise.all(
-      ['/v1/regions', '/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults', '/v1/keyspaces',
+  const planet = await ask('/v1/regions').catch((error) =>
+      (error.status ? Promise.reject(error) : null));
+  const [lag, cluster, traffic, faults, promised, past] = await Promise.all(
+      ['/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults', '/v1/keyspaces',
        '/v1/failovers'].map(askOrNothing));
   return planet && {
     at: performance.now(),

@@ -33,13 +33,17 @@ async function follow(row, region, key, version, round) {
   const began = performance.now();
   let pause = askAgainMs.first;
   while (round === rounds && performance.now() - began < followForMs) {
-    const answer = await read(region, key).catch((error) => ({failed: error.message}));
+    const answer = await read(region, key).catch((error) =>
+        ({failed: error.message, isRefused: Boolean(error.status)}));
     const took = performance.now() - began;
     value.textContent = answer.failed ?? answer.value ??
         (answer.value_base64 ? 'binary value' : 'no such key');
     age.textContent = typeof answer.age_ms === 'number' ? span(answer.age_ms) : '';
     if (answer.region && answer.region.toLowerCase() !== region) {
       age.textContent += ` (${answer.region.toLowerCase()} answered)`;
+    }
+    if (answer.isRefused) {
+      return;
     }
     if (!version || (answer.version && answer.version >= version)) {
       after.textContent = span(took);

@@ -11,12 +11,13 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
 import time
 
-from real_nodes import Planet
+from real_nodes import Planet, Redis
 
 SIZES = {"phone": (360, 740), "desk": (1400, 900)}
 PATIENCE = 30  # Seconds to wait for the page to show something.
@@ -174,6 +175,51 @@ def use(browser):
     browser.wait("no fault is left", "document.querySelector('#heal').hidden")
 
 
+def log_in(browser, redis):
+    """Locks the planet while the page is open. Each user then sees what that user may."""
+
+    def says(selector, text):
+        return f"document.querySelector('{selector}')?.innerText.includes({json.dumps(text)})"
+
+    def is_shown(selector):
+        return f"document.querySelector('{selector}')?.offsetHeight > 0"
+
+    def submit(user, password):
+        browser.wait("it asks for a login, and shows nothing else",
+                     f"{is_shown('#login')} && !({is_shown('main')})")
+        for name, text in (("user", user), ("password", password)):
+            browser.value(f"document.querySelector('[name={name}]').value = {json.dumps(text)}")
+        browser.click("#login button")
+
+    secret = "pä:ss".encode().decode("latin-1")
+    redis.ask(["acl", "setuser", "nobody", "on", ">none"])
+    redis.ask(["acl", "setuser", "viewer", "on", ">view", "+admin|monitor"])
+    redis.ask(["acl", "setuser", "default", f">{secret}"])
+    submit("default", "wrong")
+    browser.wait("a wrong password is refused", says("#login", "wrong"))
+    submit("default", "pä:ss")
+    browser.wait("the right one opens it", f"{says('#account', 'default')} && {is_shown('main')}")
+    browser.wait("the password is not kept", "!JSON.stringify(sessionStorage).includes('pä:ss') && "
+                 "document.querySelector('[name=password]').value === '' && !localStorage.length")
+    browser.value("window.isOld = true")
+    browser.tell("Page.reload")
+    browser.wait("the login outlasts a reload", f"!window.isOld && {is_shown('#regions li')}")
+    browser.click("#try button.main")
+    browser.wait("the user can write", says("#written", "Written"))
+    browser.click("#logout")
+    submit("viewer", "view")
+    browser.wait("a viewer sees the regions", is_shown("#regions li"))
+    browser.click("#try button.main")
+    browser.wait("but cannot write", says("#written", "Not allowed"))
+    browser.click("#regions .kill")
+    browser.wait("or kill", says("#failed", "Not allowed"))
+    redis.ask(["acl", "deluser", "viewer"])
+    browser.wait("a deleted user is logged out", says("#login", "revoked"))
+    submit("nobody", "none")
+    browser.wait("a user without rights is told so",
+                 f"{says('#verdict', 'Not allowed')} && {is_shown('#logout')}")
+
+
 def take_pictures(browser, folder):
     folder.mkdir(parents=True, exist_ok=True)
     for size in SIZES:
@@ -189,7 +235,8 @@ def main():
     parser.add_argument("--at", metavar="HOST:PORT", help="a node that runs")
     parser.add_argument("--pictures", metavar="DIR", type=pathlib.Path)
     options = parser.parse_args()
-    with contextlib.nullcontext(options.at) if options.at else Planet() as at, Browser() as browser:
+    planet = Planet()
+    with contextlib.nullcontext(options.at) if options.at else planet as at, Browser() as browser:
         browser.show("desk", "light")
         browser.open(at)
         if not options.at:
@@ -197,6 +244,9 @@ def main():
         if options.pictures:
             take_pictures(browser, options.pictures)
         refused = {each for each in browser.complaints if "404" not in each}  # No such key yet.
+        if not options.at and not refused:
+            log_in(browser, Redis(int(planet.nodes[0]["resp"].rpartition(":")[2])))
+            refused = {each for each in browser.complaints if not re.search("status of 40[134]", each)}
         if refused:
             sys.exit("\n".join(refused))
 
