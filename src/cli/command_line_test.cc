@@ -1,7 +1,12 @@
+#include <algorithm>
+#include <array>
 #include <fstream>
+#include <iterator>
+#include <set>
 
 #include <gtest/gtest.h>
 
+#include "admin/keyspaces/settings.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {
@@ -107,6 +112,56 @@ TEST(CommandLine, BareVerbsAndHelpTeach) {
     EXPECT_NE(run_line("sim cluster --help").out.find("distkv sim cluster --"), std::string::npos);
     EXPECT_NE(run_line("physics cone --help").out.find("Timelike"), std::string::npos)
         << "every level has a help of its own";
+}
+
+// Returns the help below the lists of options and verbs.
+std::string footer_of(const std::string& verb) {
+    const std::string help = run_line("help " + verb).out;
+    std::size_t at = help.find("\nOptions:\n");
+    while (std::ranges::any_of(
+        std::array{"\nOptions:", "\nLogin:", "\nSubcommands:"},
+        [&](const char* title) { return help.substr(at).starts_with(title); })) {
+        at = help.find("\n\n", at) + 1;
+    }
+    return help.substr(at);
+}
+
+void expect_help_below(const std::string& parent, std::set<std::string>& footers) {
+    std::vector<std::string> words{"complete"};
+    std::istringstream path(parent);
+    std::copy(std::istream_iterator<std::string>(path), {}, std::back_inserter(words));
+    words.emplace_back();
+    std::istringstream verbs(run_words(words).out);
+    for (std::string line; std::getline(verbs, line);) {
+        const std::string verb = parent + line.substr(0, line.find('\t'));
+        const std::string help = run_line("help " + verb).out;
+        const std::string footer = footer_of(verb);
+        EXPECT_TRUE(footers.insert(footer).second) << verb << " has the help of another verb";
+        const std::size_t example = footer.find("distkv " + verb, footer.find("\nTry:\n"));
+        EXPECT_NE(example, std::string::npos) << verb << " has no example";
+        // The examples of a verb without subverbs use only its options.
+        std::istringstream used(
+            help.contains("\nSubcommands:") ? "" : footer.substr(footer.find("\nTry:") + 1));
+        for (std::string word; used >> word;) {
+            EXPECT_TRUE(!word.starts_with("--") || help.contains("\n  " + word + " "))
+                << verb << " has no " << word;
+        }
+        expect_help_below(verb + " ", footers);
+    }
+}
+
+TEST(CommandLine, EachVerbHasHelpOfItsOwnWithAnExample) {
+    std::set<std::string> footers;
+    expect_help_below("", footers);
+    EXPECT_GT(footers.size(), 60U);
+}
+
+TEST(CommandLine, HelpListsTheSettingsThatAVerbTakes) {
+    for (const admin::Setting& setting : admin::keyspace_settings()) {
+        const std::string line = "\n  " + std::string(setting.name) + "=";
+        EXPECT_TRUE(run_line("keyspace create --help").out.contains(line)) << line;
+        EXPECT_EQ(run_line("keyspace set --help").out.contains(line), !setting.is_fixed) << line;
+    }
 }
 
 // An output that accepts nothing, like a full disk.

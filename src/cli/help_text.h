@@ -10,6 +10,7 @@ inline constexpr std::string_view kProgram =
 inline constexpr std::string_view kProgramExamples =
     R"(Try:
   distkv dev                                   run three regions on this machine
+  distkv cli                                   type commands to them
   distkv sim demo                              watch three simulated regions survive faults
   distkv physics us-east eu-west asia-pac      latencies between regions, and timeouts for them
   distkv clock                                 the time here, and its error bound
@@ -42,6 +43,19 @@ inline constexpr std::string_view kCertExamples =
     R"(Try:
   distkv cert create --out certs
   distkv cert node --out certs --name node-1      and so for each node
+  distkv cert node --out certs --name any --days 90)";
+
+inline constexpr std::string_view kCertCreate =
+    "Writes ca.pem, which every node needs, and ca.key, which signs certificates. Keep ca.key off "
+    "the nodes. No file is ever replaced.";
+inline constexpr std::string_view kCertCreateExamples = R"(Try:
+  distkv cert create --out certs)";
+
+inline constexpr std::string_view kCertNode =
+    "The authority in that folder signs it. Copy the certificate, its key and ca.pem to the node, "
+    "and name them under [tls].";
+inline constexpr std::string_view kCertNodeExamples = R"(Try:
+  distkv cert node --out certs --name node-1
   distkv cert node --out certs --name any --days 90)";
 
 inline constexpr std::string_view kSim =
@@ -85,6 +99,8 @@ inline constexpr std::string_view kClusterSimExamples =
   distkv sim cluster --regions 5 --seeds 99  a swarm of planets, and all levels of reads
   distkv sim cluster --seed 7 --trace log    the logs of its nodes)";
 
+inline constexpr std::string_view kCheck =
+    "Judges a running service by what its clients see, while you cause faults.";
 inline constexpr std::string_view kCheckKv =
     "Clients write and read keys of their own, and record the answers while you kill nodes, cut "
     "links and change clocks. Then the history is checked: registers are linearizable, increments "
@@ -122,6 +138,7 @@ Try:
   distkv bench kv --load                                      workload a, as fast as it goes
   distkv bench kv --workload set --clients 50 --pipeline 16   throughput
   distkv bench kv --workload b --rate 20000 --for 1m          latency at a given rate
+  distkv bench kv --endpoints rediss://ann@10.0.0.1:6379 --ca ca.pem --password-file secret
   distkv bench kv --endpoints 10.0.0.1:7001,10.0.0.2:7001 --cluster --json)";
 
 inline constexpr std::string_view kBenchEtcd =
@@ -209,6 +226,25 @@ inline constexpr std::string_view kLogExamples =
     R"(Try:
   distkv log verify /var/lib/distkv             is it intact?
   distkv log dump /var/lib/distkv --group 7     every record of group 7, without user data)";
+
+inline constexpr std::string_view kLogVerify =
+    "Shows what each group holds, and which records any damage has destroyed. The node must be "
+    "stopped. Exit code 1 if acknowledged records are gone.";
+inline constexpr std::string_view kLogVerifyExamples = R"(Try:
+  distkv log verify /var/lib/distkv)";
+
+inline constexpr std::string_view kLogDump =
+    "Prints a line for each record: place, group, kind, index, term and size, but never keys or "
+    "values. The node must be stopped.";
+inline constexpr std::string_view kLogDumpExamples = R"(Try:
+  distkv log dump /var/lib/distkv --group 7)";
+
+inline constexpr std::string_view kStoreVerify =
+    "Reads every block of every file, and then every row. The node must be stopped. Exit code 1 "
+    "if something is damaged.";
+inline constexpr std::string_view kStoreStats =
+    "Lists the files by level, and counts the keys, versions and bytes of each keyspace. The node "
+    "must be stopped.";
 
 inline constexpr std::string_view kStore =
     "Reads the RocksDB files of a stopped node, and changes nothing. Exit code 1 when something is "

@@ -340,6 +340,26 @@ Task<Result<void>> cluster_rebalance(const AdminClient& client, const ClusterOpt
     co_return Result<void>();
 }
 
+void add_leaving_verbs(AdminVerbs& verbs, ClusterOptions& options) {
+    const auto of_node = [&options](Verb verb) {
+        return verb
+            .option({"node", "NODE"}, options.node.node.value,
+                    "Its id, as `cluster status` shows it")
+            .required();
+    };
+    of_node(verbs.add("drain", "Move all replicas off a node", options, cluster_drain))
+        .help(
+            "The node goes on serving clients meanwhile. If its replicas have nowhere to go, this "
+            "says why. `cluster remove` comes next.",
+            {"3"});
+    of_node(verbs.add("undrain", "Stop draining a node", options, cluster_undrain))
+        .help("The node stays, and gets its share of replicas again.", {"3"});
+    of_node(verbs.add("remove", "Remove a drained or dead node for good", options, cluster_remove))
+        .flag("--dead", options.node.forced, "It will never return: rebuild its replicas")
+        .help("Drain a living node first. A removed node cannot return with its old data.",
+              {"3", "2 --dead"});
+}
+
 }  // namespace
 
 void add_cluster_verbs(AdminVerbs& verbs) {
@@ -354,19 +374,15 @@ void add_cluster_verbs(AdminVerbs& verbs) {
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
   distkv cluster recover                    the majority is lost: what can be saved?
   distkv cluster remove 2 --dead            node 2 is lost for good)");
-    const auto of_node = [&options](Verb verb) {
-        return verb
-            .option({"node", "NODE"}, options.node.node.value,
-                    "Its id, as `cluster status` shows it")
-            .required();
-    };
-    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status);
-    verbs.add("audit", "Show the latest logins, refusals and acts at one node", cluster_audit);
-    verbs.add("add", "Explain how to add a node, and wait until it has its share", cluster_add);
-    of_node(verbs.add("drain", "Move all replicas off a node", options, cluster_drain));
-    of_node(verbs.add("undrain", "Stop draining a node", options, cluster_undrain));
-    of_node(verbs.add("remove", "Remove a drained or dead node for good", options, cluster_remove))
-        .flag("--dead", options.node.forced, "It will never return: rebuild its replicas");
+    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status)
+        .help("The first line is a verdict: healthy, or what is wrong and what to do.",
+              {"", "--at https://db.example.com:8009 --ca ca.pem"});
+    verbs.add("audit", "Show the latest logins, refusals and acts at one node", cluster_audit)
+        .help("Each node has an audit log of its own: who, from where, and what.",
+              {"--at 10.0.0.2:8009"});
+    verbs.add("add", "Explain how to add a node, and wait until it has its share", cluster_add)
+        .help("Prints what the new machine needs. Control-C only stops the waiting.", {""});
+    add_leaving_verbs(verbs, options);
     verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
         .option({"--partition", "N"}, options.move.partition, "The partition")
         .required()
@@ -374,14 +390,24 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .required()
         .option({"--to", "N"}, options.move.to.value, "The node that gets it", {.min = 1})
         .required()
-        .option({"--keyspace", "NAME"}, options.move.keyspace, "Its keyspace (default `default`)");
+        .option({"--keyspace", "NAME"}, options.move.keyspace, "Its keyspace (default `default`)")
+        .help(
+            "Waits until the new replica has the data. The cluster balances itself, so this is "
+            "rarely needed.",
+            {"--keyspace shop --partition 5 --from 1 --to 4"});
     verbs.add("rebalance", "Wait until the cluster is balanced", options, cluster_rebalance)
-        .flag("--dry-run", options.dry_run, "Only show what would move, and why");
+        .flag("--dry-run", options.dry_run, "Only show what would move, and why")
+        .help("The cluster balances itself. This shows what is left to move, and waits for it.",
+              {"--dry-run", ""});
     verbs
         .add("recover", "Recover from the loss of most voters of the directory", options.confirm,
              cluster_recover)
         .option({"--confirm", "CODE"}, options.confirm,
-                "The code of the plan; without it, the plan is only shown");
+                "The code of the plan; without it, the plan is only shown")
+        .help(
+            "The last resort, which may lose acknowledged writes. It asks all nodes, and shows a "
+            "plan with a code. Nothing changes until you confirm that code.",
+            {"--at 10.0.0.3:8009", "--at 10.0.0.3:8009 --confirm 2841190557"});
 }
 
 }  // namespace distkv::cli

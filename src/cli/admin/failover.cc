@@ -291,14 +291,23 @@ void add_failover_verbs(AdminVerbs& verbs) {
   distkv failover run us-east
   distkv failover report)");
     const auto scoped = [&scope](Verb verb) {
-        verb.option({"region", "REGION"}, scope.region, "The region to leave")
+        return verb.option({"region", "REGION"}, scope.region, "The region to leave")
             .required()
             .option({"--keyspace", "NAME"}, scope.keyspace, "Only this one (default: all)");
     };
     scoped(
-        verbs.add("plan", "Show what it would lose, and how long it takes", scope, failover_plan));
-    scoped(verbs.add("run", "Fail over, and wait for the end", scope, failover_run));
-    verbs.add("report", "List past failovers, with their duration and loss", failover_report);
+        verbs.add("plan", "Show what it would lose, and how long it takes", scope, failover_plan))
+        .help("Changes nothing. Shows for each keyspace where its home would go.", {"us-east"});
+    scoped(verbs.add("run", "Fail over, and wait for the end", scope, failover_run))
+        .help(
+            "A region that is up hands its homes over, and loses nothing. For a silent one, read "
+            "`failover plan` first.",
+            {"us-east", "us-east --keyspace shop"});
+    verbs.add("report", "List past failovers, with their duration and loss", failover_report)
+        .help(
+            "It has the automatic failovers too. `orphans list` shows the writes that one has "
+            "lost.",
+            {""});
 }
 
 }  // namespace distkv::cli

@@ -8,6 +8,7 @@
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
+#include "directory/contents.h"
 #include "directory/words.h"
 
 namespace distkv::cli {
@@ -153,9 +154,13 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
 
 Task<Result<void>> keyspace_drop(const AdminClient& client, const KeyspaceOptions& options,
                                  const Output& output) {
-    const admin::KeyspaceDetails found =
-        CO_TRY(co_await client.ask(admin::kDescribeKeyspace, {options.name}));
+    if (options.name == directory::kDefaultKeyspace) {
+        co_return base::fail(Errc::kInvalid,
+                             "keyspace 'default' cannot be dropped; FLUSHDB empties it");
+    }
     if (!options.yes) {
+        const admin::KeyspaceDetails found =
+            CO_TRY(co_await client.ask(admin::kDescribeKeyspace, {options.name}));
         co_return base::fail(
             Errc::kInvalid,
             fmt::format("this deletes keyspace {} with {} for good; add --yes to confirm",
@@ -165,18 +170,15 @@ Task<Result<void>> keyspace_drop(const AdminClient& client, const KeyspaceOption
     co_return report(to_json(done), fmt::format("Keyspace {} is dropped.", options.name), output);
 }
 
-std::string keyspace_examples() {
-    std::string text = "Settings (* only for create):\n";
+std::string settings_help(bool is_new_keyspace) {
+    std::string text = "Settings:";
     for (const admin::Setting& each : admin::keyspace_settings()) {
-        text += fmt::format("{} {}={}\n      {}\n", each.is_fixed ? '*' : ' ', each.name,
-                            each.example, each.help);
+        if (is_new_keyspace || !each.is_fixed) {
+            text += fmt::format("\n  {}={}\n      {}\n      Default: {}", each.name, each.example,
+                                each.help, each.by_default);
+        }
     }
-    return text + R"(
-Try:
-  distkv keyspace list
-  distkv keyspace create shop regions=eu-west,us-east history=24h
-  distkv keyspace set shop history=forever acknowledge=sync
-  distkv keyspace drop shop)";
+    return text;
 }
 
 }  // namespace
@@ -186,7 +188,12 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
         "keyspace", "Create keyspaces, and change their settings",
         "Any node answers for the whole cluster. A keyspace has its home in one region, which "
         "takes the writes and replicates them to its other regions.",
-        keyspace_examples());
+        R"(Try:
+  distkv keyspace list
+  distkv keyspace create shop regions=eu-west,us-east history=24h
+  distkv keyspace set shop history=forever acknowledge=sync
+  distkv keyspace drop shop
+  distkv keyspace create --help      lists the settings)");
     const auto named = [&options](Verb verb, bool is_new = false) {
         return verb.option({"name", "NAME"}, options.name, "The keyspace")
             .required()
@@ -196,16 +203,25 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
             });
     };
     const OptionName settings{"settings", "SETTING=VALUE"};
-    verbs.add("list", "List keyspaces, with their settings and protection", keyspace_list);
-    named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe));
+    verbs.add("list", "List keyspaces, with their settings and protection", keyspace_list)
+        .help("RPO is what the keyspace would lose if its home region died now.", {""});
+    named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe))
+        .help("Also shows its protection, and how many replicas a read and a write need.",
+              {"default"});
     named(verbs.add("create", "Create a keyspace", options, keyspace_create), true)
-        .option(settings, options.settings, "See below");
+        .option(settings, options.settings, "See below")
+        .help(settings_help(true), {"shop", "shop regions=eu-west,us-east history=24h"});
     named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set))
         .option(settings, options.settings, "See below")
         .required()
-        .flag("--yes", options.yes, "Even if it lowers the protection");
+        .flag("--yes", options.yes, "Even if it lowers the protection")
+        .help(settings_help(false), {"shop history=forever", "shop acknowledge=async --yes"});
     named(verbs.add("drop", "Delete a keyspace with all its keys", options, keyspace_drop))
-        .flag("--yes", options.yes, "Confirm it");
+        .flag("--yes", options.yes, "Confirm it")
+        .help(
+            "Without --yes it only says how many keys would be deleted. The keyspace `default` "
+            "cannot be dropped.",
+            {"shop --yes"});
 }
 
 }  // namespace distkv::cli

@@ -124,10 +124,15 @@ void add_orphans_verbs(AdminVerbs& verbs) {
     verbs.add("list", "List orphans, with key, value, time and client", options, orphans_list)
         .option({"--keyspace", "NAME"}, options.list.keyspace, "Only those of this keyspace")
         .option({"--limit", "N"}, options.list.limit, "At most this many (default 1000)")
-        .flag("--open", options.only_open, "Only those that are not resolved");
+        .flag("--open", options.only_open, "Only those that are not resolved")
+        .help(
+            "An orphan is a write that a failover has lost. It is listed once its old home has "
+            "returned.",
+            {"--open", "--keyspace shop --limit 20"});
     verbs.add("show", "Show one orphan, with its whole value", options.list, orphans_show)
         .option({"id", "ID"}, options.list.id, "As the list shows it")
-        .required();
+        .required()
+        .help("The list cuts long values short; this does not.", {"3f9a1c0b7d2e4a65c810"});
     verbs.add("resolve", "Apply orphans, or discard them", resolve, orphans_resolve)
         .option({"id", "ID"}, resolve.id, "One orphan")
         .option({"--keyspace", "NAME"}, resolve.keyspace, "All open ones of this keyspace")
@@ -138,7 +143,9 @@ void add_orphans_verbs(AdminVerbs& verbs) {
                        ? Result<void>()
                        : base::fail(Errc::kInvalid,
                                     "give either the id of one orphan or --keyspace NAME");
-        });
+        })
+        .help("The rule says how the lost write is merged with what the key holds now.",
+              {"--keyspace shop --rule sum", "3f9a1c0b7d2e4a65c810 --rule discard"});
 }
 
 }  // namespace distkv::cli

@@ -152,17 +152,28 @@ void add_region_verbs(AdminVerbs& verbs) {
             .required();
     };
     const auto scoped = [&](Verb verb) {
-        named(verb, options.scope.region)
+        return named(verb, options.scope.region)
             .option({"--keyspace", "NAME"}, options.scope.keyspace, "Only this one (default: all)");
     };
-    verbs.add("status", "Show nodes, round trips and replication lag", region_status);
+    verbs.add("status", "Show nodes, round trips and replication lag", region_status)
+        .help("Lag is how far a region's copy of a keyspace is behind its home.", {""});
     named(verbs.add("add", "Add a region, or change its location", options.add, region_add),
           options.add.name)
         .option({"--place", "PLACE"}, options.add.place,
                 "Latitude and longitude, like 50.11,8.68; not needed for known places")
-        .check(check_is_no_place);
-    scoped(verbs.add("pause", "Pause replication to a region", options.scope, region_pause));
-    scoped(verbs.add("resume", "Resume replication to a region", options.scope, region_resume));
+        .check(check_is_no_place)
+        .help(
+            "A node's region is added when it joins. Use this for a region whose name is no known "
+            "place, so that distances to it are known.",
+            {"fra --place 50.11,8.68"});
+    scoped(verbs.add("pause", "Pause replication to a region", options.scope, region_pause))
+        .help(
+            "The region's copy goes stale until `region resume`. The home answers the reads that "
+            "need fresher data.",
+            {"asia-pac", "asia-pac --keyspace shop"});
+    scoped(verbs.add("resume", "Resume replication to a region", options.scope, region_resume))
+        .help("The region receives all that it has missed. `region status` shows it catch up.",
+              {"asia-pac"});
 }
 
 }  // namespace distkv::cli

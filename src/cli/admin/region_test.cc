@@ -112,6 +112,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("failover run eu-wets", "did you mean 'eu-west'?");
     planet.says("keyspace create shop", "already exists");
     planet.says("keyspace create town mode=global", "not supported yet");
+    planet.says("keyspace drop default", "cannot be dropped");
     planet.says("keyspace drop shop", "add --yes to confirm");
     planet.says("keyspace drop shop --yes", "shop is dropped");
     planet.says("keyspace describe shpo", "there is no keyspace 'shpo'");

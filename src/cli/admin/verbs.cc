@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 
@@ -40,6 +41,16 @@ Verb& Verb::required() {
 
 Verb& Verb::flag(const char* name, bool& into, const char* help) {
     add_flag(app_, name, into, help);
+    return *this;
+}
+
+Verb& Verb::help(std::string_view text, std::initializer_list<std::string_view> examples) {
+    std::string footer = std::string(text) + "\n\nTry:";
+    for (const std::string_view example : examples) {
+        footer += fmt::format("\n  distkv {} {}{}{}", app_.get_parent()->get_name(),
+                              app_.get_name(), example.empty() ? "" : " ", example);
+    }
+    app_.footer(footer);
     return *this;
 }
 

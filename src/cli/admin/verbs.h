@@ -29,6 +29,9 @@ public:
     Verb& required();  // The last option.
     Verb& flag(const char* name, bool& into, const char* help);
 
+    // What --help says below the options. Each line of `examples` follows "distkv FAMILY VERB".
+    Verb& help(std::string_view text, std::initializer_list<std::string_view> examples);
+
     // Runs before the node is asked. Its error is a mistake in the command line.
     Verb& check(Check check);
 

@@ -87,22 +87,38 @@ void add_planet_verbs(AdminVerbs& verbs) {
     const OptionName by{"by", "TIME"};
     add("cut", "Cut the link between two regions, or all links of one")
         .required()
-        .option(other, options.other, "The other end (default: all others)");
+        .option(other, options.other, "The other end (default: all others)")
+        .help("Nodes lose each other; clients still reach every region. `planet heal` ends it.",
+              {"us-east eu-west", "asia-pac"});
     add("slow", "Add latency between two regions")
         .required()
         .option(other, options.other, "The other end")
         .required()
         .option(by, options.by, "The time added to a round trip; 0ms: none")
-        .required();
+        .required()
+        .help("The time comes on top of the usual round trip. `planet heal` ends it.",
+              {"us-east asia-pac 300ms"});
     add("skew", "Set the clocks of a region ahead or behind")
         .required()
         .option(by, options.by, "How far ahead; -2s: behind")
-        .required();
-    add("kill", "Crash the nodes of a region").required();
-    add("revive", "Restart the nodes of a dead region, with their data").required();
+        .required()
+        .help("`cluster status` shows the nodes that notice it. `planet heal` ends it.",
+              {"eu-west 2s", "eu-west -2s"});
+    add("kill", "Crash the nodes of a region")
+        .required()
+        .help(
+            "The nodes hand nothing over, and their ports close. The last living region cannot be "
+            "killed.",
+            {"us-east"});
+    add("revive", "Restart the nodes of a dead region, with their data")
+        .required()
+        .help("The nodes get their old ports, and catch up with the others.", {"us-east"});
     add("heal", "End all faults, or those of a region or link")
-        .option(other, options.other, "Only the link to this one");
-    verbs.add("status", "List the active faults", planet_status);
+        .option(other, options.other, "Only the link to this one")
+        .help("It also revives dead regions.", {"", "us-east eu-west"});
+    verbs.add("status", "List the active faults", planet_status)
+        .help("Shows what `planet cut`, `slow`, `skew` and `kill` have done, until it is healed.",
+              {""});
 }
 
 }  // namespace distkv::cli

@@ -97,9 +97,9 @@ void ServerVerbs::add_dev(CLI::App& program, Actions& actions) {
 void ServerVerbs::add_cert(CLI::App& program, Actions& actions) {
     CLI::App& cert = add_verb(program, "cert", "Create certificates for TLS between nodes",
                               help::kCert, help::kCertExamples);
-    const auto add = [&](const std::string& name, std::string_view one_line,
-                         auto run) -> CLI::App& {
-        CLI::App& app = add_verb(cert, name, one_line, help::kCert, help::kCertExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
+                         std::string_view examples, auto run) -> CLI::App& {
+        CLI::App& app = add_verb(cert, name, one_line, text, examples);
         app.add_option("--out", cert_.out, "The folder for the authority and all that it signs")
             ->type_name("DIR")
             ->required();
@@ -108,8 +108,10 @@ void ServerVerbs::add_cert(CLI::App& program, Actions& actions) {
         actions[&app] = [this, run](const Output& output) { return run(cert_, output); };
         return app;
     };
-    add("create", "Create a certificate authority for the nodes of one cluster", run_cert_create);
-    add("node", "Create a certificate for a node", run_cert_node)
+    add("create", "Create a certificate authority for the nodes of one cluster", help::kCertCreate,
+        help::kCertCreateExamples, run_cert_create);
+    add("node", "Create a certificate for a node", help::kCertNode, help::kCertNodeExamples,
+        run_cert_node)
         .add_option("--name", cert_.name,
                     "node-7 is valid only for node 7; any other name for every node")
         ->type_name("NAME")
