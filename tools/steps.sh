@@ -41,6 +41,7 @@ STEPS=(
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
+    "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
     "upgrade       | waits | real nodes are upgraded one by one                | release"
@@ -248,6 +249,7 @@ step_recovery() {
 }
 
 step_page() { timeout 180 tests/system/page.py; }
+step_shell() { timeout 180 tests/system/shell.py; }
 
 step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
 step_clients() { timeout 240 tests/system/clients.py; }

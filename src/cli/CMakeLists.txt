@@ -1,4 +1,4 @@
-distkv_module(cli LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads)
+distkv_module(cli LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads edit)
 
 # Tests that start processes start the program that users run.
 if(TARGET cli_test)

@@ -23,6 +23,7 @@
 #include "cli/physics/cone.h"
 #include "cli/physics/physics.h"
 #include "cli/server/verbs.h"
+#include "cli/shell/shell.h"
 #include "cli/sim/raft_replay.h"
 #include "cli/sim/verbs.h"
 
@@ -39,12 +40,14 @@ Exit print_help(const CLI::App& app, const Output& output) {
 
 class CommandLine {
 public:
-    CommandLine() : app_(std::string(help::kProgram), "distkv") {
+    explicit CommandLine(CommandWords command = {}) : app_(std::string(help::kProgram), "distkv") {
+        shell_.command = std::move(command);
         app_.require_subcommand(0, 1);  // Else `bench clock` would run `clock`.
         app_.footer(std::string(help::kProgramExamples));
         app_.set_version_flag("--version", "distkv " + std::string(base::kVersion),
                               "Print the version");
         server_verbs_.add_to(app_, actions_);
+        add_shell_verb(app_, actions_, shell_);
         for (const auto add : {add_planet_verbs, add_cluster_verbs, add_keyspace_verbs,
                                add_region_verbs, add_failover_verbs, add_orphans_verbs}) {
             add(admin_verbs_);
@@ -94,6 +97,7 @@ private:
     LogQuestion log_;
     StoreQuestion store_;
     RaftReplay replay_;
+    ShellOptions shell_;
     ServerVerbs server_verbs_;
     SimVerbs sim_verbs_;
     // What to do when this verb is the last one on the line.
@@ -154,9 +158,9 @@ void CommandLine::add_clock() {
 void CommandLine::add_log() {
     CLI::App& log =
         add_verb(app_, "log", "Inspect the log of a stopped node", help::kLog, help::kLogExamples);
-    const auto add = [&](const std::string& name, std::string_view one_line,
-                         auto run) -> CLI::App& {
-        CLI::App& app = add_verb(log, name, one_line, help::kLog, help::kLogExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
+                         std::string_view examples, auto run) -> CLI::App& {
+        CLI::App& app = add_verb(log, name, one_line, text, examples);
         app.add_option("directory", log_.directory, "The data directory of a node")
             ->type_name("DIR")
             ->required();
@@ -164,8 +168,10 @@ void CommandLine::add_log() {
         actions_[&app] = [this, run](const Output& output) { return run(log_, output); };
         return app;
     };
-    add("verify", "Check the log, and show what is missing", run_log_verify);
-    add_whole(add("dump", "Print every record, in order, without user data", run_log_dump),
+    add("verify", "Check the log, and show what is missing", help::kLogVerify,
+        help::kLogVerifyExamples, run_log_verify);
+    add_whole(add("dump", "Print every record, in order, without user data", help::kLogDump,
+                  help::kLogDumpExamples, run_log_dump),
               "--group", log_.group, {})
         ->description("Only the records of this group");
 }
@@ -173,16 +179,19 @@ void CommandLine::add_log() {
 void CommandLine::add_store() {
     CLI::App& store = add_verb(app_, "store", "Inspect the store of a stopped node", help::kStore,
                                help::kStoreExamples);
-    const auto add = [&](const std::string& name, std::string_view one_line, auto run) {
-        CLI::App& app = add_verb(store, name, one_line, help::kStore, help::kStoreExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
+                         auto run) {
+        CLI::App& app = add_verb(store, name, one_line, text,
+                                 "Try:\n  distkv store " + name + " /var/lib/distkv/store");
         app.add_option("directory", store_.directory, "The directory of the store")
             ->type_name("DIR")
             ->required();
         add_flag(app, "--json", store_.json, "Print one line of JSON");
         actions_[&app] = [this, run](const Output& output) { return run(store_, output); };
     };
-    add("verify", "Verify all checksums, and name damaged files", run_store_verify);
-    add("stats", "Show files, levels and sizes", run_store_stats);
+    add("verify", "Verify all checksums, and name damaged files", help::kStoreVerify,
+        run_store_verify);
+    add("stats", "Show files, levels and sizes", help::kStoreStats, run_store_stats);
 }
 
 void CommandLine::add_raft() {
@@ -216,7 +225,7 @@ void CommandLine::add_bench() {
 
 void CommandLine::add_check() {
     CLI::App& check = add_verb(app_, "check", "Check the consistency of a running service",
-                               help::kCheckKv, help::kCheckKvExamples);
+                               help::kCheck, help::kCheckKvExamples);
     CLI::App& app =
         add_verb(check, "kv", "Check registers, counters, multi-key writes and expiry over RESP",
                  help::kCheckKv, help::kCheckKvExamples);
@@ -360,6 +369,7 @@ Exit written(Exit verdict, const Output& output) {
 }  // namespace
 
 Exit run_command_line(std::vector<std::string> words, const Output& given) {
+    CommandWords command = take_shell_command(words);
     Output output = given;
     output.json = std::ranges::find(words, "--json") != words.end();
     const bool too_long =
@@ -378,7 +388,7 @@ Exit run_command_line(std::vector<std::string> words, const Output& given) {
         output.out << complete(CommandLine().program(), std::span(words).subspan(1));
         return written(Exit::kFine, output);
     }
-    return written(CommandLine().run(std::move(words), output), output);
+    return written(CommandLine(std::move(command)).run(std::move(words), output), output);
 }
 
 }  // namespace distkv::cli

@@ -11,19 +11,20 @@
 
 #include <CLI/CLI.hpp>
 
+#include "admin/http_call.h"
 #include "base/format.h"
 #include "cli/text/table.h"
 #include "world/endpoint.h"
 
 namespace distkv::cli {
 
+using admin::kTlsScheme;
 using base::Errc;
 using base::fail;
 using base::Result;
 
 namespace {
 
-constexpr std::string_view kTlsEndpoint = "tls://";
 constexpr std::size_t kPasswordBytesMax = 4096;
 
 struct UrlScheme {
@@ -151,7 +152,7 @@ void add_login_options(CLI::App& app, LoginOptions& into) {
 }
 
 std::string Login::endpoint(std::string_view address) const {
-    return tls ? std::string(kTlsEndpoint) + address_of(address) : std::string(address);
+    return tls ? std::string(kTlsScheme) + address_of(address) : std::string(address);
 }
 
 // Control-C ends the line instead of the process, which would leave the terminal without echo.
@@ -222,8 +223,7 @@ Result<std::unique_ptr<os::Node>> calling_node(const Login& login, bool stop_on_
 }
 
 std::string address_of(std::string_view endpoint) {
-    return std::string(
-        endpoint.substr(endpoint.starts_with(kTlsEndpoint) ? kTlsEndpoint.size() : 0));
+    return std::string(endpoint.substr(endpoint.starts_with(kTlsScheme) ? kTlsScheme.size() : 0));
 }
 
 std::string or_variable(const std::string& option, const char* variable) {

@@ -45,11 +45,27 @@ TEST(Login, NoErrorShowsThePassword) {
              "cluster status --password-file hunter2",
              "bench kv --endpoints redis://ann:hunter2@127.0.0.1:1",
              "bench kv --endpoints redis://ann:hunter2,x@a:1",
+             "cli --at rediss://ann:hunter2@127.0.0.1:1 ping",
+             "cli --password hunter2 ping",
              "bench etcd --endpoints redis://ann:hunter2@a:1",
          }) {
         const Ran ran = run_line(line);
         EXPECT_NE(ran.code, Exit::kFine) << line;
         EXPECT_FALSE((ran.out + ran.err).contains("hunter2")) << ran.err;
+    }
+}
+
+TEST(Login, RefusesWithAReason) {
+    for (const auto& [line, says] : std::vector<std::pair<const char*, const char*>>{
+             {"cli --level fast get a", "'fast' is not a level; use strong, "},
+             {"cli --levle strong get a", "did you mean '--level'?"},
+             {"cluster status --at redis://a:1", "this verb needs the node's HTTP port"},
+             {"cluster status --at https://a:1 --ca /nonexistent", "/nonexistent"},
+             {"cluster status --cert a.pem", "give both --cert and --key"},
+         }) {
+        const Ran ran = run_line(line);
+        EXPECT_EQ(ran.code, Exit::kBadUsage) << line;
+        EXPECT_TRUE(ran.err.contains(says)) << ran.err;
     }
 }
 

@@ -56,7 +56,7 @@ LIBRARIES = [
     (r"openssl/", {"os", "wire"}, {"os"}),
     (r"boost/(?:asio|beast)", {"os", "wire"}, NOWHERE),
     (r"boost/json", {"wire", "cli"}, NOWHERE),
-    (r"CLI/", {"cli"}, NOWHERE),
+    (r"CLI/|histedit\.h", {"cli"}, NOWHERE),
     (r"toml\+\+/|toml\.hpp", {"cli", "scenario", "node"}, NOWHERE),
     (r"google/protobuf/|.*\.pb\.h$", {"wire"}, NOWHERE),
     (r"spdlog/", NOWHERE, NOWHERE),

@@ -16,7 +16,6 @@ constexpr time::Duration kAnswersWithin = 10s;
 
 Task<Result<admin::HttpCallResult>> call_as(world::World& world, const Login& login,
                                             admin::HttpQuestion question) {
-    question.host = question.host.empty() ? address_of(question.endpoint) : question.host;
     question.endpoint = login.endpoint(question.endpoint);
     if (login.password) {
         question.fields.push_back(

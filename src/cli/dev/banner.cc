@@ -112,12 +112,14 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
         const std::string from = "curl -H 'X-Region: " + far.region + "' ";
         print_commands({{redis_cli(near) + " set greeting hello", "a write in " + near.region},
                         {redis_cli(far) + " get greeting", "a read in " + far.region},
+                        {"distkv cli --region " + far.region, "a shell there"},
                         {"distkv region status --at " + plan.http, "how far each region lags"},
                         {from + "'" + read + "?level=strong'", "a strong read from there"}},
                        output);
     } else {
         print_commands({{redis_cli(near) + " set greeting hello", "a write"},
                         {"curl " + read, "a read"},
+                        {"distkv cli", "a shell"},
                         {"distkv cluster status --at " + plan.http, "which nodes are up"}},
                        output);
     }

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "cli/dev/banner.h"
+#include "cli/dev/beacon.h"
 #include "cli/dev/news.h"
 #include "cli/dev/nodes.h"
 #include "cli/dev/plan.h"
@@ -70,6 +71,7 @@ Result<void> run(const Dev& options, const Output& output) {
     const auto hearer = TRY(hear_signals(together));
     DevNodes nodes(plan, dial, together);
     DevProxy proxy(plan, together);
+    const std::vector<os::Fd> beacons = announce_dev(plan);
     Result<void> outcome = nodes.start();
     if (outcome) {
         outcome = proxy.start();

@@ -1,0 +1,66 @@
+// The conversation of `distkv cli` with a server: sends a command, and prints its reply.
+//
+// No command is sent twice, and none in another state than the person has set up. A new
+// connection gets the login, keyspace, region and level of the old one. A transaction cannot be
+// carried over, so its remaining commands are refused.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/resp_link.h"
+
+namespace distkv::cli {
+
+class ShellSession {
+public:
+    struct Options {
+        std::vector<std::string> addresses;  // The first that answers is used.
+        Login login;
+        std::vector<CommandWords> settings;  // Each connection begins with these commands.
+        bool is_interactive = false;
+    };
+    ShellSession(world::World& world, Options options, const Output& output)
+        : world_(world), options_(std::move(options)), output_(output) {}
+
+    // Does nothing if it is connected. After a lost connection it says what is gone.
+    world::Task<base::Result<void>> connect();
+
+    // An error is the server's own, or says what became of the command. It is not printed.
+    world::Task<base::Result<void>> run(CommandWords words);
+
+    [[nodiscard]] std::string prompt() const;
+    [[nodiscard]] std::string place() const;  // "127.0.0.1:7001 in us-east". Must be connected.
+
+private:
+    world::Task<base::Result<RespLink>> open(std::string address);
+    world::Task<void> catch_up();
+    base::Result<void> refuse_rest_of_transaction(std::string_view name);
+    world::Task<base::Result<void>> execute(CommandWords words);
+    world::Task<base::Result<wire::RespValue>> exchange(const CommandWords& sent,
+                                                        const CommandWords& typed);
+    world::Task<base::Result<void>> listen(CommandWords words);
+    world::Task<base::Result<void>> stop_listening(std::string command);
+    void note_effect(const CommandWords& words, const wire::RespValue& reply);
+    std::unexpected<base::Error> lose(const std::string& why);
+
+    struct Answered {
+        time::Duration after;
+        const wire::RespValue* certificate = nullptr;
+    };
+    void print(const wire::RespValue& reply, std::optional<Answered> answered = {}) const;
+
+    world::World& world_;
+    Options options_;
+    const Output& output_;
+    std::optional<RespLink> link_;
+    std::string address_;  // Of the latest connection.
+    bool certifies_ = false;
+    bool is_in_multi_ = false;
+    bool is_watching_ = false;
+    bool is_tracking_ = false;
+    bool has_lost_transaction_ = false;  // Until EXEC or DISCARD.
+};
+
+}  // namespace distkv::cli

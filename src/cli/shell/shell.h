@@ -1,0 +1,29 @@
+// `distkv cli`: sends commands to a server, from a person, from its arguments or from a pipe.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/login.h"
+#include "cli/options.h"
+#include "cli/resp_link.h"
+
+namespace distkv::cli {
+
+struct ShellOptions {
+    std::string at;
+    LoginOptions login;
+    std::string region;
+    std::string keyspace;
+    CommandWords level;
+    bool json = false;     // The verb reads Output::json.
+    CommandWords command;  // Empty: read commands from the input.
+};
+
+void add_shell_verb(CLI::App& program, Actions& actions, ShellOptions& into);
+
+// If the words are those of `distkv cli`, removes the command from them and returns it. The parser
+// of options must not see it: a value may be "--json", "[1,2]", or very long.
+CommandWords take_shell_command(std::vector<std::string>& words);
+
+}  // namespace distkv::cli
