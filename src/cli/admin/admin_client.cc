@@ -55,7 +55,7 @@ Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion questi
     if (said.status == 401) {
         co_return base::fail(Errc::kInvalid, login.refused());
     }
-    if (said.status == 403) {
+    if (said.is_problem(http::Problem::kForbidden)) {
         co_return base::fail(
             Errc::kInvalid,
             said.problem() + "; --user names another user, and ACL SETUSER grants rights");

@@ -28,7 +28,7 @@ public:
             CO_TRY(co_await send(admin::question_for(operation, std::move(request), at_)));
         co_return admin::answer_in(operation, said);
     }
-    // The question may go to another node of the cluster. 401 and 403 are errors.
+    // The question may go to another node of the cluster. A refused login or right is an error.
     world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
 
     [[nodiscard]] world::World& world() const { return world_; }
