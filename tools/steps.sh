@@ -46,6 +46,8 @@ STEPS=(
     "leader        | waits | a leader is killed, idle groups sleep             | release"
     "upgrade       | waits | real nodes are upgraded one by one                | release"
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
+    "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
+    "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
 )
 
 # What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
@@ -204,6 +206,13 @@ step_packages() {
 
 step_upgrade() { timeout 180 tests/system/upgrade.py; }
 step_tls() { timeout 240 tests/system/tls.py; }
+step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
+step_tls_page() {
+    local said
+    said=$(timeout 120 tests/system/try_page.sh docs/operate/tls.md | tee /dev/stderr)
+    grep -qx hello <<<"$said" || die "a client with a certificate could not read"
+    echo "1 0 0" >"$COUNTS"
+}
 step_wan() {
     unshare --net true 2>/dev/null || {
         echo "0 0 1" >"$COUNTS"  # Skipped: no network namespaces can be made here.

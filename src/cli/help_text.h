@@ -36,14 +36,15 @@ inline constexpr std::string_view kDevExamples =
   distkv dev --nodes 5                      a cluster in one region)";
 
 inline constexpr std::string_view kCert =
-    "Nodes with certificates of one authority use TLS with each other, and accept no other peers "
-    "([tls] in their settings). An authority is two files: every node needs ca.pem; ca.key signs "
-    "certificates, so keep it off the nodes. No file is ever replaced.";
+    "An authority is two files: ca.pem verifies certificates, and ca.key signs them. A node that "
+    "needs TLS makes its own certificate, and has the authority in tls/ of its data directory. To "
+    "keep ca.key off the nodes, make their certificates here, and name them in [tls]. No file is "
+    "ever replaced.";
 inline constexpr std::string_view kCertExamples =
     R"(Try:
+  distkv cert client alice --out /var/lib/distkv/tls      on any node
   distkv cert create --out certs
-  distkv cert node --out certs --name node-1      and so for each node
-  distkv cert node --out certs --name any --days 90)";
+  distkv cert node --out certs --name node-1 --host db1.example.com --days 90)";
 
 inline constexpr std::string_view kCertCreate =
     "Writes ca.pem, which every node needs, and ca.key, which signs certificates. Keep ca.key off "
@@ -55,8 +56,15 @@ inline constexpr std::string_view kCertNode =
     "The authority in that folder signs it. Copy the certificate, its key and ca.pem to the node, "
     "and name them under [tls].";
 inline constexpr std::string_view kCertNodeExamples = R"(Try:
-  distkv cert node --out certs --name node-1
+  distkv cert node --out certs --name node-1 --host db1.example.com
   distkv cert node --out certs --name any --days 90)";
+
+inline constexpr std::string_view kCertClient =
+    "A client that shows it is that user, at nodes that set client_tls.verify. It is never "
+    "accepted "
+    "as a node's. To revoke it, turn the user off.";
+inline constexpr std::string_view kCertClientExamples = R"(Try:
+  distkv cert client alice --out /var/lib/distkv/tls --days 90)";
 
 inline constexpr std::string_view kSim =
     "A simulated planet: nodes in cities, under realistic faults: cut links, wrong clocks, failing "

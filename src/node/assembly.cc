@@ -86,8 +86,11 @@ std::string waits_for(const Running& running) {
     return "";
 }
 
-// Returns a warning for the operator about the clock or the network; empty if all is well.
-std::string warning(const Running& running) {
+// Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
+std::string warning(const Running& running, const admin::TlsFacts& tls) {
+    if (const std::string expiry = tls.warning(running.world.wall_now()); !expiry.empty()) {
+        return "a " + expiry;
+    }
     if (const auto error = running.probes.clocks().own_error()) {
         return fmt::format(
             "the clock of this node is off by {}: it uses the cluster's time, and other nodes lead "
@@ -122,9 +125,10 @@ public:
           cluster_(running.service, options.cluster, resp::Clients::kClusterAware),
           http_(running.service, options.http,
                 {.waits_for = [this] { return why_unhealthy(); },
-                 .warning = [&running] { return warning(running); },
+                 .warning = [&running, tls = options.tls] { return warning(running, tls); },
                  .add_metrics =
-                     [&running, &watch](metrics::MetricsText& text) {
+                     [&running, &watch, tls = options.tls](metrics::MetricsText& text) {
+                         write_expiry(tls, text);
                          return write_metrics(running, watch, text);
                      }},
                 routes(running, regions_, watch, options)) {
@@ -175,11 +179,14 @@ private:
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
                                         admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
-        std::ranges::move(admin::routes({running.world, running.clock, running.directory,
-                                         running.probes, running.failovers, running.coordinator,
-                                         running.service, watch, orphan_parts(running)}),
+        std::ranges::move(
+            admin::routes({running.world, running.clock, running.directory, running.probes,
+                           running.failovers, running.coordinator, running.service, watch,
+                           orphan_parts(running), options.tls}),
+            std::back_inserter(all));
+        std::ranges::move(join_routes({running.world, running.directory, running.service,
+                                       options.admission, options.tls}),
                           std::back_inserter(all));
-        all.push_back(join_route(running.directory, options.peers_speak_tls));
         all.push_back(meet_route(options.meeting, running.directory));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));

@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "admin/tls_facts.h"
 #include "clock/durable_clock.h"
 #include "control/audit/auditor.h"
 #include "control/enrolment.h"
@@ -20,6 +21,7 @@
 #include "http/server.h"
 #include "multiraft/host.h"
 #include "node/clients/served_cluster.h"
+#include "node/joining/admission.h"
 #include "node/joining/meeting.h"
 #include "node/room.h"
 #include "node/settings/client_networks.h"
@@ -59,7 +61,8 @@ struct AssemblyOptions {
     // endpoints in `enrolment` are used.
     std::function<directory::Endpoints(Ports)> advertised;
 
-    bool peers_speak_tls = false;  // Nodes that join must have the same setting.
+    admin::TlsFacts tls;
+    Admission admission;
 
     // How the node finds the others when they have moved. Empty for simulated nodes.
     Meeting meeting;

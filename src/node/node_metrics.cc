@@ -197,6 +197,14 @@ void write_safety(const Running& node, const admin::Safety& safety, admin::Regio
 
 }  // namespace
 
+void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
+    if (tls.expires) {
+        one(text, "distkv_certificate_expiry_timestamp_seconds", Kind::kGauge,
+            "When the first of this node's TLS certificates expires, in seconds since 1970.",
+            tls.expires().time_since_epoch() / std::chrono::seconds(1));
+    }
+}
+
 world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
     const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
     one(text, "distkv_routed_total", Kind::kCounter,

@@ -10,4 +10,6 @@ namespace distkv::node {
 world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch,
                                 metrics::MetricsText& text);
 
+void write_expiry(const admin::TlsFacts& tls, metrics::MetricsText& text);
+
 }  // namespace distkv::node

@@ -25,9 +25,9 @@ inline AssemblyOptions founder(const std::string& secret) {
                                   .feature_level = model::kFeatureLevelKnown},
                          .founds = directory::Bootstrap{.cluster = {7},
                                                         .name = "small",
-                                                        .join_secret = hash_of(secret),
                                                         .feature_level = model::kFeatureLevelKnown,
                                                         .partitions = 4}};
+    options.admission = {.secrets = {.secret = secret}};
     options.meeting = {.cluster = {7}, .secret = secret, .endpoints = {}};
     options.contacts = {{.node = {1}, .replica = {}, .endpoint = "node-1:7400"}};
     options.open_engine = [](world::World& world) {

@@ -10,10 +10,13 @@
 #include "base/format.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
+#include "cli/server/machine.h"
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
+#include "node/settings/settings.h"
+#include "world/endpoint.h"
 
 namespace distkv::cli {
 
@@ -33,6 +36,8 @@ struct ClusterOptions {
     admin::MoveReplica move{.keyspace = "default"};
     bool dry_run = false;
     std::string confirm;
+    Machine added;
+    std::uint64_t hours = 1;
 };
 
 // A node that others still hear is not gone; only a link is.
@@ -118,6 +123,10 @@ void print_status(const ClusterInfo& status, const Output& output) {
                               status.cluster.is_open ? "need no password" : "must log in");
     for (const base::NodeId node : status.cluster.held_back_by) {
         output.out << fmt::format("Node {} knows no higher level, and others do.\n", node);
+    }
+    if (status.certificate_expires_in_s >= 0) {
+        output.out << fmt::format("The TLS certificates of this node last {} more days.\n",
+                                  *status.certificate_expires_in_s / 3600 / 24);
     }
     output.out << "\n";
     print_nodes(status, output);
@@ -209,24 +218,38 @@ Task<Result<void>> cluster_status(const AdminClient& client, const Output& outpu
     co_return show(status, print_status, output);
 }
 
-Task<Result<void>> cluster_add(const AdminClient& client, const Output& output) {
-    const ClusterInfo before = CO_TRY(co_await client.ask(admin::kClusterStatus));
-    (output.json ? output.err : output.out)
-        << "On the new machine, write node.toml:\n\n"
-        << "  [node]\n  data = \"/var/lib/distkv\"\n\n"
-        << "  [cluster]\n  join = [\"" << client.at() << "\"]\n"
-        << "  secret_file = \"...\"   # if the cluster has one\n\n"
-        << "and start it: distkv server --config node.toml\n\n"
-        << "Waiting for it; Control-C only stops the waiting.\n"
-        << std::flush;
-    const auto is_missing = [&before](const ClusterInfo& now) {
-        return now.nodes.size() <= before.nodes.size();
-    };
-    CO_TRY(co_await wait_until_none(client, output, "waiting for a new node", is_missing));
-    co_await client.world().sleep_for(2s);  // Until its share has been planned.
-    CO_TRY(co_await wait_until_none(client, output, "moving partitions to it",
-                                    &ClusterInfo::changes_in_all));
-    co_return report_done("The new node has its share of replicas.", output);
+// Only the settings go to the standard output, so that it can be the file.
+Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& options,
+                               const Output& output) {
+    const Machine machine = CO_TRY(Machine::named(options.added.region, options.added.host));
+    const admin::Invitation invited =
+        CO_TRY(co_await client.ask(admin::kInviteNode, {options.hours * 3600}));
+    const bool is_local = std::ranges::all_of(invited.join, [](const std::string& address) {
+        const auto at = world::parse_endpoint(address);
+        return at && node::is_loopback(at->host);
+    });
+    if (is_local != node::is_loopback(machine.host)) {
+        co_return base::fail(
+            Errc::kInvalid,
+            is_local ? "this cluster listens on loopback only, so no other machine can join it; "
+                       "change [listen] first, or make a new cluster with `distkv init`"
+                     : "the other nodes cannot reach " + machine.host +
+                           "; use the address of the new machine");
+    }
+    const std::string settings = machine.settings(invited.join, invited.tls) +
+                                 "token = " + wire::Json(invited.token).line() + "\n";
+    output.out << (output.json
+                       ? wire::Json(wire::Json::Object{{"settings", settings}}).line() + "\n"
+                       : settings);
+    output.err << fmt::format(
+        "\nSave these settings on {} as /etc/distkv/node.toml, and start the node within {} h.\n"
+        "The token is a secret. `distkv cluster rebalance` waits until the node has its share.\n{}",
+        machine.host, options.hours,
+        invited.needs_certificate
+            ? "This cluster asks for a certificate, too: add the [tls] that `distkv cert node` "
+              "prints.\n"
+            : "");
+    co_return Result<void>();
 }
 
 Task<Result<void>> cluster_drain(const AdminClient& client, const ClusterOptions& options,
@@ -371,6 +394,7 @@ void add_cluster_verbs(AdminVerbs& verbs) {
   distkv cluster status                     is it healthy? If not, what should be done?
   distkv cluster status --at 10.0.0.1:8009  ask another node, at its HTTP port
   distkv cluster rebalance --dry-run        what would move, and why
+  distkv cluster add --region eu-west --host 10.0.2.2 >node.toml
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
   distkv cluster recover                    the majority is lost: what can be saved?
   distkv cluster remove 2 --dead            node 2 is lost for good)");
@@ -380,8 +404,15 @@ void add_cluster_verbs(AdminVerbs& verbs) {
     verbs.add("audit", "Show the latest logins, refusals and acts at one node", cluster_audit)
         .help("Each node has an audit log of its own: who, from where, and what.",
               {"--at 10.0.0.2:8009"});
-    verbs.add("add", "Explain how to add a node, and wait until it has its share", cluster_add)
-        .help("Prints what the new machine needs. Control-C only stops the waiting.", {""});
+    verbs.add("add", "Print the settings of a new node, with a token to join", options, cluster_add)
+        .option({"--region", "REGION"}, options.added.region, "The region of the new machine")
+        .required()
+        .option({"--host", "HOST"}, options.added.host, "Its address or name")
+        .required()
+        .option({"--hours", "N"}, options.hours, "The time that it has to join (default 1)",
+                {1, admin::kTokenSecondsMax / 3600})
+        .help("Save them on the new machine as /etc/distkv/node.toml, and start its node.",
+              {"--region eu-west --host 10.0.2.2"});
     add_leaving_verbs(verbs, options);
     verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
         .option({"--partition", "N"}, options.move.partition, "The partition")

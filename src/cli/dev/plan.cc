@@ -65,6 +65,7 @@ std::uint64_t http_port_of(const Dev& options, std::uint64_t number) {
 Settings settings_of(const Dev& options, const std::string& data, std::uint64_t number) {
     const std::string host = reached_at(options.listen);
     Settings settings;
+    settings.insecure = true;  // Also with --listen, whose help says so.
     settings.region = region_of(is_planet(options), number);
     settings.data = data + "/" + name_of(is_planet(options), number);
     settings.listen_peer = at(kHere, options.resp + number + kPeerPortsAbove);

@@ -1,16 +1,13 @@
 #include "cli/server/cert.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <ostream>
 
 #include "cli/read_file.h"
+#include "cli/server/private_file.h"
 #include "directory/words.h"
-#include "os/fd.h"
 #include "os/tls/certificates.h"
 
 namespace distkv::cli {
@@ -31,26 +28,10 @@ Files files_of(const Cert& options, std::string_view name) {
     return {.certificate = base + ".pem", .key = base + ".key"};
 }
 
-Result<void> write_new(const std::string& path, const std::string& text) {
-    const os::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (file && ::write(file.get(), text.data(), text.size()) == std::ssize(text) &&
-        ::fsync(file.get()) == 0) {
-        return {};
-    }
-    const int error = errno;
-    if (file) {
-        ::unlink(path.c_str());
-    }
-    return base::fail(
-        Errc::kInvalid,
-        error == EEXIST ? path + " exists already, and is not replaced; use another name or folder"
-                        : "cannot write " + path + ": " + std::strerror(error));
-}
-
 // Writes both files or neither.
 Result<void> write_new(const Files& files, const os::Credentials& made) {
-    TRY(write_new(files.key, made.key));
-    const auto written = write_new(files.certificate, made.certificate);
+    TRY(write_private(files.key, made.key));
+    const auto written = write_private(files.certificate, made.certificate);
     if (!written) {
         ::unlink(files.key.c_str());
     }
@@ -62,16 +43,38 @@ Result<os::Credentials> authority_in(const Files& files) {
                            .key = TRY(read_config_file(files.key))};
 }
 
+Result<Files> certify(const Cert& options, bool is_for_user) {
+    if (!directory::is_name(options.name) || options.name.front() == '.' ||
+        options.name == kAuthority) {
+        return base::fail(Errc::kInvalid, "a certificate cannot be called '" + options.name +
+                                              "'; use a name like " +
+                                              (is_for_user ? "alice" : "node-1") +
+                                              " (up to 64 of a-z 0-9 _ - .)");
+    }
+    const Files authority = files_of(options, kAuthority);
+    const auto signer = authority_in(authority);
+    if (!signer) {
+        return base::fail(Errc::kInvalid, signer.error().detail + "; `distkv cert create --out " +
+                                              options.out + "` creates an authority");
+    }
+    const auto made = os::make_certificate(*signer, {.name = options.name,
+                                                     .days = static_cast<unsigned>(options.days),
+                                                     .hosts = options.hosts,
+                                                     .is_for_user = is_for_user});
+    if (!made) {
+        return base::fail(Errc::kInvalid, authority.certificate + ", " + authority.key + ": " +
+                                              made.error().detail);
+    }
+    const Files files = files_of(options, options.name);
+    TRY(write_new(files, *made));
+    return files;
+}
+
 }  // namespace
 
 Exit run_cert_create(const Cert& options, const Output& output) {
-    std::error_code error;
-    if (std::filesystem::create_directories(options.out, error)) {
-        std::filesystem::permissions(options.out, std::filesystem::perms::owner_all, error);
-    }
-    if (error) {
-        return complain(output, Exit::kBadUsage,
-                        "cannot make the folder " + options.out + ": " + error.message());
+    if (const auto made = make_private_folder(options.out); !made) {
+        return complain(output, Exit::kBadUsage, made.error().detail);
     }
     const Files files = files_of(options, kAuthority);
     const auto written = write_new(
@@ -88,32 +91,26 @@ Exit run_cert_create(const Cert& options, const Output& output) {
 }
 
 Exit run_cert_node(const Cert& options, const Output& output) {
-    if (!directory::is_name(options.name) || options.name.front() == '.' ||
-        options.name == kAuthority) {
-        return complain(output, Exit::kBadUsage,
-                        "a node cannot be called '" + options.name +
-                            "'; use a name like node-1 (up to 64 of a-z 0-9 _ - .)");
-    }
-    const Files authority = files_of(options, kAuthority);
-    const auto signer = authority_in(authority);
-    if (!signer) {
-        return complain(output, Exit::kBadUsage,
-                        signer.error().detail + "; `distkv cert create --out " + options.out +
-                            "` creates an authority");
-    }
-    const auto made = os::make_certificate(
-        *signer, {.name = options.name, .days = static_cast<unsigned>(options.days)});
-    if (!made) {
-        return complain(output, Exit::kBadUsage,
-                        authority.certificate + ", " + authority.key + ": " + made.error().detail);
-    }
-    const Files files = files_of(options, options.name);
-    if (const auto written = write_new(files, *made); !written) {
-        return complain(output, Exit::kBadUsage, written.error().detail);
+    const Result<Files> files = certify(options, false);
+    if (!files) {
+        return complain(output, Exit::kBadUsage, files.error().detail);
     }
     output.out << "In the settings of that node, with these files beside it:\n\n"
-               << "[tls]\nca = \"" << authority.certificate << "\"\ncertificate = \""
-               << files.certificate << "\"\nkey = \"" << files.key << "\"\n";
+               << "[tls]\nca = \"" << files_of(options, kAuthority).certificate
+               << "\"\ncertificate = \"" << files->certificate << "\"\nkey = \"" << files->key
+               << "\"\n";
+    return Exit::kFine;
+}
+
+Exit run_cert_client(const Cert& options, const Output& output) {
+    const Result<Files> files = certify(options, true);
+    if (!files) {
+        return complain(output, Exit::kBadUsage, files.error().detail);
+    }
+    output.out << "A client with these files is the user " << options.name
+               << ", at nodes that set client_tls.verify:\n\n  redis-cli --tls --cacert "
+               << files_of(options, kAuthority).certificate << " --cert " << files->certificate
+               << " --key " << files->key << "\n";
     return Exit::kFine;
 }
 

@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "access/tokens.h"
+#include "access/users.h"
 #include "base/version.h"
-#include "cli/read_file.h"
+#include "cli/server/enter.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
+#include "cli/server/secrets.h"
 #include "node/assembly.h"
 #include "node/joining/identity.h"
-#include "node/joining/joining.h"
-#include "node/recovery/file.h"
 #include "os/endpoint.h"
 #include "os/tls/certificates.h"
 #include "rocks_engine/rocks_engine.h"
@@ -34,103 +34,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A placeholder id, until the node has learned its own.
-constexpr base::NodeId kNobodyYet{1};
-constexpr time::Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
 constexpr time::Duration kSeatsEvery = 2s;
 constexpr time::Duration kSaveAgainAfter = 5s;
+constexpr time::Duration kWarnAgainAfter = 1h;
 
 Task<Result<std::unique_ptr<storage::Engine>>> open_store(World& world,
                                                           rocks_engine::RocksOptions options) {
     auto rocks = CO_TRY(co_await rocks_engine::open(world, std::move(options)));
     co_return write_buffer::add_write_buffer(world, std::move(rocks));
-}
-
-std::string without_blanks_behind(std::string text) {
-    text.erase(text.find_last_not_of(" \t\r\n") + 1);
-    return text;
-}
-
-Result<std::string> secret_of(const Settings& settings) {
-    if (settings.secret_file.empty()) {
-        return std::string();
-    }
-    auto secret = read_config_file(settings.secret_file);
-    if (!secret) {
-        return base::fail(Errc::kInvalid, "cluster.secret_file: " + secret.error().detail);
-    }
-    return without_blanks_behind(*std::move(secret));
-}
-
-std::optional<os::TlsOptions> tls_of(const Settings& settings) {
-    return settings.peers_speak_tls()
-               ? std::optional<os::TlsOptions>({.ca_file = settings.tls_ca,
-                                                .certificate_file = settings.tls_certificate,
-                                                .key_file = settings.tls_key})
-               : std::nullopt;
-}
-
-// Port 0 becomes a placeholder until the real one is known; no one calls it before then.
-std::uint16_t port_in(const std::string& endpoint) {
-    const auto at = world::parse_endpoint(endpoint);
-    return at && at->port != 0 ? at->port : std::uint16_t{1};
-}
-
-directory::MemberInfo info_of(const Settings& settings) {
-    return {.endpoints = node::advertised(settings, {.peer = port_in(settings.listen_peer),
-                                                     .resp = port_in(settings.listen_resp),
-                                                     .http = port_in(settings.listen_http),
-                                                     .cluster = port_in(settings.listen_cluster)}),
-            .rack = settings.rack,
-            .weight = settings.weight,
-            .software = std::string(base::kVersion),
-            .feature_level = node::feature_level_known(settings)};
-}
-
-// Returns no member if the node is to found a cluster.
-Task<Result<Identity>> become_somebody(World& world, const Settings& settings, std::string secret) {
-    Identity identity = CO_TRY(co_await node::open_identity(world, settings));
-    if (identity.member) {
-        co_return co_await node::finish_recovery(world, std::move(identity));
-    }
-    if (settings.join.empty() && settings.weight == 0) {
-        co_return base::fail(
-            Errc::kInvalid,
-            "a node of weight 0 cannot found a cluster; name another node in cluster.join");
-    }
-    if (!settings.join.empty()) {
-        identity.member =
-            CO_TRY(co_await node::ask_to_join(world, settings.join,
-                                              {.secret = std::move(secret),
-                                               .incarnation = identity.incarnation,
-                                               .region = settings.region,
-                                               .info = info_of(settings),
-                                               .peers_speak_tls = settings.peers_speak_tls()},
-                                              time::Budget::starting(world.mono_now(), kJoinsFor)));
-        CO_TRY(co_await node::save_identity(world, identity));
-    }
-    co_return identity;
-}
-
-Task<Result<Identity>> become_founder(World& world, const ServerOptions& options, Identity identity,
-                                      ForeignCall& call) {
-    const Settings& settings = options.settings;
-    if (identity.member) {
-        CO_TRY(co_await wait_until_unclaimed(world, call, settings));
-        co_return identity;
-    }
-    if (options.checks_for_other_clusters) {
-        CO_TRY(co_await check_unclaimed(world, call, settings));
-    }
-    const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
-                                                         : settings.cluster_name);
-    identity.member = node::Membership{.cluster = {world.rng().next() | 1U},
-                                       .cluster_name = name,
-                                       .node = kFounder,
-                                       .region = settings.region,
-                                       .seats = {}};
-    CO_TRY(co_await node::save_identity(world, identity));
-    co_return identity;
 }
 
 // Runs before joining: a node that cannot listen must not become a member. Names all taken ports.
@@ -159,52 +70,13 @@ Result<void> check_ports(const Settings& settings) {
                          "; is a node running there already? If not, use another port in [listen]");
 }
 
-Result<void> run_in_small_world(const ServerOptions& options, os::NodeOptions small,
-                                os::Main main) {
-    small.node = kNobodyYet;
-    small.data_directory = options.settings.data;
-    small.grace = 0s;
-    small.stop_on_signals = options.stop_on_signals;
-    small.together = options.together;
-    small.log_dial = &options.log_dial;
-    small.log_lines = options.log_lines;
-    const auto node = TRY(os::Node::make(std::move(small)));
-    node->start(std::move(main));
-    node->join();
-    return {};
-}
-
-// Runs in small worlds of its own, because a world needs the node's id, which is not known yet.
-// Returns nullopt if it was asked to stop before it had joined.
-Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
-                                               const std::string& secret) {
-    Result<std::optional<Identity>> identity;
-    bool is_claimed = false;
-    TRY(run_in_small_world(options, {}, [&](World& world) -> Task<void> {
-        is_claimed = co_await was_claimed(world);
-        identity = co_await become_somebody(world, options.settings, secret);
-    }));
-    if (!identity || !*identity || ((*identity)->member && !is_claimed)) {
-        return identity;
-    }
-    // This world belongs to no cluster, so it refuses all that call.
-    ForeignCall call;
-    os::NodeOptions listening;
-    listening.listen = TRY(world::parse_endpoint(options.settings.listen_peer));
-    listening.tls = tls_of(options.settings);
-    listening.network.on_foreign_hello = [&call](const wire::Hello& hello) { call = hello; };
-    Result<std::optional<Identity>> founder;
-    TRY(run_in_small_world(options, std::move(listening), [&](World& world) -> Task<void> {
-        founder = co_await become_founder(world, options, **identity, call);
-    }));
-    return founder;
-}
-
 // Keeps the identity file up to date. After a restart the node then finds a peer, wherever the
-// others have moved; and a program that is too old for the data does not start.
-Task<void> keep_identity(node::Running& running, Identity identity) {
+// others have moved; a program that is too old for the data does not start; and a cluster without
+// a password is not opened to other machines.
+Task<void> keep_identity(node::Running& running, Identity identity, bool is_exposed) {
     World& world = running.world;
     control::DirectoryCopy& copy = running.directory.copy();
+    service::Users& users = running.service.users();
     const auto changed = [&copy]() -> Task<Result<void>> {
         co_await copy.changed();
         co_return Result<void>();
@@ -212,6 +84,9 @@ Task<void> keep_identity(node::Running& running, Identity identity) {
     for (;;) {
         node::Membership next = *identity.member;
         next.feature_level = std::max(next.feature_level, copy.feature_level());
+        if (!is_exposed && users.is_known()) {
+            next.is_locked = !users.is_open();
+        }
         std::vector<control::Seat> seats = running.directory.addresses().seats();
         seats.resize(std::min(seats.size(), directory::kNodesMax));
         for (control::Seat& seat : seats) {
@@ -235,21 +110,51 @@ Task<void> keep_identity(node::Running& running, Identity identity) {
     }
 }
 
+// An operator may take the password away on purpose, so this only warns.
+Task<void> keep_warning(node::Running& running, admin::TlsFacts tls, bool is_exposed) {
+    World& world = running.world;
+    while (!running.service.users().is_known()) {
+        co_await world.sleep_for(100ms);
+    }
+    for (;; co_await world.sleep_for(kWarnAgainAfter)) {
+        if (const std::string expiry = tls.warning(world.wall_now()); !expiry.empty()) {
+            world.log().warn("certificate_expires", {{"why", "a " + expiry}});
+        }
+        if (is_exposed && running.service.users().is_open()) {
+            world.log().warn("cluster_is_open", {{"why", "the user default needs no password"}});
+        }
+    }
+}
+
+// The users and secrets that a cluster begins with.
+Result<std::vector<model::SettingChange>> first_settings(const Settings& settings) {
+    std::vector<model::SettingChange> all{{std::string(access::kKeySetting), os::random_secret()}};
+    if (const std::string file = first_password_file(settings); !file.empty()) {
+        all.push_back(access::first_user(TRY(read_secret(file)), os::random_secret()));
+    }
+    return all;
+}
+
 }  // namespace
 
 class ServerNode::Parts {
 public:
-    Parts(ServerOptions options, Identity identity, std::string secret)
+    Parts(ServerOptions options, Identity identity, node::Admission admission)
         : options_(std::move(options)),
           identity_(std::move(identity)),
-          secret_(std::move(secret)) {}
+          admission_(std::move(admission)) {}
 
     Result<void> start() {
         const Settings& settings = options_.settings;
+        // A node with seats has been in a cluster, and must not found another under its name.
+        if (identity_.member->seats.empty()) {
+            first_settings_ = TRY(first_settings(settings));
+        }
         os::NodeOptions large{.node = identity_.member->node, .cluster = identity_.member->cluster};
         large.data_directory = settings.data;
         large.listen = TRY(world::parse_endpoint(settings.listen_peer));
-        large.tls = tls_of(settings);
+        large.tls = tls_with_peers(settings);
+        large.client_tls = tls_with_clients(settings);
         large.network.extra_delay = options_.extra_delay;
         large.network.on_foreign_hello = [this](const wire::Hello& hello) {
             foreign_call_ = hello;
@@ -268,6 +173,13 @@ public:
         large.log_dial = &options_.log_dial;
         large.log_lines = options_.log_lines;
         node_ = TRY(os::Node::make(std::move(large)));
+        tls_ = {.with_peers = settings.peers_speak_tls(),
+                .with_clients = settings.clients_speak_tls()};
+        if (tls_.with_peers) {
+            tls_.expires = [node = node_.get()] {
+                return node->certificates_expire().value_or(time::WallTime::max());
+            };
+        }
         node_->start([this](World& world) -> Task<void> {
             outcome_ = co_await node::run(world, assembly(world), [this](node::Running& running) {
                 return accompany(running);
@@ -300,22 +212,22 @@ private:
                               .place = settings.place,
                               .info = info_of(settings),
                               .founds = {}};
-        // A node with seats has been in a cluster, and must not found another under its name.
-        if (member.seats.empty()) {
-            assembly.enrolment.founds = directory::Bootstrap{
-                .cluster = member.cluster,
-                .name = member.cluster_name,
-                .join_secret = node::hash_of(secret_),
-                .feature_level = node::feature_level_known(settings),
-                .partitions = settings.partitions,
-                .replication_factor = settings.replication,
-                .settings = {{std::string(access::kKeySetting), os::random_secret()}}};
+        if (first_settings_) {
+            assembly.enrolment.founds =
+                directory::Bootstrap{.cluster = member.cluster,
+                                     .name = member.cluster_name,
+                                     .feature_level = node::feature_level_known(settings),
+                                     .partitions = settings.partitions,
+                                     .replication_factor = settings.replication,
+                                     .settings = *first_settings_};
         }
         assembly.start_again = options_.start_again;
         assembly.contacts = member.seats;
-        assembly.peers_speak_tls = settings.peers_speak_tls();
-        assembly.meeting = {
-            .cluster = member.cluster, .secret = secret_, .endpoints = settings.join};
+        assembly.tls = tls_;
+        assembly.admission = admission_;
+        assembly.meeting = {.cluster = member.cluster,
+                            .secret = admission_.secrets.secret,
+                            .endpoints = join_endpoints(settings)};
         assembly.open_engine = [directory =
                                     std::filesystem::absolute(settings.data).string() + "/store",
                                 cache = settings.cache_bytes,
@@ -324,9 +236,11 @@ private:
                 world, {.directory = directory, .cache_bytes = cache, .memtable_bytes = memtable});
         };
         assembly.tier_bytes = settings.keys_bytes;
-        assembly.resp = {.endpoint = settings.listen_resp, .connections_max = settings.connections};
-        assembly.http = {.endpoint = settings.listen_http, .connections_max = settings.connections};
-        assembly.cluster = {.endpoint = settings.listen_cluster,
+        assembly.resp = {.endpoint = tls_.endpoint(settings.listen_resp),
+                         .connections_max = settings.connections};
+        assembly.http = {.endpoint = tls_.endpoint(settings.listen_http),
+                         .connections_max = settings.connections};
+        assembly.cluster = {.endpoint = tls_.endpoint(settings.listen_cluster),
                             .connections_max = settings.connections};
         assembly.resp.silence_max = assembly.cluster.silence_max =
             std::chrono::seconds(settings.idle_seconds);
@@ -355,7 +269,10 @@ private:
     Task<void> accompany(node::Running& running) {
         listening_.set_value();
         world::Scope people(running.world.scheduler());
-        people.spawn("identity", keep_identity(running, identity_));
+        tell_of_secrets(running.world);
+        const bool is_exposed = options_.settings.is_exposed();
+        people.spawn("identity", keep_identity(running, identity_, is_exposed));
+        people.spawn("warnings", keep_warning(running, tls_, is_exposed));
         if (options_.read_again) {
             people.spawn("hangups", reload_on_sighup(running));
         }
@@ -367,6 +284,17 @@ private:
             }
         }
         co_await people.join();
+    }
+
+    void tell_of_secrets(const World& world) const {
+        const Settings& settings = options_.settings;
+        if (const std::string file = first_password_file(settings);
+            first_settings_ && !file.empty()) {
+            world.log().info("first_password", {{"user", access::kDefaultUser}, {"file", file}});
+        }
+        if (const auto tls = tls_with_peers(settings); tls && tls_.with_clients) {
+            world.log().info("clients_need_tls", {{"cluster_authority", tls->ca_file}});
+        }
     }
 
     // The signal is heard on the reactor that this runs on.
@@ -398,7 +326,13 @@ private:
             co_return;
         }
         const auto reloaded = co_await world::off_reactor(
-            world, [node = node_.get()] { return node->reload_certificates(); });
+            world,
+            [node = node_.get(), settings = options_.settings, secrets = admission_.secrets,
+             id = world.node()]() -> Result<void> {
+                const Result<void> renewed = renew_certificate(settings, secrets, id);
+                TRY(node->reload_certificates());
+                return renewed;
+            });
         if (reloaded) {
             world.log().info("certificates_reloaded", {});
         } else {
@@ -420,7 +354,9 @@ private:
 
     ServerOptions options_;
     Identity identity_;
-    std::string secret_;
+    node::Admission admission_;
+    admin::TlsFacts tls_;
+    std::optional<std::vector<model::SettingChange>> first_settings_;  // Only if it founds.
     Result<void> outcome_;
     std::promise<void> listening_;
     std::future<void> listens_ = listening_.get_future();
@@ -437,22 +373,15 @@ ServerNode::~ServerNode() {
 }
 
 Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
-    std::string secret = TRY(secret_of(options.settings));
     TRY(check_ports(options.settings));
-    // Checked before joining: a node that cannot talk to the others must not become a member.
-    std::unique_ptr<os::TlsContext> certificates;
-    if (const auto tls = tls_of(options.settings)) {
-        certificates = TRY(os::TlsContext::load(*tls));
-    }
-    auto identity = TRY(learn_identity(options, secret));
+    TRY(check_tls_settings(options.settings));
+    auto identity = TRY(learn_identity(options));
     if (!identity) {
         return std::unique_ptr<ServerNode>();
     }
-    if (certificates) {
-        TRY(certificates->check_speaks_for(identity->member->node));
-    }
+    node::Admission admission = TRY(open_secrets(options.settings, *identity->member));
     auto parts =
-        std::make_unique<Parts>(std::move(options), *std::move(identity), std::move(secret));
+        std::make_unique<Parts>(std::move(options), *std::move(identity), std::move(admission));
     TRY(parts->start());
     return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
 }

@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "admin/api/cluster.h"
 #include "cli/help_text.h"
 #include "cli/options.h"
 
@@ -95,7 +96,7 @@ void ServerVerbs::add_dev(CLI::App& program, Actions& actions) {
 }
 
 void ServerVerbs::add_cert(CLI::App& program, Actions& actions) {
-    CLI::App& cert = add_verb(program, "cert", "Create certificates for TLS between nodes",
+    CLI::App& cert = add_verb(program, "cert", "Create TLS certificates for nodes and users",
                               help::kCert, help::kCertExamples);
     const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
                          std::string_view examples, auto run) -> CLI::App& {
@@ -110,10 +111,18 @@ void ServerVerbs::add_cert(CLI::App& program, Actions& actions) {
     };
     add("create", "Create a certificate authority for the nodes of one cluster", help::kCertCreate,
         help::kCertCreateExamples, run_cert_create);
-    add("node", "Create a certificate for a node", help::kCertNode, help::kCertNodeExamples,
-        run_cert_node)
-        .add_option("--name", cert_.name,
+    CLI::App& node = add("node", "Create a certificate for a node", help::kCertNode,
+                         help::kCertNodeExamples, run_cert_node);
+    node.add_option("--name", cert_.name,
                     "node-7 is valid only for node 7; any other name for every node")
+        ->type_name("NAME")
+        ->required();
+    node.add_option("--host", cert_.hosts, "A name or address that clients call; may be repeated")
+        ->type_name("HOST")
+        ->allow_extra_args(false);
+    add("client", "Create a certificate that names a user", help::kCertClient,
+        help::kCertClientExamples, run_cert_client)
+        .add_option("user", cert_.name, "The name of the user")
         ->type_name("NAME")
         ->required();
 }

@@ -113,6 +113,15 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
     });
 }
 
+TEST(Rights, ANodeJoinsALockedClusterOnlyWithAToken) {
+    beside_a_locked_node([](World& world) -> Task<void> {
+        const auto said = co_await node::ask_to_join(
+            world, {node::test::kHttp}, {.incarnation = {.bytes = {2}}, .region = "here"},
+            time::Budget::starting(world.mono_now(), 20s));
+        EXPECT_TRUE(!said && said.error().detail.contains("cluster.token is missing"));
+    });
+}
+
 TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
     beside_a_locked_node([](World& world) -> Task<void> {
         co_await set_user(world, "shop on >pw +admin|keyspace +@read +@write ~a* keyspaces=shop*");

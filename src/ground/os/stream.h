@@ -30,7 +30,7 @@ struct StreamOptions {
     // machine that has vanished is noticed after the same time.
     SocketOptions socket{.unacknowledged_ms_max = 60'000, .keepalive_s = 60};
 
-    // TLS handshakes under way, of each listener. A hostile one holds up to 250 KiB. When there are
+    // TLS handshakes under way, of each listener. A hostile one holds about 50 KiB. When there are
     // too many, the oldest is ended once it has had the least time: three far round trips.
     std::size_t handshakes_max = 256;
     time::Duration handshake_time_min = std::chrono::seconds(1);

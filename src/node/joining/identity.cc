@@ -87,6 +87,8 @@ void read_line(std::string_view line, Identity& identity) {
         member.region = line;
     } else if (what == "feature_level") {
         member.feature_level = number_of(line);
+    } else if (what == "locked") {
+        member.is_locked = true;
     } else if (what == "seat") {
         const base::NodeId node{number_of(take_until(line, ' '))};
         const raft::ReplicaId replica{number_of(take_until(line, ' '))};
@@ -121,6 +123,13 @@ Result<void> check(const Identity& identity, const Settings& settings) {
     }
     if (!geo::is_same_place(settings.region, member.region)) {
         return other("region", member.region, settings.region);
+    }
+    if (settings.is_exposed() && !member.is_locked) {
+        return fail(Errc::kInvalid,
+                    "the cluster in " + settings.data +
+                        " has no password, and [listen] would open it to other machines. Start the "
+                        "node as before, run `redis-cli ACL SETUSER default '>PASSWORD'`, and then "
+                        "change [listen]; or set insecure = true");
     }
     return {};
 }
@@ -164,6 +173,7 @@ std::string encode(const Identity& identity) {
         text += "node " + to_string(member.node) + "\n";
         text += "region " + member.region + "\n";
         text += "feature_level " + std::to_string(member.feature_level) + "\n";
+        text += member.is_locked ? "locked\n" : "";
         for (const control::Seat& seat : member.seats) {
             text += fmt::format("seat {} {} {}\n", seat.node, seat.replica, seat.endpoint);
         }

@@ -14,6 +14,7 @@
 //     node 3
 //     region eu-west
 //     feature_level 1
+//     locked
 //     seat 1 1 10.0.0.1:7400
 //     seat 2 4 10.0.0.2:7400
 //     checksum 9c3f0b1a
@@ -44,6 +45,9 @@ struct Membership {
     base::NodeId node;
     std::string region;
     std::uint64_t feature_level = 1;
+    // Its cluster asked for a password when this node last ran on loopback only, or `insecure`. A
+    // node that has never run so is locked too. Only a locked node may listen to other machines.
+    bool is_locked = false;
     // The nodes that it heard of when it joined, so that it finds a peer after a restart.
     std::vector<control::Seat> seats;
 

@@ -3,10 +3,12 @@
 #include <charconv>
 #include <utility>
 
-#include "admin/api/operation.h"
+#include "admin/api/cluster.h"
+#include "base/format.h"
 #include "directory/region_names.h"
 #include "node/joining/meeting.h"
-#include "wire/digest.h"
+#include "node/joining/token.h"
+#include "time/duration_text.h"
 
 namespace distkv::node {
 
@@ -21,6 +23,7 @@ namespace {
 constexpr time::Duration kJoinAttemptTimeout = 5s;
 constexpr time::Duration kAskAgainAfter = 500ms;
 constexpr time::Duration kTellAgainAfter = 30s;
+constexpr std::size_t kInvitingNodesMax = 5;
 
 std::string hex(const directory::Incarnation& incarnation) {
     std::string text;
@@ -49,7 +52,7 @@ struct JoinRequest {
 
     admin::Fields fields() {
         directory::MemberInfo& info = ask.info;
-        return {{"secret", ask.secret},
+        return {{"token", ask.token},
                 {"incarnation", incarnation},
                 {"region", ask.region},
                 {"rack", info.rack},
@@ -60,7 +63,8 @@ struct JoinRequest {
                 {"resp", info.endpoints.resp},
                 {"http", info.endpoints.http},
                 {"cluster", info.endpoints.cluster},
-                {"tls", ask.peers_speak_tls}};
+                {"tls", ask.peers_speak_tls},
+                {"needs_authority", ask.needs_authority}};
     }
     [[nodiscard]] Result<JoinAsk> decoded() const {
         JoinAsk whole = ask;
@@ -69,9 +73,10 @@ struct JoinRequest {
     }
 };
 
-// A Membership as JSON. The id is a string: many JSON readers keep only 53 bits of a number.
+// An Admitted as JSON. The id is a string: many JSON readers keep only 53 bits of a number.
 struct JoinAnswer {
     Membership membership;
+    ClusterSecrets secrets;
     std::string cluster = to_string(membership.cluster);
     std::vector<SeatInfo> seats = seat_infos(membership.seats);
 
@@ -80,13 +85,16 @@ struct JoinAnswer {
                 {"name", membership.cluster_name},
                 {"node", membership.node},
                 {"region", membership.region},
-                {"seats", seats}};
+                {"seats", seats},
+                {"secret", secrets.secret},
+                {"authority", secrets.authority},
+                {"authority_key", secrets.authority_key}};
     }
-    [[nodiscard]] Result<Membership> decoded() const {
+    [[nodiscard]] Result<Admitted> decoded() const {
         Membership whole = membership;
         whole.cluster = TRY(admin::from_json<base::ClusterId>(cluster));
         whole.seats = TRY(seats_of(seats));
-        return whole;
+        return Admitted{std::move(whole), secrets};
     }
 };
 
@@ -104,33 +112,51 @@ Result<JoinAsk> decode_join_ask(std::string_view json) {
     return TRY(admin::from_json<JoinRequest>(json)).decoded();
 }
 
-std::string encode(const Membership& membership) {
-    return admin::to_json(JoinAnswer{membership}).line();
+std::string encode(const Admitted& admitted) {
+    return admin::to_json(JoinAnswer{admitted.member, admitted.secrets}).line();
 }
 
-Result<Membership> decode_membership(std::string_view json) {
+Result<Admitted> decode_admitted(std::string_view json) {
     return TRY(admin::from_json<JoinAnswer>(json)).decoded();
-}
-
-directory::SecretHash hash_of(std::string_view secret) {
-    return secret.empty() ? directory::SecretHash{} : wire::digest_of(secret);
 }
 
 namespace {
 
-bool is_welcome(const directory::SecretHash& wanted, std::string_view secret) {
-    return wanted == directory::SecretHash{} || wire::same_digest(wanted, hash_of(secret));
+Result<void> check_knows_cluster(const Gate& gate) {
+    return gate.directory.state().exists() && gate.service.users().is_known()
+               ? Result<void>()
+               : fail(Errc::kRetry, "this node does not know its cluster yet");
+}
+
+Result<void> check_token(const Gate& gate, const std::string& token) {
+    if (token.empty() && !gate.tls.with_clients && gate.service.users().is_open()) {
+        return {};
+    }
+    const time::WallTime expires = TRY(verify_join_token(token, gate.admission.secrets.secret));
+    if (const time::Duration ago = gate.world.wall_now() - expires; ago > 0s) {
+        return fail(
+            Errc::kInvalid,
+            fmt::format("cluster.token expired {} ago; `distkv cluster add` makes a new one",
+                        time::to_text(ago)));
+    }
+    return {};
+}
+
+Result<void> check_same_tls(const Gate& gate, const JoinAsk& ask) {
+    const bool lacks_authority =
+        ask.needs_authority && gate.admission.secrets.authority_key.empty();
+    if (ask.peers_speak_tls == gate.tls.with_peers && !lacks_authority) {
+        return {};
+    }
+    return fail(Errc::kInvalid,
+                gate.tls.with_peers
+                    ? "nodes of this cluster speak TLS; add [tls] to the settings, with a "
+                      "certificate of its authority"
+                    : "nodes of this cluster speak no TLS; remove [tls] from the settings");
 }
 
 Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask,
                                 time::Budget budget) {
-    if (!directory.state().exists()) {
-        co_return fail(Errc::kRetry, "this node does not know its cluster yet");
-    }
-    if (!is_welcome(directory.state().cluster().join_secret, ask.secret)) {
-        co_return fail(Errc::kInvalid,
-                       "wrong secret; cluster.secret_file must hold the same secret on every node");
-    }
     // Any name of a region will do: a node in us-east-1 joins region us-east.
     const auto region = directory::find_region(directory.state(), ask.region);
     const directory::Answer answer = CO_TRY(co_await directory.submit(
@@ -153,28 +179,56 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
                          .seats = std::move(seats)};
 }
 
-}  // namespace
-
-http::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
-    const auto admit = [peers_speak_tls](control::DirectoryClient* its, const JoinRequest& request,
-                                         admin::Call& call) -> Task<Result<JoinAnswer>> {
-        JoinAsk ask = CO_TRY(request.decoded());
-        if (ask.peers_speak_tls != peers_speak_tls) {
-            co_return fail(
-                Errc::kInvalid,
-                peers_speak_tls
-                    ? "nodes of this cluster speak TLS; add [tls] to the settings, with a "
-                      "certificate of its authority"
-                    : "nodes of this cluster speak no TLS; remove [tls] from the settings");
-        }
-        Membership membership = CO_TRY(co_await let_in(*its, std::move(ask), call.turn.budget));
-        co_return JoinAnswer{std::move(membership)};
+Task<Result<JoinAnswer>> admit(const Gate& gate, const JoinRequest& request, admin::Call& call) {
+    const auto note = [&](service::AuditEntry::Kind kind, std::string what, std::string object) {
+        gate.service.audit().note(
+            {kind, {}, std::string(call.turn.peer), std::move(what), std::move(object)});
     };
-    return admin::route(kJoin, &directory, admit);
+    JoinAsk ask = CO_TRY(request.decoded());
+    CO_TRY(check_knows_cluster(gate));
+    if (const Result<void> valid = check_token(gate, ask.token); !valid) {
+        note(service::AuditEntry::kRefusal, "join token", "");
+        co_return call.fail(http::Problem::kForbidden, valid.error().detail);
+    }
+    CO_TRY(check_same_tls(gate, ask));
+    const ClusterSecrets& all = gate.admission.secrets;
+    ClusterSecrets secrets = ask.needs_authority ? all : ClusterSecrets{.secret = all.secret};
+    Membership member = CO_TRY(co_await let_in(gate.directory, std::move(ask), call.turn.budget));
+    note(service::AuditEntry::kAct, "join", "node " + to_string(member.node));
+    co_return JoinAnswer{std::move(member), std::move(secrets)};
 }
 
-Task<Result<Membership>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
-                                     JoinAsk ask, time::Budget budget) {
+Task<Result<admin::Invitation>> invite(const Gate& gate, admin::InviteNode request,
+                                       admin::Call& /*call*/) {
+    CO_TRY(check_knows_cluster(gate));
+    if (request.seconds == 0 || request.seconds > admin::kTokenSecondsMax) {
+        co_return fail(Errc::kInvalid,
+                       fmt::format("seconds: must be from 1 to {}", admin::kTokenSecondsMax));
+    }
+    const JoinToken token{gate.admission.fingerprint,
+                          gate.world.wall_now() + std::chrono::seconds(request.seconds)};
+    admin::Invitation invitation{.token = token.signed_with(gate.admission.secrets.secret),
+                                 .tls = gate.tls.with_clients,
+                                 .needs_certificate = gate.admission.needs_certificate};
+    std::vector<std::string>& join = invitation.join;
+    for (const auto& [node, member] : gate.directory.state().contents().members) {
+        if (!member.is_removed() && !member.info.endpoints.http.empty()) {
+            join.insert(node == gate.world.node() ? join.begin() : join.end(),
+                        member.info.endpoints.http);
+        }
+    }
+    join.resize(std::min(join.size(), kInvitingNodesMax));
+    co_return invitation;
+}
+
+}  // namespace
+
+std::vector<http::HttpRoute> join_routes(const Gate& gate) {
+    return {admin::route(admin::kInviteNode, gate, invite), admin::route(kJoin, gate, admit)};
+}
+
+Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
+                                   JoinAsk ask, time::Budget budget) {
     base::Error last{Errc::kRetry, "no node was asked"};
     std::string why;  // For this round: each endpoint, and what was wrong there.
     std::string told;
@@ -187,7 +241,7 @@ Task<Result<Membership>> ask_to_join(world::World& world, std::vector<std::strin
             co_await admin::http_call(world, admin::question_for(kJoin, {ask}, endpoint),
                                       time::Budget::starting(world.mono_now(), patience));
         if (said && said->status == 200) {
-            co_return decode_membership(said->body);
+            co_return decode_admitted(said->body);
         }
         if (said && said->status >= 400 && said->status < 500) {
             co_return fail(Errc::kInvalid, endpoint + " refuses this node: " + said->problem());

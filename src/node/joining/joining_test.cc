@@ -1,6 +1,8 @@
 #include "node/joining/joining.h"
 
+#include "admin/api/cluster.h"
 #include "admin/http_call.h"
+#include "node/joining/token.h"
 #include "node/running_node_test.h"
 
 namespace distkv::node {
@@ -11,8 +13,8 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-JoinAsk ask_of(std::uint8_t incarnation, std::string secret) {
-    return {.secret = std::move(secret),
+JoinAsk ask_of(std::uint8_t incarnation, std::string token = "") {
+    return {.token = std::move(token),
             .incarnation = {.bytes = {incarnation, 0xab}},
             .region = "here",
             .info = {.endpoints = {.peer = "node-2:7400", .resp = "node-2:6379", .http = "n:1"},
@@ -37,12 +39,13 @@ TEST(Joining, WhatIsSaidIsReadAsItWasMeant) {
         .node = {4},
         .region = "here",
         .seats = {{.node = {1}, .replica = {2}, .endpoint = "10.0.0.1:7400"}}};
-    EXPECT_EQ(decode_membership(encode(membership)).value(), membership);
+    const Admitted admitted{membership, {"secret", "authority\n", "key\n"}};
+    EXPECT_EQ(decode_admitted(encode(admitted)).value(), admitted);
 }
 
 TEST(Joining, WhatIsMissingIsNamed) {
     const std::string whole = encode(ask_of(9, "s"));
-    for (const std::string name : {"secret", "incarnation", "region", "rack", "weight", "software",
+    for (const std::string name : {"token", "incarnation", "region", "rack", "weight", "software",
                                    "feature_level", "peer", "resp", "http", "cluster"}) {
         std::string without = whole;
         without.replace(without.find("\"" + name + "\":"), 2, "\"_");
@@ -60,35 +63,52 @@ TEST(Joining, AnIncarnationIsToldTheSameHoweverOftenItAsks) {
     test::beside_a_node("open", [](World& world) -> Task<void> {
         const std::vector<std::string> endpoints{"node-1:1",
                                                  test::kHttp};  // Nothing listens at the first.
-        const auto second =
-            co_await ask_to_join(world, endpoints, ask_of(2, "open"), budget(world));
-        const auto again = co_await ask_to_join(world, endpoints, ask_of(2, "open"), budget(world));
-        const auto third = co_await ask_to_join(world, endpoints, ask_of(3, "open"), budget(world));
-        EXPECT_EQ(second->node, base::NodeId{2});
-        EXPECT_EQ(second->cluster, directory::ClusterId{7});
-        EXPECT_EQ(second->seats.at(0).endpoint, "node-1:7400");
-        EXPECT_EQ(again->node, second->node);
-        EXPECT_EQ(third->node, base::NodeId{3});
+        const auto second = co_await ask_to_join(world, endpoints, ask_of(2), budget(world));
+        const auto again = co_await ask_to_join(world, endpoints, ask_of(2), budget(world));
+        const auto third = co_await ask_to_join(world, endpoints, ask_of(3), budget(world));
+        EXPECT_EQ(second->member.node, base::NodeId{2});
+        EXPECT_EQ(second->member.cluster, directory::ClusterId{7});
+        EXPECT_EQ(second->member.seats.at(0).endpoint, "node-1:7400");
+        EXPECT_EQ(second->secrets.secret, "open");
+        EXPECT_EQ(again->member.node, second->member.node);
+        EXPECT_EQ(third->member.node, base::NodeId{3});
     });
 }
 
-TEST(Joining, AWrongSecretOrTlsSettingIsRefused) {
-    test::beside_a_node("open", [](World& world) -> Task<void> {
+Task<std::string> refusal_of(World& world, JoinAsk ask) {
+    const auto said = co_await ask_to_join(world, {test::kHttp}, std::move(ask), budget(world));
+    co_return !said && said.error().code == Errc::kInvalid ? said.error().detail : "no refusal";
+}
+
+TEST(Joining, AWrongTokenOrTlsSettingIsRefused) {
+    test::beside_a_node("ours", [](World& world) -> Task<void> {
         const time::MonoTime begin = world.mono_now();
-        for (const char* secret : {"", "Open", "open "}) {
-            const auto said =
-                co_await ask_to_join(world, {test::kHttp}, ask_of(2, secret), budget(world));
-            EXPECT_EQ(said.error().code, Errc::kInvalid) << "'" << secret << "'";
-            EXPECT_TRUE(said.error().detail.contains("cluster.secret_file")) << said.error().detail;
+        const JoinToken valid{"", world.wall_now() + 1h};
+        for (const std::string& token :
+             {std::string("ours"), valid.signed_with("theirs"), valid.signed_with("ours") + "A"}) {
+            const std::string why = co_await refusal_of(world, ask_of(2, token));
+            EXPECT_TRUE(why.contains("belongs to another cluster")) << why;
         }
-        JoinAsk secured = ask_of(2, "open");
+        JoinAsk secured = ask_of(2);
         secured.peers_speak_tls = true;
-        const auto said = co_await ask_to_join(world, {test::kHttp}, secured, budget(world));
-        EXPECT_TRUE(said.error().detail.contains("speak no TLS")) << said.error().detail;
+        EXPECT_TRUE((co_await refusal_of(world, secured)).contains("speak no TLS"));
         EXPECT_LT(world.mono_now() - begin, 5s) << "a refusal is final";
-        const auto third =
-            co_await ask_to_join(world, {test::kHttp}, ask_of(2, "open"), budget(world));
-        EXPECT_EQ(third->node, base::NodeId{2}) << "those who were refused got no number";
+        const auto third = co_await ask_to_join(world, {test::kHttp}, ask_of(2), budget(world));
+        EXPECT_EQ(third->member.node, base::NodeId{2}) << "those who were refused got no number";
+    });
+}
+
+TEST(Joining, ATokenExpires) {
+    test::beside_a_node("ours", [](World& world) -> Task<void> {
+        const auto said = co_await admin::http_call(
+            world, admin::question_for(admin::kInviteNode, {.seconds = 10}, test::kHttp),
+            budget(world));
+        const admin::Invitation invited = admin::answer_in(admin::kInviteNode, *said).value();
+        EXPECT_TRUE(
+            co_await ask_to_join(world, invited.join, ask_of(2, invited.token), budget(world)));
+        co_await world.sleep_for(11s);
+        const std::string why = co_await refusal_of(world, ask_of(3, invited.token));
+        EXPECT_TRUE(why.contains("cluster.token expired")) << why;
     });
 }
 

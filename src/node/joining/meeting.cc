@@ -89,9 +89,9 @@ http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory)
             co_return fail(Errc::kInvalid, "this node belongs to another cluster");
         }
         if (!wire::same_digest(wire::digest_of(request.secret), wire::digest_of(ours.secret))) {
-            co_return fail(
-                Errc::kInvalid,
-                "wrong secret; cluster.secret_file must hold the same secret on every node");
+            co_return fail(Errc::kInvalid,
+                           "wrong secret; the file `secret` must be the same in the data "
+                           "directories of all nodes");
         }
         const std::vector<control::Seat> seats = CO_TRY(seats_of(request.seats));
         directory.addresses().learn(seats);

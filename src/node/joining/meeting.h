@@ -31,7 +31,7 @@ base::Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& i
 
 struct Meeting {
     base::ClusterId cluster;
-    std::string secret;                  // Both nodes must have the same.
+    std::string secret;                  // ClusterSecrets::secret.
     std::vector<std::string> endpoints;  // The nodes to ask; may be empty.
 };
 

@@ -108,16 +108,6 @@ std::string unknown(const std::string& name, const std::vector<std::string>& kno
 
 // ---- Checks across settings
 
-bool is_loopback(std::string_view host) {
-    const bool number = host.find_first_not_of("0123456789.") == std::string_view::npos;
-    return host == "localhost" || host == "::1" || (number && host.starts_with("127."));
-}
-
-// A wildcard address: a node can listen on it, but cannot be called at it.
-bool is_everywhere(std::string_view host) {
-    return host == "0.0.0.0" || host == "::";
-}
-
 class Settling {
 public:
     explicit Settling(const std::string& file) : file_(file) {}
@@ -196,24 +186,33 @@ void Settling::take(const Setting& setting, const std::vector<Value>& readings,
             return;
         }
     }
-    wrong(where, name + " cannot be " + std::visit(Shown(), readings.front()) + "; use " + right);
+    const std::string shown =
+        name == "cluster.token" ? "that" : std::visit(Shown(), readings.front());  // A secret.
+    wrong(where, name + " cannot be " + shown + "; use " + right);
 }
 
 void Settling::check_tls() {
-    const std::pair<std::string, const std::string&> files[] = {
-        {"tls.ca", settings_.tls_ca},
-        {"tls.certificate", settings_.tls_certificate},
-        {"tls.key", settings_.tls_key}};
-    std::string said;
-    std::string missing;
-    for (const auto& [name, file] : files) {
-        std::string& names = file.empty() ? missing : said;
-        names += (names.empty() ? "" : ", ") + name;
-    }
-    if (!said.empty() && !missing.empty()) {
-        wrong(place_of(said.substr(0, said.find(','))),
-              "[tls] needs all its files, and has only " + said + "; add " + missing);
-    }
+    const Settings& s = settings_;
+    const auto needs = [this](const std::string& name, const std::string& value, bool has_it,
+                              const std::string& what) {
+        if (!value.empty() && !has_it) {
+            wrong(place_of(name), name + " needs " + what);
+        }
+    };
+    const bool has_ca = !s.tls_ca.empty();
+    needs("tls.ca", s.tls_ca, !(s.tls_ca_key + s.tls_certificate + s.tls_key).empty(),
+          "tls.certificate and tls.key, or tls.ca_key");
+    needs("tls.ca_key", s.tls_ca_key, has_ca && s.tls_certificate.empty(),
+          "tls.ca, and no tls.certificate: the node makes its own");
+    needs("tls.certificate", s.tls_certificate, has_ca && !s.tls_key.empty(), "tls.ca and tls.key");
+    needs("tls.key", s.tls_key, !s.tls_certificate.empty(), "tls.ca and tls.certificate");
+    needs("client_tls.certificate", s.client_tls_certificate, !s.client_tls_key.empty(),
+          "client_tls.key");
+    needs("client_tls.key", s.client_tls_key, !s.client_tls_certificate.empty(),
+          "client_tls.certificate");
+    needs("client_tls.ca", s.client_tls_ca, s.client_tls_verify != "off",
+          R"(client_tls.verify = "optional" or "required")");
+    needs("cluster.token", s.token, s.token_file.empty(), "no cluster.token_file; use one of them");
 }
 
 void Settling::check_listener(const Listener& listener) {
@@ -225,18 +224,6 @@ void Settling::check_listener(const Listener& listener) {
     }
     const auto at = world::parse_endpoint(text);
     CHECK(at.has_value(), text);
-    const bool is_for_nodes = listener.listen == &Settings::listen_peer;
-    if (!is_loopback(at->host) && !settings_.insecure &&
-        !(is_for_nodes && settings_.peers_speak_tls())) {
-        wrong(place_of(listens),
-              fmt::format("{} is {}, which other machines can reach, and {}any client can read and "
-                          "erase everything; use \"127.0.0.1:{}\", or insecure = true if only "
-                          "trusted clients can connect{}",
-                          listens, text,
-                          is_for_nodes ? "[tls] is not set up to authenticate nodes: "
-                                       : "clients have neither users nor TLS yet: ",
-                          at->port, is_for_nodes ? ", or certificates (`distkv cert`)" : ""));
-    }
     if (at->port == 0 && !(settings_.*listener.advertise).empty()) {
         wrong(place_of(advertises), advertises + " names a port, and " + listens +
                                         " lets the system choose one; name a port in " + listens);
@@ -289,6 +276,27 @@ base::Result<Settings> Settling::finish() {
 }
 
 }  // namespace
+
+bool is_loopback(std::string_view host) {
+    const bool number = host.find_first_not_of("0123456789.") == std::string_view::npos;
+    return host == "localhost" || host == "::1" || (number && host.starts_with("127."));
+}
+
+bool is_everywhere(std::string_view host) {
+    return host == "0.0.0.0" || host == "::";
+}
+
+bool Settings::is_exposed() const {
+    return !insecure && std::ranges::any_of(kListeners, [this](const Listener& listener) {
+        const auto at = world::parse_endpoint(this->*listener.listen);
+        return at && !is_loopback(at->host);
+    });
+}
+
+bool Settings::clients_speak_tls() const {
+    return is_exposed() || client_tls_always || !client_tls_certificate.empty() ||
+           client_tls_verify != "off";
+}
 
 base::Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
                               const Environment& environment) {

@@ -27,7 +27,9 @@ struct Settings {
 
     std::string cluster_name;
     std::vector<std::string> join;  // HTTP endpoints. If empty, this node founds a cluster.
-    std::string secret_file;
+    std::string token;
+    std::string token_file;
+    std::string password_file;
     std::uint64_t partitions = 64;
     std::uint64_t replication = 3;
     std::uint64_t feature_level_max = 0;  // 0: whatever the program knows.
@@ -45,11 +47,25 @@ struct Settings {
     std::string advertise_cluster;
     bool insecure = false;
 
-    // Paths of files. Set all to have nodes speak TLS with each other, or none.
+    // Paths of files: none, or the authority with its key, or the authority with a certificate.
     std::string tls_ca;
+    std::string tls_ca_key;
     std::string tls_certificate;
     std::string tls_key;
-    [[nodiscard]] bool peers_speak_tls() const { return !tls_ca.empty(); }
+
+    bool client_tls_always = false;
+    std::string client_tls_certificate;
+    std::string client_tls_key;
+    std::string client_tls_verify = "off";  // Or "optional", or "required".
+    std::string client_tls_ca;
+
+    // Other machines can reach a port, and `insecure` is off. The node needs TLS and a password.
+    [[nodiscard]] bool is_exposed() const;
+    [[nodiscard]] bool clients_speak_tls() const;
+    [[nodiscard]] bool peers_speak_tls() const { return !tls_ca.empty() || clients_speak_tls(); }
+    [[nodiscard]] bool makes_its_certificate() const {
+        return peers_speak_tls() && tls_certificate.empty();
+    }
 
     std::uint64_t cache_bytes = std::uint64_t{256} << 20;
     std::uint64_t keys_bytes = std::uint64_t{256} << 20;
@@ -66,6 +82,10 @@ struct Settings {
 
 // The cluster's name if its founder was given none.
 inline constexpr std::string_view kClusterNameDefault = "distkv";
+
+bool is_loopback(std::string_view host);
+// A wildcard address: a node can listen on it, but cannot be called at it.
+bool is_everywhere(std::string_view host);
 
 // Names and values. Names that do not begin with DISTKV_ are ignored.
 using Environment = std::map<std::string, std::string>;

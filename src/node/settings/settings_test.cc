@@ -66,7 +66,7 @@ TEST(Settings, AreReadFromAFile) {
         weight = 250
         [cluster]
         join = ["10.0.0.1:8009", "[fe80::1]:8009"]
-        secret_file = "/etc/secret"
+        token_file = "/etc/secret"
         name = "shop"
         partitions = 256
         replication = 5
@@ -147,7 +147,7 @@ TEST(Settings, TheErrorForAWrongValueSaysWhatToUse) {
         {"[cluster]\njoin = ['10.0.0.1']", "cluster.join cannot be [\"10.0.0.1\"]; use a list"},
         {"[cluster]\njoin = ['10.0.0.1:0']", "cluster.join cannot be"},
         {"[cluster]\njoin = [8009]", "cluster.join cannot be that kind of value"},
-        {"[cluster]\nsecret_file = \"a\\u0000b\"", R"(cannot be "a\x00b"; use the name of a file)"},
+        {"[cluster]\ntoken_file = \"a\\u0000b\"", R"(cannot be "a\x00b"; use the name of a file)"},
         {"[cluster]\npartitions = 16384", "a whole number from 1 to 8192"},
         {"[cluster]\nreplication = 8", "a whole number from 1 to 7"},
         {"[listen]\nresp = 6379",
@@ -191,32 +191,39 @@ TEST(Settings, WhatIsNoTomlIsToldWithItsLine) {
     expect_errors({{"data = '/other'", "f:3: "}, {"region = eu-west", "; strings need quotes"}});
 }
 
-TEST(Settings, OnlyWhoSaysSoListensBeyondThisMachine) {
-    for (const char* here : {"127.0.0.1:1", "127.1.2.3:1", "localhost:1", "[::1]:1"}) {
-        EXPECT_EQ(error_of(kData + "[listen]\npeer = '"s + here + "'"), "no error");
+TEST(Settings, AnyPortBeyondThisMachineMeansTlsOnAll) {
+    const auto listening = [](const std::string& top, const std::string& port, const char* at) {
+        return parse_settings(top + kData + "[listen]\n" + port + " = '" + at + "'", "f", {})
+            .value();
+    };
+    for (const char* port : {"peer", "resp", "http", "cluster"}) {
+        for (const char* here : {"127.0.0.1:1", "127.1.2.3:1", "localhost:1", "[::1]:1"}) {
+            EXPECT_FALSE(listening("", port, here).peers_speak_tls()) << here;
+        }
+        for (const char* beyond : {"10.0.0.1:1", "127.example.org:1", "128.0.0.1:1", "[::2]:1",
+                                   "localhost.example.org:1", "node-7:1"}) {
+            const Settings safe = listening("", port, beyond);
+            EXPECT_TRUE(safe.is_exposed() && safe.clients_speak_tls() && safe.peers_speak_tls());
+            const Settings open = listening("insecure = true\n", port, beyond);
+            EXPECT_FALSE(open.is_exposed() || open.peers_speak_tls());
+        }
     }
-    for (const char* beyond : {"10.0.0.1:1", "127.example.org:1", "128.0.0.1:1", "[::2]:1",
-                               "localhost.example.org:1", "node-7:1"}) {
-        const std::string toml = kData + "[listen]\npeer = '"s + beyond + "'";
-        const std::string error = error_of(toml);
-        EXPECT_TRUE(error.starts_with("f:4: listen.peer is " + std::string(beyond))) << error;
-        EXPECT_TRUE(error.contains("[tls] is not set up to authenticate nodes")) << error;
-        EXPECT_TRUE(error.contains("insecure = true")) << error;
-        EXPECT_EQ(error_of("insecure = true\n" + toml), "no error");
-    }
-}
-
-TEST(Settings, WithCertificatesNodesMayComeFromAnywhereAndClientsMayNot) {
-    const std::string certificates = "[tls]\nca = 'ca.pem'\ncertificate = 'a.pem'\nkey = 'a.key'\n";
-    EXPECT_EQ(error_of(kData + certificates + "[listen]\npeer = '10.0.0.1:1'"), "no error");
-    const std::string error = error_of(kData + certificates + "[listen]\nresp = '10.0.0.1:1'");
-    EXPECT_TRUE(error.contains("clients have neither users nor TLS yet")) << error;
 }
 
 TEST(Settings, OfTheFilesForTlsNoneMayBeMissing) {
-    expect_errors(
-        {{"[tls]\nkey = 'a.key'",
-          "f:4: [tls] needs all its files, and has only tls.key; add tls.ca, tls.certificate"}});
+    expect_errors({
+        {"[tls]\nkey = 'a.key'", "f:4: tls.key needs tls.ca and tls.certificate"},
+        {"[tls]\nca = 'a'", "tls.ca needs tls.certificate and tls.key, or tls.ca_key"},
+        {"[tls]\nca_key = 'a'", "tls.ca_key needs tls.ca"},
+        {"[client_tls]\ncertificate = 'a'", "needs client_tls.key"},
+        {"[client_tls]\nca = 'a'", "needs client_tls.verify"},
+        {"[client_tls]\nverify = 'yes'", R"(use "off", "optional" or "required")"},
+    });
+}
+
+TEST(Settings, NoErrorRepeatsAToken) {
+    EXPECT_EQ(error_of(kData + "[cluster]\ntoken = ['hush']"s),
+              "f:4: cluster.token cannot be that; use the string that `distkv cluster add` prints");
 }
 
 TEST(Settings, WhoListensEverywhereMustSayWhereToCall) {

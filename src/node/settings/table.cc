@@ -59,6 +59,9 @@ bool is_listener(std::string_view text) {
     const auto at = world::parse_endpoint(text);
     return at && is_address(to_string(world::Endpoint{.host = at->host, .port = 1}));
 }
+bool is_verification(std::string_view text) {
+    return text == "off" || text == "optional" || text == "required";
+}
 template <bool (*Fits)(std::string_view)>
 bool is_nothing_or(std::string_view text) {
     return text.empty() || Fits(text);
@@ -84,7 +87,10 @@ constexpr auto kSettings = std::to_array<Setting>({
 
     {"cluster.join", When::kAfterRestart,
      Texts{&S::join, is_address, R"(["10.0.0.1:8009", "10.0.0.2:8009"])"}},
-    {"cluster.secret_file", When::kNever, Text{&S::secret_file, is_nothing_or<is_path>, kFile}},
+    {"cluster.token", When::kNever,
+     Text{&S::token, is_nothing_or<is_path>, "the string that `distkv cluster add` prints"}},
+    {"cluster.token_file", When::kNever, Text{&S::token_file, is_nothing_or<is_path>, kFile}},
+    {"cluster.password_file", When::kNever, Text{&S::password_file, is_nothing_or<is_path>, kFile}},
     {"cluster.name", When::kNever,
      Text{&S::cluster_name, is_nothing_or<directory::is_name>, kName}},
     {"cluster.partitions", When::kNever, Whole{&S::partitions, 1, kPartitionsMax}},
@@ -110,9 +116,18 @@ constexpr auto kSettings = std::to_array<Setting>({
      Text{&S::advertise_cluster, is_nothing_or<is_address>, kAdvertise}},
 
     {"tls.ca", When::kAfterRestart, Text{&S::tls_ca, is_nothing_or<is_path>, kPem}},
+    {"tls.ca_key", When::kAfterRestart, Text{&S::tls_ca_key, is_nothing_or<is_path>, kPem}},
     {"tls.certificate", When::kAfterRestart,
      Text{&S::tls_certificate, is_nothing_or<is_path>, kPem}},
     {"tls.key", When::kAfterRestart, Text{&S::tls_key, is_nothing_or<is_path>, kPem}},
+
+    {"client_tls.always", When::kAfterRestart, Flag{&S::client_tls_always}},
+    {"client_tls.certificate", When::kAfterRestart,
+     Text{&S::client_tls_certificate, is_nothing_or<is_path>, kPem}},
+    {"client_tls.key", When::kAfterRestart, Text{&S::client_tls_key, is_nothing_or<is_path>, kPem}},
+    {"client_tls.verify", When::kAfterRestart,
+     Text{&S::client_tls_verify, is_verification, R"("off", "optional" or "required")"}},
+    {"client_tls.ca", When::kAfterRestart, Text{&S::client_tls_ca, is_nothing_or<is_path>, kPem}},
 
     {"memory.cache", When::kAfterRestart,
      Size{&S::cache_bytes, limits::kBlockCacheBytesMin, "3 values of 16MiB"}},

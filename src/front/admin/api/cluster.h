@@ -150,6 +150,7 @@ struct ClusterInfo {
     std::vector<HotPartition> hot;
     std::vector<ReplicaChange> changes;
     std::uint64_t changes_in_all = 0;
+    std::optional<std::int64_t> certificate_expires_in_s = {};
     Fields fields() {
         return {{"healthy", healthy},
                 {"verdict", verdict, "What is wrong, and what to do."},
@@ -158,7 +159,9 @@ struct ClusterInfo {
                 {"keyspaces", keyspaces},
                 {"hot", hot},
                 {"changes", changes, "The first few."},
-                {"changes_in_all", changes_in_all}};
+                {"changes_in_all", changes_in_all},
+                maybe({"certificate_expires_in_s", certificate_expires_in_s,
+                       "The first of the answering node's TLS certificates."})};
     }
 };
 inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{
@@ -188,6 +191,30 @@ struct RebalancePlan {
 inline constexpr Operation<NoFields, RebalancePlan> kRebalancePlan{
     {"GET", "/v1/cluster/plan", Permission::kMonitor,
      "Shows which replicas and leaders the cluster would move, and why."}};
+
+// A week. A token cannot be revoked.
+inline constexpr std::uint64_t kTokenSecondsMax = std::uint64_t{7} * 24 * 3600;
+
+struct InviteNode {
+    std::uint64_t seconds = 3600;
+    Fields fields() { return {{"seconds", seconds, "Until the token expires; at most a week."}}; }
+};
+
+struct Invitation {
+    std::string token;
+    std::vector<std::string> join;
+    bool tls = false;
+    bool needs_certificate = false;
+    Fields fields() {
+        return {{"token", token, "For cluster.token."},
+                {"join", join, "For cluster.join."},
+                {"tls", tls, "The ports for clients speak TLS."},
+                {"needs_certificate", needs_certificate, "The new node needs files in [tls]."}};
+    }
+};
+inline constexpr Operation<InviteNode, Invitation> kInviteNode{
+    {"POST", "/v1/cluster/tokens", Permission::kClusterAdmin,
+     "Makes a token with which new nodes can join.", R"({"seconds":3600})"}};
 
 struct NodeRequest {
     base::NodeId node;

@@ -23,6 +23,10 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     ClusterInfo info = cluster_info(parts.state(), parts.probes);
     info.cluster.users = parts.service.users().all().size();
     info.cluster.is_open = parts.service.users().is_open();
+    info.certificate_expires_in_s = parts.tls.seconds_left(parts.world.wall_now());
+    if (const std::string warning = parts.tls.warning(parts.world.wall_now()); !warning.empty()) {
+        info.verdict += " A " + warning + ".";
+    }
     co_return info;
 }
 
@@ -104,7 +108,7 @@ Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, C
     const std::string token = parts.service.logins().token_for(call.turn.caller->login());
     world::Scope asking(parts.world.scheduler());
     for (const auto& [node, member] : parts.state().contents().members) {
-        const std::string& at = member.info.endpoints.http;
+        const std::string at = parts.tls.endpoint(member.info.endpoints.http);
         if (!request.here && !member.is_removed() && !nodes.contains(node) && !at.empty()) {
             HttpQuestion question = question_for(kTraffic, {.here = true}, at);
             question.fields.push_back({"Authorization", "Bearer " + token});

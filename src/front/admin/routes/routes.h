@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "admin/status/region_watch.h"
+#include "admin/tls_facts.h"
 #include "http/route.h"
 #include "orphans/parts.h"
 #include "service/service.h"
@@ -21,6 +22,7 @@ struct Parts {
     service::Service& service;
     RegionWatch& watch;
     orphans::Parts orphans;
+    TlsFacts tls = {};
 
     [[nodiscard]] const directory::State& state() const { return directory.state(); }
 };

@@ -165,7 +165,7 @@ TEST(ClusterRoutes, NodesThatHaveMovedAreToldWhereTheOthersAre) {
             {{"POST", kMeet,
               R"({"cluster":"9","secret":"","seats":[{"node":2,"endpoint":"b:1","said":"5"}]})",
               400, "another cluster"},
-             {"POST", kMeet, R"({"cluster":"7","secret":"x","seats":[]})", 400, "secret_file"},
+             {"POST", kMeet, R"({"cluster":"7","secret":"x","seats":[]})", 400, "wrong secret"},
              {"POST", kMeet, R"({"cluster":"7","secret":"open","seats":[{"node":2}]})", 400,
               "endpoint: is required"},
              {"POST", kMeet, R"({"cluster":"7","secret":"open"})", 400, "seats: is required"},

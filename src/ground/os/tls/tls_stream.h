@@ -15,7 +15,7 @@ std::unique_ptr<world::Listener> listen_with_tls(Streaming& streaming,
                                                  std::unique_ptr<world::Listener> plain);
 
 // Fails with kInvalid unless the server's certificate is trusted and names `host`. A node calls
-// only nodes of its cluster; it checks their authority and not their host, as at the port for peers.
+// only nodes of its cluster; as with peers, it checks their authority and not their host.
 world::Task<base::Result<std::unique_ptr<world::Stream>>> call_with_tls(
     Streaming& streaming, std::unique_ptr<world::Stream> plain, std::string host);
 

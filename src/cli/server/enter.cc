@@ -1,0 +1,181 @@
+#include "cli/server/enter.h"
+
+#include <utility>
+
+#include "base/version.h"
+#include "cli/server/founder.h"
+#include "cli/server/secrets.h"
+#include "node/joining/joining.h"
+#include "node/joining/token.h"
+#include "node/recovery/file.h"
+#include "world/endpoint.h"
+
+namespace distkv::cli {
+
+using base::Errc;
+using base::Result;
+using node::Identity;
+using node::Settings;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+// A placeholder id, until the node has learned its own.
+constexpr base::NodeId kNobodyYet{1};
+constexpr time::Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
+
+using Outcome = Result<std::optional<Identity>>;
+
+// Port 0 becomes a placeholder until the real one is known; no one calls it before then.
+std::uint16_t port_in(const std::string& endpoint) {
+    const auto at = world::parse_endpoint(endpoint);
+    return at && at->port != 0 ? at->port : std::uint16_t{1};
+}
+
+Outcome run_in_small_world(const ServerOptions& options, os::NodeOptions small,
+                           const std::function<Task<Result<Identity>>(World&)>& main) {
+    small.node = kNobodyYet;
+    small.data_directory = options.settings.data;
+    small.grace = 0s;
+    small.stop_on_signals = options.stop_on_signals;
+    small.together = options.together;
+    small.log_dial = &options.log_dial;
+    small.log_lines = options.log_lines;
+    const auto node = TRY(os::Node::make(std::move(small)));
+    Outcome outcome;
+    node->start([&](World& world) -> Task<void> { outcome = co_await main(world); });
+    node->join();
+    return outcome;
+}
+
+Task<Result<Identity>> become_member(World& world, const Settings& settings, Identity identity,
+                                     std::string token) {
+    node::Admitted admitted = CO_TRY(co_await node::ask_to_join(
+        world, join_endpoints(settings),
+        {.token = std::move(token),
+         .incarnation = identity.incarnation,
+         .region = settings.region,
+         .info = info_of(settings),
+         .peers_speak_tls = settings.peers_speak_tls(),
+         .needs_authority = settings.makes_its_certificate() && settings.tls_ca_key.empty()},
+        time::Budget::starting(world.mono_now(), kJoinsFor)));
+    CO_TRY(save_secrets(settings, admitted.secrets, admitted.member.node));
+    identity.member = std::move(admitted.member);
+    identity.member->is_locked = settings.is_exposed();
+    CO_TRY(co_await node::save_identity(world, identity));
+    co_return identity;
+}
+
+Outcome join_cluster(const ServerOptions& options, const Identity& identity) {
+    const Settings& settings = options.settings;
+    const std::string token = TRY(join_token(settings));
+    const std::string fingerprint = node::fingerprint_in(token);
+    // Checked here, so that a token of a cluster with TLS never travels without it.
+    if (settings.clients_speak_tls() == fingerprint.empty()) {
+        return base::fail(
+            Errc::kInvalid,
+            fingerprint.empty()
+                ? "this node speaks TLS, and needs the cluster.token of a cluster that does too; "
+                  "`distkv cluster add` prints the settings for a new node"
+                : "cluster.token is for a cluster that speaks TLS, and this node does not; use the "
+                  "settings that `distkv cluster add` prints");
+    }
+    os::NodeOptions calling;
+    if (settings.clients_speak_tls()) {
+        calling.client_tls = os::TlsOptions{.fingerprint = fingerprint};
+        calling.tls = settings.makes_its_certificate() ? std::nullopt : tls_with_peers(settings);
+    }
+    return run_in_small_world(options, std::move(calling), [&](World& world) {
+        return become_member(world, settings, identity, token);
+    });
+}
+
+Task<Result<Identity>> become_founder(World& world, const ServerOptions& options, Identity identity,
+                                      ForeignCall& call) {
+    const Settings& settings = options.settings;
+    if (identity.member) {
+        CO_TRY(co_await wait_until_unclaimed(world, call, settings));
+        co_return identity;
+    }
+    if (options.checks_for_other_clusters) {
+        CO_TRY(co_await check_unclaimed(world, call, settings));
+    }
+    const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
+                                                         : settings.cluster_name);
+    identity.member = node::Membership{.cluster = {world.rng().next() | 1U},
+                                       .cluster_name = name,
+                                       .node = kFounder,
+                                       .region = settings.region,
+                                       .is_locked = !first_password_file(settings).empty(),
+                                       .seats = {}};
+    CO_TRY(co_await node::save_identity(world, identity));
+    co_return identity;
+}
+
+Outcome found_cluster(const ServerOptions& options, const Identity& identity) {
+    // This world belongs to no cluster, so it refuses all that call.
+    ForeignCall call;
+    os::NodeOptions listening;
+    listening.listen = TRY(world::parse_endpoint(options.settings.listen_peer));
+    listening.tls = tls_with_peers(options.settings);
+    listening.network.on_foreign_hello = [&call](const wire::Hello& hello) { call = hello; };
+    return run_in_small_world(options, std::move(listening), [&](World& world) {
+        return become_founder(world, options, identity, call);
+    });
+}
+
+// Returns no member if the node has yet to join or found a cluster.
+Task<Result<Identity>> read_identity(World& world, const Settings& settings, bool& is_claimed) {
+    is_claimed = co_await was_claimed(world);
+    Identity identity = CO_TRY(co_await node::open_identity(world, settings));
+    if (identity.member) {
+        co_return co_await node::finish_recovery(world, std::move(identity));
+    }
+    if (settings.join.empty() && settings.weight == 0) {
+        co_return base::fail(
+            Errc::kInvalid,
+            "a node of weight 0 cannot found a cluster; name another node in cluster.join");
+    }
+    if (settings.join.empty()) {
+        CO_TRY(make_secrets(settings));
+    }
+    co_return identity;
+}
+
+}  // namespace
+
+Outcome learn_identity(const ServerOptions& options) {
+    bool is_claimed = false;
+    const std::optional<Identity> identity = TRY(run_in_small_world(options, {}, [&](World& world) {
+        return read_identity(world, options.settings, is_claimed);
+    }));
+    if (!identity || (identity->member && !is_claimed)) {
+        return identity;
+    }
+    return identity->member || options.settings.join.empty() ? found_cluster(options, *identity)
+                                                             : join_cluster(options, *identity);
+}
+
+directory::MemberInfo info_of(const Settings& settings) {
+    return {.endpoints = node::advertised(settings, {.peer = port_in(settings.listen_peer),
+                                                     .resp = port_in(settings.listen_resp),
+                                                     .http = port_in(settings.listen_http),
+                                                     .cluster = port_in(settings.listen_cluster)}),
+            .rack = settings.rack,
+            .weight = settings.weight,
+            .software = std::string(base::kVersion),
+            .feature_level = node::feature_level_known(settings)};
+}
+
+std::vector<std::string> join_endpoints(const Settings& settings) {
+    const admin::TlsFacts tls{.with_clients = settings.clients_speak_tls()};
+    std::vector<std::string> endpoints;
+    for (const std::string& address : settings.join) {
+        endpoints.push_back(tls.endpoint(address));
+    }
+    return endpoints;
+}
+
+}  // namespace distkv::cli

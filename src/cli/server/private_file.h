@@ -1,0 +1,20 @@
+// Writes files that only their owner can read, and syncs them.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "base/result.h"
+
+namespace distkv::cli {
+
+// Makes the folder and those above it. One that exists keeps its permissions.
+base::Result<void> make_private_folder(const std::filesystem::path& folder);
+
+// Fails if the file exists.
+base::Result<void> write_private(const std::filesystem::path& file, const std::string& text);
+
+// After a crash the file has its old text or its new one.
+base::Result<void> replace_private(const std::filesystem::path& file, const std::string& text);
+
+}  // namespace distkv::cli

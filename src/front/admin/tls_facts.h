@@ -1,0 +1,27 @@
+// What a node knows about its own TLS. The world does the rest.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "time/instant.h"
+
+namespace distkv::admin {
+
+struct TlsFacts {
+    bool with_peers = false;
+    bool with_clients = false;
+    // When the first of the node's certificates expires. Null if it has none.
+    std::function<time::WallTime()> expires = nullptr;
+
+    // Returns what world::Streams takes for a port for clients, of this node or of another.
+    [[nodiscard]] std::string endpoint(const std::string& address) const;
+
+    // Negative once a certificate has expired.
+    [[nodiscard]] std::optional<std::int64_t> seconds_left(time::WallTime now) const;
+    // Empty until a month before a certificate expires.
+    [[nodiscard]] std::string warning(time::WallTime now) const;
+};
+
+}  // namespace distkv::admin
