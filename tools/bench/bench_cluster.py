@@ -97,11 +97,14 @@ class DistKv(Servers):
 
 
 class Redis(Servers):
-    def __init__(self, program="redis-server"):
+    def __init__(self, program="redis-server", tls=None):
         super().__init__()
         port = free_ports(1)[0]
         self.endpoints = [f"127.0.0.1:{port}"]
-        self.spawn(program, "--port", port, "--appendonly", "yes", "--appendfsync", "always",
+        ports = ("--port", port) if not tls else (
+            "--port", 0, "--tls-port", port, "--tls-auth-clients", "no",
+            "--tls-cert-file", tls, "--tls-key-file", tls)
+        self.spawn(program, *ports, "--appendonly", "yes", "--appendfsync", "always",
                    "--save", "", "--dir", self.folder)
         wait("Redis listens", lambda: not is_free(port))
 

@@ -5,14 +5,16 @@
 
 One node and Redis with appendfsync always serve redis-benchmark: 50 clients, values of 100 bytes.
 Every figure is the median of N runs that alternate between the two. CPU is that of the servers.
-A write is wanted to reach half of the ratio of SET. Exit code 1 when a ratio is below its target.
+A write is wanted to reach half of the ratio of SET. With TLS on both servers, GET and SET are wanted
+to reach 0.85 of their ratio without it. Exit code 1 when a ratio is below its target.
 """
 import csv
 import random
 import subprocess
 import sys
 
-from bench_cluster import DistKv, Redis, Table, options
+from bench_cluster import DistKv, Redis, Servers, Table, options
+from real_nodes import Node, free_ports, wait
 
 VALUE = "v" * 100
 NUMBER = "__rand_int__"  # redis-benchmark puts twelve digits here.
@@ -41,11 +43,22 @@ WRITES = (("INCR", "counter:" + NUMBER),
           ("EVAL", SCRIPT, 1, "limit:" + NUMBER, 1000, VALUE))
 
 
+class DistKvWithTls(Servers):
+    def __init__(self):
+        super().__init__()
+        node = Node(1, self.folder, self.folder / "data", free_ports(3), [],
+                    more="[client_tls]\nalways = true\n")
+        node.start()
+        self.processes, self.endpoints = [node.process], [f"127.0.0.1:{node.resp}"]
+        self.certificate = self.folder / "data" / "tls" / "node.pem"
+        wait("the node is ready", lambda: " ready " in node.log.read_text())
+
+
 class Benchmarked:
     """Servers under the load of redis-benchmark."""
 
-    def __init__(self, servers):
-        self.servers = servers
+    def __init__(self, servers, *flags):
+        self.servers, self.flags = servers, flags
         self.port = servers.endpoints[0].split(":")[1]
 
     def send(self, commands):
@@ -56,7 +69,7 @@ class Benchmarked:
     def run(self, requests, words):
         before = self.servers.cpu_seconds()
         run = subprocess.run(["redis-benchmark", "-p", self.port, "-c", "50", "-r", "100000", "--csv",
-                              "-n", str(requests), *map(str, words)],
+                              *self.flags, "-n", str(requests), *map(str, words)],
                              capture_output=True, text=True, check=False)
         if run.returncode != 0:
             sys.exit(f"redis-benchmark {words[0]}: {run.stderr}")
@@ -97,6 +110,23 @@ def compare(table, what, target, words, fill=None):
             one.servers.end()
 
 
+def compare_with_tls(table):
+    if table.options.only not in "SET and GET with TLS":
+        return
+    only, table.options.only = table.options.only, ""
+    servers = [DistKv(1), Redis(), DistKvWithTls()]
+    try:
+        servers.append(Redis(tls=servers[2].certificate))
+        for words in (("SET", "key:" + NUMBER, VALUE), ("GET", "key:" + NUMBER)):
+            table.compare(f"{words[0]} without TLS", 0, *map(Benchmarked, servers[:2]), *words)
+            table.compare(f"{words[0]} with TLS", 0.85 * table.rows[-1]["ratio"],
+                          *(Benchmarked(one, "--tls", "--insecure") for one in servers[2:]), *words)
+    finally:
+        table.options.only = only
+        for one in servers:
+            one.end()
+
+
 def main():
     table = Table(options(__doc__))
     only, table.options.only = table.options.only, ""
@@ -113,6 +143,7 @@ def main():
         compare(table, f"ZRANGE of 100 of a million added {order}", 0.4,
                 ("ZRANGE", "read", NUMBER + "0", "+inf", "BYSCORE", "LIMIT", 0, 100),
                 lambda scores=scores: fill_sorted_set(scores))
+    compare_with_tls(table)
     return 1 if table.missed else 0
 
 
