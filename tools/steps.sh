@@ -48,6 +48,7 @@ STEPS=(
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
     "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
     "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
+    "deploy        | waits | docs/operate/deploy.md, to the letter             | release"
 )
 
 # What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
@@ -212,6 +213,13 @@ step_tls_page() {
     said=$(timeout 120 tests/system/try_page.sh docs/operate/tls.md | tee /dev/stderr)
     grep -qx hello <<<"$said" || die "a client with a certificate could not read"
     echo "1 0 0" >"$COUNTS"
+}
+step_deploy() {
+    echo "0 0 1" >"$COUNTS"  # Skipped where no namespaces can be made.
+    if [[ $EUID -eq 0 ]] && unshare --net --mount --pid --fork true 2>/dev/null; then
+        tests/system/deploy.sh
+        echo "1 0 0" >"$COUNTS"
+    fi
 }
 step_wan() {
     unshare --net true 2>/dev/null || {

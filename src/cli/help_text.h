@@ -35,6 +35,15 @@ inline constexpr std::string_view kDevExamples =
   redis-cli -p 7003 get greeting            in asia-pac
   distkv dev --nodes 5                      a cluster in one region)";
 
+inline constexpr std::string_view kInit =
+    "Makes a folder for each machine of a new cluster: its settings, the cluster's authority, the "
+    "first password, and a token to join with. It connects to no machine, and prints what to do "
+    "next. In three regions, the keyspace `default` has a home and a standby, and fails over.";
+inline constexpr std::string_view kInitExamples =
+    R"(Try:
+  distkv init --out cluster us-east=10.0.1.1 eu-west=10.0.2.1 asia-pac=10.0.3.1
+  distkv init --out cluster eu-west=db1.example.com,db2.example.com,db3.example.com)";
+
 inline constexpr std::string_view kCert =
     "An authority is two files: ca.pem verifies certificates, and ca.key signs them. A node that "
     "needs TLS makes its own certificate, and has the authority in tls/ of its data directory. To "

@@ -35,8 +35,21 @@ base::Result<node::ClientNetworks> parse_networks(const std::string& text) {
 
 void ServerVerbs::add_to(CLI::App& program, Actions& actions) {
     add_dev(program, actions);
+    add_init(program, actions);
     add_server(program, actions);
     add_cert(program, actions);
+}
+
+void ServerVerbs::add_init(CLI::App& program, Actions& actions) {
+    CLI::App& app = add_verb(program, "init", "Make the settings and secrets of a new cluster",
+                             help::kInit, help::kInitExamples);
+    app.add_option("regions", init_.regions, "Each region with its machines; the first is the home")
+        ->type_name("REGION=HOST,...")
+        ->required();
+    app.add_option("--out", init_.out, "The folder to make")->type_name("DIR")->required();
+    add_whole(app, "--hours", init_.hours, {1, admin::kTokenSecondsMax / 3600})
+        ->description("The time that the machines have to join (default 24)");
+    actions[&app] = [this](const Output& output) { return run_init(init_, output); };
 }
 
 void ServerVerbs::add_server(CLI::App& program, Actions& actions) {

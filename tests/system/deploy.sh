@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Follows docs/operate/deploy.md on four machines. Each is a network and a mount namespace, with an
+# /etc and a /var/lib of its own. `ssh` enters a machine. `systemctl` runs the command of the
+# package's unit as its user; install.sh tries that unit under a real systemd. Needs root.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "$0")")/../.."
+if [[ ${1:-} != inside ]]; then  # All processes end with the first one.
+    WORK=$(mktemp -d) && export WORK
+    trap 'rm -rf "$WORK"' EXIT
+    unshare --net --mount --pid --fork --kill-child --mount-proc tests/system/deploy.sh inside
+    exit
+fi
+
+chmod 755 "$WORK"
+install -D build/distkv "$WORK/bin/distkv"
+cp tools/package/debian/distkv.service "$WORK"
+export PATH=$WORK/bin:$PATH
+cat >"$WORK/bin/ssh" <<'END'
+#!/bin/bash
+MACHINE=$WORK/${1#root@} && export MACHINE
+exec nsenter --net="$MACHINE/net" --mount="$MACHINE/mount" bash -c "${*:2}"
+END
+cat >"$WORK/bin/systemctl" <<'END'
+#!/bin/bash
+unit() { sed -n "s/^$1=//p" "$WORK/distkv.service"; }
+case $* in
+"enable --now distkv")
+    setpriv --reuid "$(unit User)" --regid "$(unit User)" --clear-groups \
+        env -i $(unit ExecStart | sed "s|/usr|$WORK|") </dev/null &>>"$MACHINE/log" &
+    echo $! >"$MACHINE/pid" ;;
+"kill --signal "*" distkv") kill -s "$3" "$(cat "$MACHINE/pid")" ;;
+*) exit 1 ;;
+esac
+END
+chmod +x "$WORK"/bin/*
+
+ip link set lo up
+ip link add internet type bridge
+ip address add 10.0.0.1/16 dev internet
+ip link set internet up
+for host in 10.0.1.1 10.0.2.1 10.0.3.1 10.0.2.2; do
+    machine=$WORK/$host
+    mkdir -p "$machine"/{etc,etc.work,lib/distkv}
+    # The first process of a machine keeps its namespaces alive, and says when they are there.
+    read -r first < <(unshare --net --mount bash -c 'echo $$ && exec sleep infinity')
+    ln -s "/proc/$first/ns/net" "$machine/net"
+    ln -s "/proc/$first/ns/mnt" "$machine/mount"
+    ip link add "to$host" master internet up type veth peer eth0 netns "$first"
+    ssh "root@$host" "set -e
+        ip link set lo up && ip link set eth0 up && ip address add $host/16 dev eth0
+        mount -t overlay -o lowerdir=/etc,upperdir=$machine/etc,workdir=$machine/etc.work none /etc
+        mount --bind $machine/lib /var/lib
+        id distkv &>/dev/null || useradd --system --user-group --no-log-init distkv
+        chown distkv /var/lib/distkv
+        install -D -m 644 $PWD/docs/examples/node.toml /etc/distkv/node.toml"
+done
+
+fail() {
+    tail -n 8 "$WORK"/*/log
+    echo "$1" && exit 1
+}
+timeout 150 tests/system/try_page.sh docs/operate/deploy.md | tee "$WORK/said" || fail "a command failed"
+# redis-cli exits with 0 whatever it is told.
+grep -qx 'hello again' "$WORK/said" || fail "a write was lost"
+grep -Eq 'default +silence +us-east +(eu-west|asia-pac)' "$WORK/said" || fail "default has not failed over"
+! curl -sf http://10.0.2.1:8009/health || fail "a node speaks plain HTTP"
+[[ $(redis-cli --tls --insecure -h 10.0.2.2 get greeting) == NOAUTH* ]] || fail "a node is open"
+cat "$WORK"/10.0.2.1/{etc/distkv/{password,token},lib/distkv/secret} >"$WORK/secrets"
+! grep -Ff "$WORK/secrets" "$WORK"/*/log || fail "a secret is in a log"
