@@ -193,15 +193,19 @@ Task<Result<void>> TlsStream::write(Bytes bytes) {
         if (!broken_.empty()) {
             co_return base::fail(Errc::kUnknown, broken_);
         }
-        CO_TRY(co_await plain_->write(std::exchange(text_.out, {})));
+        if (auto sent = co_await plain_->write(std::exchange(text_.out, {})); !sent) {
+            broken_ = sent.error().detail;
+            co_return sent;
+        }
     }
     co_return Result<void>();
 }
 
 Task<Result<void>> TlsStream::finish() {
-    if (broken_.empty()) {
-        ::SSL_shutdown(session_.get());
+    if (!broken_.empty()) {
+        co_return base::fail(Errc::kUnknown, broken_);
     }
+    ::SSL_shutdown(session_.get());
     CO_TRY(co_await plain_->write(std::exchange(text_.out, {})));
     co_return co_await plain_->finish();
 }
