@@ -44,22 +44,22 @@ async function logIn(user, password) {
   }
   sessionStorage.setItem('token', answer.token);
   sessionStorage.setItem('user', answer.user);
-  show(false);
+  location.reload(); // Nothing that an earlier user has seen stays on the page.
 }
 
-export function startLogin(onLogin) {
+export function startLogin() {
   show(false);
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     const {user, password} = form.elements;
     said.textContent = '';
-    logIn(user.value, password.value).then(onLogin, (error) => {
+    logIn(user.value, password.value).catch((error) => {
       said.textContent = error.message;
     });
     password.value = '';
   });
   document.querySelector('#logout').onclick = () => {
     sessionStorage.clear();
-    location.reload(); // Nothing that this user has seen stays on the page.
+    location.reload();
   };
 }

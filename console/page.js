@@ -178,6 +178,6 @@ async function watch() {
 
 find('#heal').onclick = () => act(() => makeFault('heal'));
 new ResizeObserver(() => planet && drawMap(find('#map'), planet)).observe(find('#map'));
-startLogin(refresh);
+startLogin();
 startTrying();
 watch();

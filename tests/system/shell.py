@@ -146,7 +146,7 @@ def scripts(http):
     replies = [each["reply"] for each in said if "reply" in each]
     expect(f"certificates change no reply: {replies}",
            replies[:6] == [1, "OK", "QUEUED", [2], 3, None] and replies[7:] == ["3"])
-    fails("unknown", "cli", "--region", "atlantis", "ping")
+    fails("no region 'atlantis'", "cli", "--region", "atlantis", "ping")
     fails("is a node running there?", "cli", "--at", "127.0.0.1:1", "ping")
     fails("no port for Redis clients", "cli", "--at", http, "ping")
 
@@ -156,6 +156,7 @@ def person(redis, home):
     shell.ask("set city Zürich", r"OK\n-- [0-9.]+.s from us-east, node 1")
     shell.press("hgeta\t").shows("HGETALL key: ").press("\x03").at("us-east")
     shell.press("client set\t").shows("setinfo +setname").press("\x03").at("us-east")
+    shell.press("set city nowhere\x03").shows(r"nowhere\^C").at("us-east")
     shell.ask("ge\tr\t\x17get city", '"Zürich"')
     shell.ask("\x1b[A", '"Zürich"')
     shell.ask(r'echo "\x1b]0;title\x07"', re.escape(r'"\x1b]0;title\x07"' + "\n--"))
@@ -253,7 +254,7 @@ def over_tls(port, http, home):
         fails("mismatch", *words("--at", url.replace("localhost", "127.0.0.1"), "--ca", ca))
         fails("https:// or rediss://", *words("--at", url.replace("s://", "://")))
         tls.verify_mode = ssl.CERT_REQUIRED
-        fails("", *words("--at", url, "--ca", ca))
+        fails("localhost:", *words("--at", url, "--ca", ca))
         expect("it shows a certificate",
                run(*words("--at", url, "--ca", ca, "--cert", cert, "--key", key))[0] == 0)
     tls.verify_mode = ssl.CERT_NONE

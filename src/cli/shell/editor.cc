@@ -17,6 +17,7 @@ namespace {
 
 constexpr int kHistoryLinesMax = 1000;
 constexpr std::size_t kHintColumnsMin = 12;
+constexpr int kControlC = 3;
 constexpr std::size_t kHintGap = 6;
 // A key function cannot both redraw the line and end it. So Enter redraws it without the hint, and
 // then types this key, which ends it.
@@ -74,6 +75,9 @@ struct LineEditor::State {
     }
     static unsigned char on_end(EditLine* editor, int key) {
         of(editor).ended_by = key;
+        if (key == kControlC) {
+            ::el_insertstr(editor, "^C");
+        }
         ::el_push(editor, kEndOfLineKey);
         return CC_REFRESH;
     }
@@ -188,7 +192,7 @@ std::optional<std::string> LineEditor::read(std::string prompt) {
     if (typed == nullptr) {
         return std::nullopt;
     }
-    std::string line = state_->ended_by == '\003' ? "" : typed;
+    std::string line = state_->ended_by == kControlC ? "" : typed;
     line.erase(line.find_last_not_of("\n ") + 1);
     HistEvent event;
     if (!line.empty()) {

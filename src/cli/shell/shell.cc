@@ -142,7 +142,7 @@ Task<void> talk_with_person(ShellSession& session, const Output& output) {
     const std::string home = or_variable("", "HOME");
     LineEditor editor(home.empty() ? "" : home + "/.distkv_history");
     output.out << "Connected to " << session.place()
-               << ". Tab completes, `help` lists the commands, and Control-D ends.\n"
+               << ". Try `help`; Control-D ends.\n"
                << std::flush;
     while (const std::optional<std::string> line = editor.read(session.prompt())) {
         const Result<bool> goes_on = co_await obey(session, words_of_line(*line), output);
