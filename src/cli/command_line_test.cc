@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 #include <fstream>
 #include <iterator>
 #include <set>
@@ -117,13 +116,11 @@ TEST(CommandLine, BareVerbsAndHelpTeach) {
 // Returns the help below the lists of options and verbs.
 std::string footer_of(const std::string& verb) {
     const std::string help = run_line("help " + verb).out;
-    std::size_t at = help.find("\nOptions:\n");
-    while (std::ranges::any_of(
-        std::array{"\nOptions:", "\nLogin:", "\nSubcommands:"},
-        [&](const char* title) { return help.substr(at).starts_with(title); })) {
-        at = help.find("\n\n", at) + 1;
+    std::size_t at = 0;
+    for (const char* title : {"\nOptions:\n", "\nLogin:\n", "\nSubcommands:\n"}) {
+        at = help.contains(title) ? help.find("\n\n", help.find(title)) : at;
     }
-    return help.substr(at);
+    return help.substr(help.find_first_not_of('\n', at));
 }
 
 void expect_help_below(const std::string& parent, std::set<std::string>& footers) {

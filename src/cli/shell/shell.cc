@@ -141,8 +141,7 @@ Task<Result<bool>> obey(ShellSession& session, Result<CommandWords> line, const 
 Task<void> talk_with_person(ShellSession& session, const Output& output) {
     const std::string home = or_variable("", "HOME");
     LineEditor editor(home.empty() ? "" : home + "/.distkv_history");
-    output.out << "Connected to " << session.place()
-               << ". Try `help`; Control-D ends.\n"
+    output.out << "Connected to " << session.place() << ". Try `help`; Control-D ends.\n"
                << std::flush;
     while (const std::optional<std::string> line = editor.read(session.prompt())) {
         const Result<bool> goes_on = co_await obey(session, words_of_line(*line), output);
