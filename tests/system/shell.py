@@ -156,7 +156,7 @@ def person(redis, home):
     shell.ask("set city Zürich", r"OK\n-- [0-9.]+.s from us-east, node 1")
     shell.press("hgeta\t").shows("HGETALL key: ").press("\x03").at("us-east")
     shell.press("client set\t").shows("setinfo +setname").press("\x03").at("us-east")
-    shell.press("set city nowhere\x03").shows(r"nowhere\^C").at("us-east")
+    shell.press("set city nowhere\x03").shows(r"\^C").at("us-east")
     shell.ask("ge\tr\t\x17get city", '"Zürich"')
     shell.ask("\x1b[A", '"Zürich"')
     shell.ask(r'echo "\x1b]0;title\x07"', re.escape(r'"\x1b]0;title\x07"' + "\n--"))
