@@ -37,10 +37,10 @@ struct FaultList {
     admin::Fields fields() { return {{"faults", faults}}; }
 };
 inline constexpr admin::Operation<admin::NoFields, FaultList> kListFaults{
-    {"GET", "/v1/dev/faults", admin::Permission::kMonitor,
+    {"listFaults", "GET", "/v1/dev/faults", admin::Permission::kMonitor,
      "Lists the active faults of a planet of distkv dev."}};
 inline constexpr admin::Operation<Fault, FaultList> kInjectFault{
-    {"POST", "/v1/dev/faults", admin::Permission::kClusterAdmin,
+    {"injectFault", "POST", "/v1/dev/faults", admin::Permission::kClusterAdmin,
      "Injects a fault into a planet of distkv dev.",
      R"({"fault":"cut","regions":["us-east","eu-west"]})"}};
 

@@ -1,5 +1,10 @@
-// Checks GET /openapi.json against the server that publishes it.
+// Checks that GET /openapi.json describes every route of a node, and that each route takes only the
+// parameters that it describes. tests/system/openapi.py checks the answers against the schemas.
+#include <map>
+#include <set>
+
 #include "admin/http_call.h"
+#include "commands/words.h"
 #include "node/running_node_test.h"
 #include "wire/json.h"
 
@@ -10,72 +15,79 @@ using wire::Json;
 using world::Task;
 using world::World;
 
-// Fills in a path with names that exist, or with missing ones so that the request changes nothing.
-std::string filled(std::string path, bool is_there) {
-    const std::vector<std::pair<std::string, std::string>> values{
-        {"{keyspace}", "default"}, {"{name}", "default"}, {"{key}", "a"},
-        {"{region}", "here"},      {"{node}", "1"},       {"{kind}", "no-such-key"},
-        {"{file}", "page.css"},    {"{uid}", "1"}};
-    for (const auto& [name, value] : values) {
-        if (const std::size_t at = path.find(name); at != std::string::npos) {
-            path.replace(at, name.size(), is_there ? value : "none");
-        }
-    }
-    EXPECT_FALSE(path.contains('{')) << path << ": give the test a value for it";
-    return path;
+Task<HttpCallResult> ask_node(World& world, std::string method, std::string target) {
+    const auto said = co_await http_call(
+        world,
+        {.endpoint = node::test::kHttp, .method = std::move(method), .target = std::move(target)},
+        time::Budget::starting(world.mono_now(), std::chrono::seconds(10)));
+    co_return said.value_or(HttpCallResult());
 }
 
-TEST(OpenApi, SaysWhatTheServerAnswers) {
-    node::test::beside_a_node("", [](World& world) -> Task<void> {
-        const auto ask = [&world](std::string method, std::string target) -> Task<HttpCallResult> {
-            const auto said = co_await http_call(
-                world,
-                {.endpoint = node::test::kHttp,
-                 .method = std::move(method),
-                 .target = std::move(target)},
-                time::Budget::starting(world.mono_now(), std::chrono::seconds(10)));
-            co_return said.value_or(HttpCallResult());
+// Returns what the description of an operation lacks; empty if nothing.
+std::string lacking_in(const Json& operation) {
+    const std::string answers = operation.find("responses")->line();
+    return operation.find("operationId")->text()->empty()                    ? "a name"
+           : !answers.starts_with(R"({"2)")                                  ? "an answer"
+           : answers.starts_with(R"({"200)") && !answers.contains("content") ? "a body"
+           : operation.line().contains(R"("schema":null)")                   ? "a schema"
+                                                                             : "";
+}
+
+TEST(OpenApi, ARouteWithoutSchemasIsFound) {
+    const auto lacking = [](http::HttpRoute route) {
+        route.method = "PUT";
+        route.path = "/new";
+        route.answer = [](const http::HttpTurn&) -> Task<http::HttpReply> {
+            co_return http::HttpReply();
         };
-        static_cast<void>(co_await ask("PUT", "/v1/kv/default/a"));
-        co_await world.sleep_for(std::chrono::seconds(2));  // So that there is a past.
-        const Json told = wire::parse_json((co_await ask("GET", "/openapi.json")).body).value();
-        std::size_t operations = 0;
+        const Json told = wire::parse_json(http::HttpRoutes({route}).openapi()).value();
+        return lacking_in(*told.find("paths")->find("/new")->find("put"));
+    };
+    EXPECT_EQ(lacking({.name = "put", .answers = {{204}}}), "");
+    EXPECT_EQ(lacking({.answers = {{204}}}), "a name");
+    EXPECT_EQ(lacking({.name = "put"}), "an answer");
+    EXPECT_EQ(lacking({.name = "put", .answers = {{200}}}), "a body");
+    EXPECT_EQ(lacking({.name = "put", .answers = {{200, {"New"}}}}), "a schema");
+    EXPECT_EQ(lacking({.name = "put", .answers = {{204, {}, {"X-New"}}}}), "a schema");
+    EXPECT_EQ(lacking({.name = "put", .query = {"new"}, .answers = {{204}}}), "a schema");
+    EXPECT_EQ(lacking({.body_bytes_max = 1, .name = "put", .answers = {{204}}}), "a schema");
+}
+
+Task<void> expect_only_its_parameters(World& world, std::string method, std::string path,
+                                      const Json& operation) {
+    std::erase_if(path, [](char each) { return each == '{' || each == '}'; });
+    std::map<std::string, std::string> refusals{{"?zzz=1", "unknown parameter 'zzz'"}};
+    for (const Json& each : *operation.find("parameters")->items()) {
+        if (const std::string& name = *each.find("name")->text();
+            *each.find("in")->text() == "query") {
+            refusals["?" + name + "=1&" + name + "=1"] = "'" + name + "' is given twice";
+            refusals["?" + name + "z=1"] = "did you mean '" + name + "'?";
+        }
+    }
+    for (const auto& [query, refusal] : refusals) {
+        const HttpCallResult said = co_await ask_node(world, method, path + query);
+        EXPECT_TRUE(said.status == 400 && said.body.contains(refusal))
+            << method << " " << path << query << ": " << said.body;
+    }
+}
+
+TEST(OpenApi, DescribesEveryRoute) {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
+        const Json told =
+            wire::parse_json((co_await ask_node(world, "GET", "/openapi.json")).body).value();
+        std::set<std::string> names;
         for (const auto& [path, methods] : *told.find("paths")->members()) {
             for (const auto& [method, operation] : *methods.members()) {
-                ++operations;
-                const bool reads = method == "get";
-                std::string name = method;
-                std::ranges::transform(name, name.begin(), [](char c) { return c - 'a' + 'A'; });
-                const std::string target = filled(path, reads);
-                const HttpCallResult plain = co_await ask(name, target);
-                const std::string where = name + " " + target + ": " + plain.body;
-                EXPECT_TRUE(reads ? plain.status == 200 : plain.status >= 200) << where;
-                EXPECT_FALSE(plain.body.contains("no-such-path")) << where;
-                EXPECT_FALSE(plain.body.contains("wrong-method")) << where;
-                const bool is_binary = path.ends_with("/recovery");
-                if (operation.find("x-permission") != nullptr && !is_binary) {
-                    EXPECT_TRUE(operation.find("responses")->find("2XX")->line().contains("schema"))
-                        << where;
-                }
-                const Json* const parameters = operation.find("parameters");
-                for (const Json& each :
-                     parameters == nullptr ? Json::Array() : *parameters->items()) {
-                    if (!reads || *each.find("in")->text() != "query") {
-                        continue;
-                    }
-                    // The `limit` on versions needs history=true.
-                    const std::string query =
-                        *each.find("name")->text() + "=" + *each.find("example")->text();
-                    const bool is_limit = query.starts_with("limit") && path.contains("{key}");
-                    const HttpCallResult said = co_await ask(
-                        name, target + "?" + query + (is_limit ? "&history=true" : ""));
-                    EXPECT_EQ(said.status, 200) << target << "?" << query << ": " << said.body;
-                }
+                EXPECT_EQ(lacking_in(operation), "") << method << " " << path;
+                EXPECT_TRUE(names.insert(*operation.find("operationId")->text()).second) << path;
+                co_await expect_only_its_parameters(world, commands::upper_case(method), path,
+                                                    operation);
             }
         }
-        const Json listed = wire::parse_json((co_await ask("GET", "/v1")).body).value();
-        EXPECT_EQ(operations, listed.find("routes")->items()->size());
-        EXPECT_GT(operations, 20U);
+        const Json listed = wire::parse_json((co_await ask_node(world, "GET", "/v1")).body).value();
+        EXPECT_EQ(names.size(), listed.find("routes")->items()->size());
+        EXPECT_TRUE(names.contains("setKeyspaceMaxmemoryPolicy"));
+        EXPECT_NE(told.find("components")->find("schemas")->find("NodeInfo"), nullptr);
     });
 }
 

@@ -186,7 +186,9 @@ HttpRoute login_route(service::Service& service) {
             .path = "/v1/login",
             .what = "Gives a bearer token that holds at every node for an hour.",
             .answer = answer,
-            .permission = Permission::kUser};
+            .permission = Permission::kUser,
+            .name = "logIn",
+            .answers = {{200, {"Token"}}}};
 }
 
 }  // namespace distkv::http

@@ -72,6 +72,11 @@ std::string token_of(Cluster& cluster, const HttpContext& context) {
 
 }  // namespace
 
+std::vector<base::ByteView> context_headers(std::vector<base::ByteView> more) {
+    more.insert(more.begin(), {"X-Region", kSession, "Consistency"});
+    return more;
+}
+
 std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
                                                    base::ByteView keyspace,
                                                    std::initializer_list<base::ByteView> command) {
@@ -138,20 +143,16 @@ Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
     return view;
 }
 
-Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context) {
+Result<void> http_write_options(const HttpTurn& turn, model::Context& context) {
     Consistency said = TRY(service::parse_consistency(
         wire::find_field(turn.request.fields, "Consistency").value_or("")));
-    wire::HttpTarget rest;
-    for (const wire::HttpTarget::Parameter& each : turn.target.query) {
-        if (each.name != "write_level") {
-            rest.query.push_back(each);
-        } else if (!TRY(service::take_parameter(each.name, each.value, said))) {
-            return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
-        }
+    const auto in_query = turn.target.find("write_level");
+    if (in_query && !TRY(service::take_parameter("write_level", *in_query, said))) {
+        return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
     }
     context.level = model::Level::kStrong;
     context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);
-    return rest;
+    return {};
 }
 
 void note_seen(HttpContext& context, time::Hlc at) {

@@ -17,6 +17,9 @@
 
 namespace distkv::http {
 
+// For HttpRoute::headers: those that a route with a context takes, followed by `more`.
+std::vector<base::ByteView> context_headers(std::vector<base::ByteView> more = {});
+
 struct HttpContext : model::Context {
     std::unique_ptr<model::SessionToken> at_stake;  // Owns `session`, which must not move.
     std::string keyspace_name;
@@ -46,9 +49,8 @@ base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime no
 base::Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
                                                    model::Context& context);
 
-// Makes `context` that of a write, at the write level that the request names. Returns a target
-// with the rest of the query.
-base::Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context);
+// Makes `context` that of a write, at the write level that the request names.
+base::Result<void> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
 void note_seen(HttpContext& context, time::Hlc at);

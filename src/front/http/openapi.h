@@ -7,6 +7,7 @@
 
 namespace distkv::http {
 
+// A name without a schema gets the schema null. Tests look for that.
 base::Bytes openapi(const std::vector<const HttpRoute*>& routes);
 
 }  // namespace distkv::http

@@ -33,6 +33,8 @@ enum class Problem : std::uint8_t {
     kTargetTooLong,
     kExpectationUnmet,
     kWrongNode,
+    kCommandFailed,
+    kReplyTooLong,
     kFieldsTooLong,
     kUnreadable,
     kNotUnderstood,

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <string>
 
+#include "base/format.h"
 #include "model/past.h"
 #include "time/moment_text.h"
 
@@ -21,14 +22,15 @@ std::unexpected<base::Error> wrong(const std::string& what) {
 }
 
 // Rounds up to whole milliseconds, so that no key expires early.
-Result<model::Lifetime> lifetime_in(const wire::HttpTarget::Parameter& said, double millis_each) {
+Result<model::Lifetime> lifetime_in(const std::string& name, base::ByteView said,
+                                    double millis_each) {
     double amount = 0;
-    const char* end = said.value.data() + said.value.size();
+    const char* end = said.data() + said.size();
     const auto [stopped, error] =
-        std::from_chars(said.value.data(), end, amount, std::chars_format::fixed);
+        std::from_chars(said.data(), end, amount, std::chars_format::fixed);
     const double millis = std::ceil(amount * millis_each);
     if (error != std::errc() || stopped != end || !(millis >= 1 && millis <= kMillisMax)) {
-        return wrong(said.name + " must be a number above 0, at most a thousand years");
+        return wrong(name + " must be a number above 0, at most a thousand years");
     }
     return model::Lifetime{model::Lifetime::Kind::kFor, static_cast<std::int64_t>(millis)};
 }
@@ -36,57 +38,65 @@ Result<model::Lifetime> lifetime_in(const wire::HttpTarget::Parameter& said, dou
 }  // namespace
 
 Result<model::Lifetime> http_ttl(const wire::HttpTarget& target) {
-    if (target.query.empty()) {
-        return model::Lifetime();
+    const auto seconds = target.find("ttl");
+    const auto millis = target.find("ttl_ms");
+    if (seconds && millis) {
+        return wrong("the expiry is given twice; use either ttl or ttl_ms");
     }
-    const wire::HttpTarget::Parameter& said = target.query.front();
-    if (target.query.size() > 1 || (said.name != "ttl" && said.name != "ttl_ms")) {
-        return wrong(
-            "invalid query; PUT takes either ttl=SECONDS or ttl_ms=MILLISECONDS, and "
-            "write_level=quorum or strong");
-    }
-    return lifetime_in(said, said.name == "ttl" ? 1000 : 1);
+    return seconds  ? lifetime_in("ttl", *seconds, 1000)
+           : millis ? lifetime_in("ttl_ms", *millis, 1)
+                    : model::Lifetime();
 }
 
 Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
     constexpr std::uint64_t kVersions = 100;
     HttpView view;
-    std::uint64_t limit = 0;
-    for (const auto& [name, value] : target.query) {
-        if (name == "as_of" && !view.as_of) {
-            std::string moment = value;
-            std::ranges::replace(moment, ' ', '+');  // A '+' in a query was decoded as a space.
-            view.as_of = TRY(time::parse_past(moment, now));
-        } else if (name == "certificate" && value == "true") {
-            view.certificate = true;
-        } else if (name == "history" && value == "true") {
-            view.versions_max = kVersions;
-        } else if (name == "limit") {
-            const char* const end = value.data() + value.size();
-            const auto read = std::from_chars(value.data(), end, limit);
-            if (read.ec != std::errc() || read.ptr != end || limit == 0 ||
-                limit > model::kPastVersionsMax) {
-                return wrong("limit must be a number from 1 to " +
-                             std::to_string(model::kPastVersionsMax));
-            }
-        } else if (!TRY(service::take_parameter(name, value, view.consistency))) {
-            return wrong(
-                "invalid query; GET takes level=strong, session, eventual or bounded with "
-                "max_staleness=500ms, on_lag=redirect, wait, downgrade or fail, certificate=true, "
-                "as_of=MOMENT, and history=true with limit=NUMBER");
-        }
+    view.consistency = TRY(http_consistency(target));
+    view.certificate = TRY(http_flag(target, "certificate"));
+    if (const auto said = target.find("as_of")) {
+        std::string moment(*said);
+        std::ranges::replace(moment, ' ', '+');  // A '+' in a query was decoded as a space.
+        view.as_of = TRY(time::parse_past(moment, now));
     }
-    if (limit > 0 && view.versions_max == 0) {
+    const auto limit =
+        TRY(http_number(target, "limit", {.min = 1, .max = model::kPastVersionsMax}));
+    if (TRY(http_flag(target, "history"))) {
+        view.versions_max = limit.value_or(kVersions);
+    } else if (limit) {
         return wrong("limit requires history=true");
     }
-    view.versions_max = limit > 0 ? limit : view.versions_max;
     return view;
 }
 
-Result<void> http_no_query(const wire::HttpTarget& target) {
-    return target.query.empty()
-               ? Result<void>()
-               : wrong("invalid query; the only parameter here is write_level=quorum|strong");
+Result<service::Consistency> http_consistency(const wire::HttpTarget& target) {
+    service::Consistency said;
+    for (const auto& [name, value] : target.query) {
+        static_cast<void>(TRY(service::take_parameter(name, value, said)));
+    }
+    return said;
+}
+
+Result<bool> http_flag(const wire::HttpTarget& target, base::ByteView name) {
+    const base::ByteView said = target.find(name).value_or("false");
+    if (said != "true" && said != "false") {
+        return wrong(fmt::format("{} must be true or false", name));
+    }
+    return said == "true";
+}
+
+Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target,
+                                                 base::ByteView name, HttpRange range) {
+    const auto said = target.find(name);
+    if (!said) {
+        return std::nullopt;
+    }
+    std::uint64_t number = 0;
+    const char* const end = said->data() + said->size();
+    const auto [stopped, error] = std::from_chars(said->data(), end, number);
+    if (error != std::errc() || stopped != end || number < range.min || number > range.max) {
+        return wrong(fmt::format("{} must be a number from {} to {}", name, range.min, range.max));
+    }
+    return number;
 }
 
 }  // namespace distkv::http

@@ -1,5 +1,4 @@
-// Parses the query of a key's URL. Unknown parameters are refused: with a misspelt "ttl" a value
-// would stay for ever.
+// Parses the query of a key's URL. The table of routes has refused unknown and repeated parameters.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +24,18 @@ struct HttpView {
 };
 base::Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now);
 
-// For other methods: refuses any parameter.
-base::Result<void> http_no_query(const wire::HttpTarget& target);
+// Returns what ?level=, ?max_staleness=, ?on_lag= and ?write_level= say.
+base::Result<service::Consistency> http_consistency(const wire::HttpTarget& target);
+
+// Returns whether the parameter is "true". It may also be "false", or missing.
+base::Result<bool> http_flag(const wire::HttpTarget& target, base::ByteView name);
+
+// Returns nullopt if the parameter is missing.
+struct HttpRange {
+    std::uint64_t min = 0;
+    std::uint64_t max = UINT64_MAX;
+};
+base::Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target,
+                                                       base::ByteView name, HttpRange range);
 
 }  // namespace distkv::http

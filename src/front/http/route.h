@@ -3,7 +3,9 @@
 //     routes.push_back({.method = "GET",
 //                       .path = "/v1/cluster/nodes/{node}",
 //                       .what = "Tells about a node.",
-//                       .answer = [this](const HttpTurn& turn) { return tell(turn); }});
+//                       .answer = [this](const HttpTurn& turn) { return tell(turn); },
+//                       .name = "getNode",
+//                       .answers = {{200, {"Node"}}}});
 //
 //     world::Task<HttpReply> Node::tell(const HttpTurn& turn) {
 //         const base::Bytes& node = turn.target.segments[3];
@@ -73,21 +75,20 @@ struct HttpRoute {
     std::size_t body_bytes_max = 0;  // A longer body is refused.
     service::Measured measured = service::Measured::kNot;
 
-    // Examples for programs (openapi.h) and people.
-    struct Parameter {
-        base::Bytes name;
-        base::Bytes example;
+    // What it takes and gives. Each parameter, header and body is the name of a JSON Schema, in
+    // `schemas` or else in schemas.cc. The views are of literals.
+    struct Success {
+        int status = 200;
+        std::vector<base::ByteView> bodies = {};  // One for each media type.
+        std::vector<base::ByteView> headers = {};
     };
-    std::vector<Parameter> query = {};
-    base::Bytes json = {};  // An example body, if the route takes JSON.
-
-    // For OpenAPI. Each is the JSON Schema of an object; `parameters` covers path and query.
-    struct Schemas {
-        wire::Json parameters;
-        wire::Json body;
-        wire::Json answer;
-    };
-    std::function<Schemas()> schemas = nullptr;
+    base::Bytes name = {};                // Of its function in a generated client: "getKey".
+    std::vector<base::Bytes> query = {};  // Any other parameter is refused.
+    std::vector<base::ByteView> headers = {};
+    base::ByteView body = {};
+    std::vector<Success> answers = {};
+    std::function<wire::Json()> schemas = nullptr;  // Returns an object of schemas by name.
+    base::Bytes json = {};                          // An example body, if the route takes JSON.
 
     // Returns `what`, followed by how the body looks.
     [[nodiscard]] base::Bytes line() const;

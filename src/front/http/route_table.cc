@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/suggestion.h"
+#include "http/names.h"
 #include "http/openapi.h"
 #include "http/problem.h"
 #include "http/routes/console.h"
@@ -80,6 +81,19 @@ Bytes path_of(const HttpTarget& target) {
     return path.size() > kBytesMax ? path.substr(0, kBytesMax) + "..." : path;
 }
 
+// With a misspelt ?ttl= a value would stay for ever, and a misspelt ?keyspace= would mean all.
+base::Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
+    for (const HttpTarget::Parameter& each : target.query) {
+        if (std::ranges::count(route.query, each.name) == 0) {
+            return std::unexpected(unknown_name("parameter", each.name, route.query));
+        }
+        if (std::ranges::count(target.query, each.name, &HttpTarget::Parameter::name) > 1) {
+            return std::unexpected(repeated_name("parameter", each.name));
+        }
+    }
+    return {};
+}
+
 }  // namespace
 
 Bytes HttpRoute::line() const {
@@ -104,17 +118,23 @@ HttpRoutes::HttpRoutes(std::vector<HttpRoute> routes) {
                                     .path = "/",
                                     .what = "Lists all routes; browsers get the console.",
                                     .answer = for_browsers(list(http_text, &HttpRoutes::text)),
-                                    .permission = Permission::kAnyone},
+                                    .permission = Permission::kAnyone,
+                                    .name = "listRoutesAsText",
+                                    .answers = {{200, {"Text", "Html"}}}},
                                    {.method = "GET",
                                     .path = "/v1",
                                     .what = "Lists all routes as JSON.",
                                     .answer = list(http_json, &HttpRoutes::json),
-                                    .permission = Permission::kAnyone},
+                                    .permission = Permission::kAnyone,
+                                    .name = "listRoutes",
+                                    .answers = {{200, {"RouteList"}}}},
                                    {.method = "GET",
                                     .path = "/openapi.json",
                                     .what = "Describes all routes in OpenAPI 3.1.",
                                     .answer = list(http_json, &HttpRoutes::openapi),
-                                    .permission = Permission::kAnyone}});
+                                    .permission = Permission::kAnyone,
+                                    .name = "getOpenApi",
+                                    .answers = {{200, {"OpenApi"}}}}});
     for (HttpRoute& route : routes) {
         CHECK(wire::is_token(route.method) && route.answer, route.path);
         std::vector<Bytes> segments = segments_of(route.path);
@@ -130,6 +150,9 @@ std::expected<const HttpRoute*, HttpReply> HttpRoutes::find(ByteView method,
             continue;
         }
         if (answers(entry.route, method)) {
+            if (const auto checked = check_query(entry.route, target); !checked) {
+                return std::unexpected(http_problem(checked.error(), false));
+            }
             return &entry.route;
         }
         append_method(methods, entry.route.method);

@@ -16,7 +16,8 @@ public:
     HttpRoutes(const HttpRoutes&) = delete;
     HttpRoutes& operator=(const HttpRoutes&) = delete;
 
-    // Returns the route; or a problem that names the path's methods, or the nearest paths.
+    // Returns the route; or a problem that names the path's methods, the nearest paths, or a
+    // parameter that is unknown or repeated.
     [[nodiscard]] std::expected<const HttpRoute*, HttpReply> find(
         base::ByteView method, const wire::HttpTarget& target) const;
 

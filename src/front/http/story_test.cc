@@ -30,13 +30,13 @@ using world::Task;
 class Told {
 public:
     std::string with_short_moments(const std::string& text) {
-        const std::regex moment(R"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z\+\d+|AY63cX[\w-]{21})");
+        const std::regex moment(R"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z\+\d+|\bAQ[\w-]{34})");
         std::string out;
         auto from = text.begin();
         for (std::sregex_iterator each(text.begin(), text.end(), moment), end; each != end;
              ++each) {
             out.append(from, (*each)[0].first);
-            const bool is_token = each->str().starts_with("AY");
+            const bool is_token = each->str().starts_with("AQ");
             std::map<std::string, std::string>& names = is_token ? tokens_ : moments_;
             const std::string next = (is_token ? "s" : "t") + std::to_string(names.size() + 1);
             out += names.emplace(each->str(), next).first->second;

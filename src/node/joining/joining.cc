@@ -99,7 +99,7 @@ struct JoinAnswer {
 };
 
 constexpr admin::Operation<JoinRequest, JoinAnswer> kJoin{
-    {"POST", "/v1/cluster/join", admin::Permission::kNode,
+    {"joinCluster", "POST", "/v1/cluster/join", admin::Permission::kNode,
      "Admits a new node. Only nodes call this."}};
 
 }  // namespace

@@ -31,7 +31,7 @@ struct MeetAnswer {
     admin::Fields fields() { return {{"seats", seats}}; }
 };
 constexpr admin::Operation<MeetRequest, MeetAnswer> kMeet{
-    {"POST", "/v1/cluster/meet", admin::Permission::kNode,
+    {"meetNodes", "POST", "/v1/cluster/meet", admin::Permission::kNode,
      "Exchanges the addresses of nodes after they have moved. Only nodes call this.", "",
      std::size_t{64} << 10}};
 

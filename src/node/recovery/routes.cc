@@ -130,18 +130,23 @@ private:
 
 std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again) {
     constexpr admin::Endpoint kShow{
-        "GET", kRecoveryPath, admin::Permission::kClusterAdmin,
+        "getRecovery", "GET", kRecoveryPath, admin::Permission::kClusterAdmin,
         "Returns this node's copy of the directory to `distkv cluster recover`; binary."};
     constexpr admin::Endpoint kTake{
+        "takeRecovery",
         "POST",
         kRecoveryPath,
         admin::Permission::kClusterAdmin,
         "Takes a new directory from `distkv cluster recover`, and restarts the node.",
         "",
         kRecoveryBytesMax};
-    return {
-        admin::raw_route(kShow, [&running](admin::Call&) { return show_survivor_state(running); }),
-        admin::raw_route(kTake, RecoveryTaker(running, std::move(start_again)))};
+    http::HttpRoute show =
+        admin::raw_route(kShow, [&running](admin::Call&) { return show_survivor_state(running); });
+    show.answers = {{200, {"Bytes"}}};
+    http::HttpRoute take = admin::raw_route(kTake, RecoveryTaker(running, std::move(start_again)));
+    take.body = "Bytes";
+    take.answers = {{200, {"Empty"}}};
+    return {std::move(show), std::move(take)};
 }
 
 }  // namespace distkv::node

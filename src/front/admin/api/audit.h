@@ -34,7 +34,7 @@ struct AuditList {
     Fields fields() { return {{"entries", entries, "Oldest first."}}; }
 };
 inline constexpr Operation<NoFields, AuditList> kListAudit{
-    {"GET", "/v1/audit", Permission::kClusterAdmin,
+    {"listAudit", "GET", "/v1/audit", Permission::kClusterAdmin,
      "Lists the latest logins, refusals and administrative acts at this node."}};
 
 }  // namespace distkv::admin

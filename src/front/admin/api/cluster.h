@@ -165,7 +165,7 @@ struct ClusterInfo {
     }
 };
 inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{
-    {"GET", "/v1/cluster", Permission::kMonitor,
+    {"getCluster", "GET", "/v1/cluster", Permission::kMonitor,
      "Shows the health of the cluster, its nodes and keyspaces, and changes in progress."}};
 
 struct PlannedMove {
@@ -189,7 +189,7 @@ struct RebalancePlan {
     Fields fields() { return {{"replicas", replicas}, {"leaders", leaders}}; }
 };
 inline constexpr Operation<NoFields, RebalancePlan> kRebalancePlan{
-    {"GET", "/v1/cluster/plan", Permission::kMonitor,
+    {"planRebalance", "GET", "/v1/cluster/plan", Permission::kMonitor,
      "Shows which replicas and leaders the cluster would move, and why."}};
 
 // A week. A token cannot be revoked.
@@ -218,22 +218,25 @@ inline constexpr Operation<InviteNode, Invitation> kInviteNode{
 
 struct NodeRequest {
     base::NodeId node;
-    Fields fields() { return {{"node", node}}; }
+    Fields fields() { return {{"node", node, "The id of a node."}}; }
 };
 inline constexpr Operation<NodeRequest, Changed> kDrainNode{
-    {"POST", "/v1/cluster/nodes/{node}/drain", Permission::kClusterAdmin,
+    {"drainNode", "POST", "/v1/cluster/nodes/{node}/drain", Permission::kClusterAdmin,
      "Moves all replicas off a node, so that it can be removed."}};
 inline constexpr Operation<NodeRequest, Changed> kUndrainNode{
-    {"POST", "/v1/cluster/nodes/{node}/undrain", Permission::kClusterAdmin,
+    {"undrainNode", "POST", "/v1/cluster/nodes/{node}/undrain", Permission::kClusterAdmin,
      "Stops draining a node."}};
 
 struct RemoveNode {
     base::NodeId node;
     bool forced = false;
-    Fields fields() { return {{"node", node}, in_query({"forced", forced}, "true")}; }
+    Fields fields() {
+        return {{"node", node, "The id of a node."},
+                in_query({"forced", forced, "It is dead, and will never return."}, "true")};
+    }
 };
 inline constexpr Operation<RemoveNode, Changed> kRemoveNode{
-    {"DELETE", "/v1/cluster/nodes/{node}", Permission::kClusterAdmin,
+    {"removeNode", "DELETE", "/v1/cluster/nodes/{node}", Permission::kClusterAdmin,
      "Removes a drained node, or with ?forced=true a dead one."}};
 
 struct MoveReplica {
@@ -246,7 +249,7 @@ struct MoveReplica {
     }
 };
 inline constexpr Operation<MoveReplica, Changed> kMoveReplica{
-    {"POST", "/v1/cluster/moves", Permission::kClusterAdmin, "Moves a replica.",
+    {"moveReplica", "POST", "/v1/cluster/moves", Permission::kClusterAdmin, "Moves a replica.",
      R"({"keyspace":"default","partition":7,"from":1,"to":4})"}};
 
 struct TrafficRequest {
@@ -272,7 +275,7 @@ struct Traffic {
     Fields fields() { return {{"nodes", nodes}}; }
 };
 inline constexpr Operation<TrafficRequest, Traffic> kTraffic{
-    {"GET", "/v1/traffic", Permission::kMonitor,
+    {"getTraffic", "GET", "/v1/traffic", Permission::kMonitor,
      "Counts the reads and writes that each node has served."}};
 
 }  // namespace distkv::admin

@@ -90,7 +90,7 @@ struct FailoverPlan {
     }
 };
 inline constexpr Operation<RegionScope, FailoverPlan> kPlanFailover{
-    {"GET", "/v1/regions/{region}/failover", Permission::kMonitor,
+    {"planFailover", "GET", "/v1/regions/{region}/failover", Permission::kMonitor,
      "Shows what a failover of the region would lose, and how long it would take."}};
 
 struct RunFailover {
@@ -100,11 +100,11 @@ struct RunFailover {
     Fields fields() {
         return {{"region", region},
                 in_query({"keyspace", keyspace, "Default: all keyspaces."}, "default"),
-                in_query({"forced", forced}, "true")};
+                in_query({"forced", forced, "Even if it loses acknowledged writes."}, "true")};
     }
 };
 inline constexpr Operation<RunFailover, Changed> kRunFailover{
-    {"POST", "/v1/regions/{region}/failover", Permission::kClusterAdmin,
+    {"runFailover", "POST", "/v1/regions/{region}/failover", Permission::kClusterAdmin,
      "Starts to move all homes out of the region; ?forced=true accepts lost writes."}};
 
 enum class FailoverState : std::uint8_t { kUnderWay, kFinished, kOvertaken };
@@ -161,6 +161,7 @@ struct FailoverList {
     }
 };
 inline constexpr Operation<NoFields, FailoverList> kListFailovers{
-    {"GET", "/v1/failovers", Permission::kMonitor, "Lists the latest failovers, oldest first."}};
+    {"listFailovers", "GET", "/v1/failovers", Permission::kMonitor,
+     "Lists the latest failovers, oldest first."}};
 
 }  // namespace distkv::admin

@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "base/format.h"
-#include "base/suggestion.h"
 
 namespace distkv::admin {
 
@@ -22,15 +21,6 @@ Result<void> read_number(const Json& json, Number& value, const char* otherwise)
     const char* const end = text.data() + text.size();
     const auto [stop, error] = std::from_chars(text.data(), end, value);
     return error == std::errc() && stop == end ? Result<void>() : fail(Errc::kInvalid, otherwise);
-}
-
-// "a, b or c"
-std::string alternatives(const auto& names) {
-    std::string all;
-    for (std::size_t i = 0; i < names.size(); ++i) {
-        all.append(i == 0 ? "" : i + 1 < names.size() ? ", " : " or ").append(names[i]);
-    }
-    return all;
 }
 
 // The schema of T, given that of std::optional<T>; any other is returned as it is.
@@ -115,6 +105,10 @@ Json object_schema(const Fields& fields) {
         if (!field.help.empty()) {
             property.emplace_back("description", field.help);
         }
+        if (!field.example.empty()) {
+            const auto parsed = wire::parse_json(field.example);
+            property.emplace_back("examples", Json::Array{parsed ? *parsed : Json(field.example)});
+        }
         properties.emplace_back(field.name, std::move(property));
         if (is_required) {
             required.emplace_back(field.name);
@@ -128,8 +122,10 @@ Json object_schema(const Fields& fields) {
 Result<std::size_t> read_choice(const Json& json, Choices choices) {
     const auto found = std::ranges::find(choices, plain_text(json));
     if (found == choices.end()) {
-        return fail(Errc::kInvalid, fmt::format("must be {}, not '{}'", alternatives(choices),
-                                                plain_text(json).substr(0, 64)));
+        return fail(Errc::kInvalid,
+                    fmt::format("must be {}, not '{}'",
+                                http::alternatives({choices.begin(), choices.end()}),
+                                plain_text(json).substr(0, 64)));
     }
     return static_cast<std::size_t>(found - choices.begin());
 }
@@ -164,7 +160,19 @@ Result<void> read_plain(const Json& json, std::string& value) {
 }
 
 Json type_schema(std::string_view type) {
-    return Json::Object{{"type", type}};
+    Json::Object schema{{"type", type}};
+    if (type == "integer" || type == "number") {  // Else generated clients take 32 bits.
+        schema.emplace_back("format", type == "integer" ? "int64" : "double");
+    }
+    return schema;
+}
+
+// Both compilers end the signature with "T = distkv::admin::NodeInfo]".
+Json struct_schema(const Fields& fields, std::string_view signature) {
+    const std::string_view type = signature.substr(0, signature.rfind(']'));
+    Json::Object schema = *object_schema(fields).members();
+    schema.emplace(schema.begin(), "title", type.substr(type.find_last_of(": ") + 1));
+    return schema;
 }
 
 Json list_schema(Json item) {
@@ -188,15 +196,6 @@ std::string plain_text(const Json& json) {
         list += (list.empty() ? "" : ", ") + plain_text(item);
     }
     return list;
-}
-
-base::Error unknown_name(std::string_view kind, std::string_view name,
-                         const std::vector<std::string>& known) {
-    const std::string near = base::suggestion(name, known);
-    const std::string advice = !near.empty()   ? near
-                               : known.empty() ? "there are none"
-                                               : "use " + alternatives(known);
-    return {Errc::kInvalid, fmt::format("unknown {} '{}'; {}", kind, name.substr(0, 64), advice)};
 }
 
 }  // namespace distkv::admin

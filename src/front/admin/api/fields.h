@@ -21,6 +21,7 @@
 
 #include "base/fields.h"
 #include "base/result.h"
+#include "http/names.h"
 #include "wire/json.h"
 
 namespace distkv::admin {
@@ -66,6 +67,8 @@ Field inlined(Field field);
 wire::Json write_object(const Fields& fields);
 base::Result<void> read_object(const wire::Json& json, const Fields& fields);
 wire::Json object_schema(const Fields& fields);
+// The same with the name of the struct as its title. `signature` is that of schema_of<T>().
+wire::Json struct_schema(const Fields& fields, std::string_view signature);
 
 using Choices = std::span<const std::string_view>;  // The names of an enum, in its order.
 base::Result<std::size_t> read_choice(const wire::Json& json, Choices choices);
@@ -84,9 +87,7 @@ bool is_null(const wire::Json& json);
 // A value for people: a string without quotes, a list as "a, b", and null as "".
 std::string plain_text(const wire::Json& json);
 
-// "unknown setting 'histroy'; did you mean 'history'?"
-base::Error unknown_name(std::string_view kind, std::string_view name,
-                         const std::vector<std::string>& known);
+using http::unknown_name;
 
 template <class T>
 concept Optional = requires(T value) { value.has_value(); };
@@ -158,7 +159,7 @@ wire::Json schema_of() {
     } else if constexpr (Vector<T>) {
         return list_schema(schema_of<typename T::value_type>());
     } else if constexpr (Struct<T>) {
-        return object_schema(T().fields());
+        return struct_schema(T().fields(), __PRETTY_FUNCTION__);
     } else if constexpr (std::is_enum_v<T>) {
         return choice_schema(choices_of(T()));
     } else {

@@ -82,7 +82,7 @@ struct KeyspaceList {
     Fields fields() { return {{"keyspaces", keyspaces}}; }
 };
 inline constexpr Operation<ListKeyspaces, KeyspaceList> kListKeyspaces{
-    {"GET", "/v1/keyspaces", Permission::kMonitor,
+    {"listKeyspaces", "GET", "/v1/keyspaces", Permission::kMonitor,
      "Lists the keyspaces, with their settings and protection."}};
 
 struct KeyspaceRequest {
@@ -103,10 +103,10 @@ struct KeyspaceDetails {
     }
 };
 inline constexpr Operation<KeyspaceRequest, KeyspaceDetails> kDescribeKeyspace{
-    {"GET", "/v1/keyspaces/{name}", Permission::kMonitor,
+    {"getKeyspace", "GET", "/v1/keyspaces/{name}", Permission::kMonitor,
      "Shows the settings, protection and size of a keyspace."}};
 inline constexpr Operation<KeyspaceRequest, Changed> kDropKeyspace{
-    {"DELETE", "/v1/keyspaces/{name}", Permission::kKeyspaceAdmin,
+    {"dropKeyspace", "DELETE", "/v1/keyspaces/{name}", Permission::kKeyspaceAdmin,
      "Drops a keyspace with all its keys."}};
 
 struct CreateKeyspace {
@@ -121,7 +121,7 @@ struct CreateKeyspace {
     }
 };
 inline constexpr Operation<CreateKeyspace, Changed> kCreateKeyspace{
-    {"POST", "/v1/keyspaces", Permission::kKeyspaceAdmin, "Creates a keyspace.",
+    {"createKeyspace", "POST", "/v1/keyspaces", Permission::kKeyspaceAdmin, "Creates a keyspace.",
      R"({"name":"shop","regions":["us-east","eu-west"],"replication":3})"}};
 
 struct ChangeSetting {
@@ -142,6 +142,6 @@ struct ChangeSetting {
 };
 // There is one route for each setting, with its help and example.
 inline constexpr Operation<ChangeSetting, Changed> kChangeSetting{
-    {"PUT", "/v1/keyspaces/{name}/{setting}", Permission::kKeyspaceAdmin, ""}};
+    {"setKeyspace", "PUT", "/v1/keyspaces/{name}/{setting}", Permission::kKeyspaceAdmin, ""}};
 
 }  // namespace distkv::admin

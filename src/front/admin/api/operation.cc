@@ -70,6 +70,7 @@ HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
             .answer = answer,
             .permission = endpoint.permission,
             .body_bytes_max = endpoint.method == "GET" ? 0 : endpoint.body_bytes_max,
+            .name = std::string(endpoint.name),
             .json = std::string(endpoint.example)};
 }
 
@@ -93,13 +94,17 @@ HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
     route.body_bytes_max = parts.body.empty() ? 0 : route.body_bytes_max;
     for (const Field& field : parts.parameters) {
         if (field.kind == Field::Kind::kQuery) {
-            route.query.push_back({std::string(field.name), std::string(field.example)});
+            route.query.emplace_back(field.name);
         }
     }
+    route.body = parts.body.empty() ? "" : "Request";
+    route.answers = {{200, {"Answer"}}};
     route.schemas = [endpoint, request = std::move(request), answer_schema] {
         const RequestParts now(endpoint, request());
-        return HttpRoute::Schemas{object_schema(now.parameters), object_schema(now.body),
-                                  answer_schema()};
+        Json::Object all = *object_schema(now.parameters).find("properties")->members();
+        all.emplace_back("Request", object_schema(now.body));
+        all.emplace_back("Answer", answer_schema());
+        return Json(std::move(all));
     };
     return route;
 }
@@ -115,26 +120,17 @@ Result<void> read_request(const Endpoint& endpoint, const HttpTurn& turn, const 
             parts.parameters.erase(field);
         }
     }
-    for (const auto& [name, value] : turn.target.query) {
-        const auto field = std::ranges::find(parts.parameters, name, &Field::name);
-        if (field == parts.parameters.end()) {
-            return std::unexpected(unknown_name("parameter", name, field_names(parts.parameters)));
+    for (const Field& field : parts.parameters) {
+        if (const auto value = turn.target.find(field.name)) {
+            TRY(read_parameter(field, std::string(*value)));
         }
-        TRY(read_parameter(*field, value));
     }
     if (parts.body.empty()) {
         return {};
     }
     const Json body = TRY(wire::parse_json(turn.request.body));
-    if (body.members() == nullptr) {
-        return base::fail(Errc::kInvalid, "the body must be a JSON object");
-    }
-    const std::vector<std::string> known = field_names(parts.body);
-    for (const auto& [name, value] : *body.members()) {
-        // A newer node may say more.
-        if (endpoint.permission != Permission::kNode && std::ranges::count(known, name) == 0) {
-            return std::unexpected(unknown_name("member", name, known));
-        }
+    if (endpoint.permission != Permission::kNode) {  // A newer node may say more.
+        TRY(http::check_members(body, field_names(parts.body)));
     }
     return read_object(body, parts.body);
 }

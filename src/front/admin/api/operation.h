@@ -1,7 +1,7 @@
 // An admin operation is declared once, as a row beside its request and answer (api/regions.h):
 //
 //     inline constexpr Operation<RegionScope, Changed> kPauseRegion{
-//         {"POST", "/v1/regions/{region}/pause", Permission::kClusterAdmin, "Pauses ..."}};
+//         {"pauseRegion", "POST", "/v1/regions/{region}/pause", Permission::kClusterAdmin, "..."}};
 //
 // route() makes the HTTP route and its OpenAPI entry of it. question_for() and answer_in() make the
 // client's call. A field of the request travels in the path if that has its {name}, in the query if
@@ -25,6 +25,7 @@ namespace distkv::admin {
 using http::Permission;
 
 struct Endpoint {
+    std::string_view name;  // See HttpRoute::name.
     std::string_view method;
     std::string_view path;
     Permission permission;
@@ -64,11 +65,12 @@ struct Call {
     [[nodiscard]] http::HttpReply refusal(const base::Error& error) const;
 };
 
-// Every admin route is made here. Only those with binary bodies call it directly.
+// Every admin route is made here. Only those with binary bodies call it directly, and they name the
+// schemas of their bodies themselves.
 using Respond = std::function<world::Task<base::Result<http::HttpReply>>(Call&)>;
 http::HttpRoute raw_route(const Endpoint& endpoint, Respond respond);
 
-// For route(). Unknown parameters and members are refused: a misspelt ?keyspace= would mean all.
+// For route(). Unknown and repeated members are refused: a misspelt "keyspace" would mean all.
 base::Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
                                 const Fields& request);
 http::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,

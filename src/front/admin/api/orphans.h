@@ -74,7 +74,7 @@ struct OrphanList {
     Fields fields() { return {{"open", open}, {"resolved", resolved}, {"orphans", orphans}}; }
 };
 inline constexpr Operation<ListOrphans, OrphanList> kListOrphans{
-    {"GET", "/v1/orphans", Permission::kKeyspaceAdmin,
+    {"listOrphans", "GET", "/v1/orphans", Permission::kKeyspaceAdmin,
      "Lists the writes that failovers have lost, and how they were resolved."}};
 
 struct ResolveOrphans {
@@ -102,7 +102,7 @@ struct ResolvedOrphans {
     }
 };
 inline constexpr Operation<ResolveOrphans, ResolvedOrphans> kResolveOrphans{
-    {"POST", "/v1/orphans/resolve", Permission::kKeyspaceAdmin,
+    {"resolveOrphans", "POST", "/v1/orphans/resolve", Permission::kKeyspaceAdmin,
      "Resolves one orphan, or all of a keyspace, by a rule.",
      R"({"keyspace":"default","rule":"sum"})"}};
 

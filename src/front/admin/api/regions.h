@@ -44,7 +44,7 @@ struct RegionList {
     }
 };
 inline constexpr Operation<NoFields, RegionList> kListRegions{
-    {"GET", "/v1/regions", Permission::kMonitor,
+    {"listRegions", "GET", "/v1/regions", Permission::kMonitor,
      "Lists the regions, their health, and the round trips between them."}};
 
 struct AddRegion {
@@ -56,8 +56,8 @@ struct AddRegion {
     }
 };
 inline constexpr Operation<AddRegion, Changed> kAddRegion{
-    {"POST", "/v1/regions", Permission::kClusterAdmin, "Adds a region, or changes its location.",
-     R"({"name":"fra","place":"50.11,8.68"})"}};
+    {"addRegion", "POST", "/v1/regions", Permission::kClusterAdmin,
+     "Adds a region, or changes its location.", R"({"name":"fra","place":"50.11,8.68"})"}};
 
 struct RegionScope {
     std::string region;
@@ -67,11 +67,11 @@ struct RegionScope {
                 in_query({"keyspace", keyspace, "Default: all keyspaces."}, "default")};
     }
 };
-inline constexpr Operation<RegionScope, Changed> kPauseRegion{{"POST", "/v1/regions/{region}/pause",
-                                                               Permission::kClusterAdmin,
-                                                               "Pauses replication to a region."}};
+inline constexpr Operation<RegionScope, Changed> kPauseRegion{
+    {"pauseRegion", "POST", "/v1/regions/{region}/pause", Permission::kClusterAdmin,
+     "Pauses replication to a region."}};
 inline constexpr Operation<RegionScope, Changed> kResumeRegion{
-    {"POST", "/v1/regions/{region}/resume", Permission::kClusterAdmin,
+    {"resumeRegion", "POST", "/v1/regions/{region}/resume", Permission::kClusterAdmin,
      "Resumes replication to a region, which then catches up."}};
 
 enum class LagState : std::uint8_t {
@@ -110,7 +110,7 @@ struct LagList {
     Fields fields() { return {{"keyspaces", keyspaces}}; }
 };
 inline constexpr Operation<NoFields, LagList> kReplicationLag{
-    {"GET", "/v1/lag", Permission::kMonitor,
+    {"getLag", "GET", "/v1/lag", Permission::kMonitor,
      "Shows how far each region lags behind the home of each keyspace."}};
 
 // ---- The part of Redis Enterprise's REST API that Redis clients use. A "bdb" is a keyspace.
@@ -131,7 +131,7 @@ struct Bdb {
     }
 };
 inline constexpr Operation<NoFields, std::vector<Bdb>> kListBdbs{
-    {"GET", "/v1/bdbs", Permission::kMonitor,
+    {"listBdbs", "GET", "/v1/bdbs", Permission::kMonitor,
      "Lists keyspaces as Redis Enterprise lists databases, for Redis clients."}};
 
 struct AvailabilityRequest {
@@ -150,7 +150,7 @@ struct Availability {
     Fields fields() { return {{"available", available}}; }
 };
 inline constexpr Operation<AvailabilityRequest, Availability> kCheckAvailability{
-    {"GET", "/v1/bdbs/{uid}/availability", Permission::kMonitor,
+    {"checkAvailability", "GET", "/v1/bdbs/{uid}/availability", Permission::kMonitor,
      "Says whether clients should use this node's region, or why not (503)."}};
 
 }  // namespace distkv::admin

@@ -2,6 +2,7 @@
 #include "admin/api/keyspaces.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "admin/keyspaces/less_protection.h"
@@ -138,6 +139,9 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     if (!wanted.name.empty() && wanted.name.find_first_not_of("0123456789") == std::string::npos) {
         return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
     }
+    if (wanted.name == "." || wanted.name == "..") {
+        return fail(Errc::kInvalid, "name: HTTP clients remove '.' and '..' from a path");
+    }
     if (wanted.name.starts_with("_orphans.")) {
         return fail(Errc::kInvalid, "name: the prefix '_orphans.' is reserved");
     }
@@ -259,6 +263,10 @@ Routes keyspace_routes(const Parts& parts) {
             http::HttpRoute& one =
                 all.emplace_back(route(kChangeSetting, parts, change_setting, {.setting = name}));
             one.path.replace(one.path.rfind('{'), std::string::npos, name);
+            for (const auto word : std::views::split(name, '-')) {  // setKeyspaceMaxmemoryPolicy
+                one.name += static_cast<char>(word.front() - 'a' + 'A');
+                one.name.append(word.begin() + 1, word.end());
+            }
             one.what = setting.help;
             one.json = wire::Json(wire::Json::Object{
                                       {name, *setting.json_of(std::string(setting.example))}})

@@ -55,7 +55,9 @@ HttpRoute page_files_route() {
             .answer = [](const HttpTurn& turn) -> world::Task<HttpReply> {
                 co_return page_file(turn.target.segments[1]);
             },
-            .permission = Permission::kAnyone};
+            .permission = Permission::kAnyone,
+            .name = "getConsoleFile",
+            .answers = {{200, {"Html", "Css", "JavaScript"}}}};
 }
 
 }  // namespace distkv::http

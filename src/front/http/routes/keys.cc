@@ -1,7 +1,5 @@
 #include "http/routes/keys.h"
 
-#include <charconv>
-
 #include "commands/plan.h"
 #include "http/caller.h"
 #include "http/context.h"
@@ -20,27 +18,11 @@ constexpr std::size_t kNameSegment = 2;  // /v1/keyspaces/{name}/keys
 constexpr std::size_t kKeysUsual = 100;
 constexpr std::size_t kKeysMax = 1000;
 
-// ?after=PLACE&limit=N, and the level.
 Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consistency& said) {
-    service::ScanFrom from{.keys_max = kKeysUsual};
-    for (const auto& [name, value] : target.query) {
-        std::uint64_t number = 0;
-        const char* const end = value.data() + value.size();
-        const auto [stopped, error] = std::from_chars(value.data(), end, number);
-        const bool is_number = error == std::errc() && stopped == end;
-        if (name == "after" && is_number) {
-            from.cursor = number;
-        } else if (name == "limit" && is_number && number >= 1 && number <= kKeysMax) {
-            from.keys_max = number;
-        } else if (!TRY(service::take_parameter(name, value, said))) {
-            return base::fail(
-                base::Errc::kInvalid,
-                "invalid query; use after=CURSOR (the previous page's `next`) and limit=1 to " +
-                    std::to_string(kKeysMax) +
-                    "; level, max_staleness and on_lag work as for a key");
-        }
-    }
-    return from;
+    said = TRY(http_consistency(target));
+    const auto after = TRY(http_number(target, "after", {}));
+    const auto limit = TRY(http_number(target, "limit", {.min = 1, .max = kKeysMax}));
+    return service::ScanFrom{.cursor = after.value_or(0), .keys_max = limit.value_or(kKeysUsual)};
 }
 
 Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
@@ -100,7 +82,10 @@ HttpRoute keys_route(service::Service& service) {
                 "previous page's `next`.",
             .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
             .permission = Permission::kUser,
-            .query = {{"after", "0"}, {"limit", "100"}}};
+            .name = "listKeys",
+            .query = {"after", "limit", "level", "max_staleness", "on_lag"},
+            .headers = context_headers(),
+            .answers = {{200, {"KeyPage"}, {"X-DistKV-Session"}}}};
 }
 
 }  // namespace distkv::http

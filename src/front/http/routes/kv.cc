@@ -47,15 +47,15 @@ struct Asked {
 base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
         asked.removes = true;
-        return http_no_query(TRY(http_write_options(turn, asked.context)));
+        return http_write_options(turn, asked.context);
     }
     if (turn.request.method != "PUT") {
         asked.view = TRY(http_read_options(turn, service.world().wall_now(), asked.context));
         return {};
     }
     asked.value = turn.request.body;
-    const wire::HttpTarget rest = TRY(http_write_options(turn, asked.context));
-    asked.lifetime = TRY(http_ttl(rest));
+    TRY(http_write_options(turn, asked.context));
+    asked.lifetime = TRY(http_ttl(turn.target));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
         return base::fail(base::Errc::kInvalid,
                           "Content-Range is not supported; send the whole value");
@@ -303,6 +303,10 @@ std::vector<HttpRoute> kv_routes(Service& service) {
         const auto asked = asked_of(service, turn);
         return asked ? std::nullopt : std::optional(asked.error());
     };
+    const std::vector<base::ByteView> found = {"ETag", "X-DistKV-Version", "X-DistKV-Expires",
+                                               "X-DistKV-Time", "X-DistKV-Session"};
+    std::vector<base::ByteView> certified = found;
+    certified.emplace_back("X-DistKV-Certificate");
     return {
         {.method = "GET",
          .path = Bytes(kPath),
@@ -311,7 +315,10 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .answer = by(get),
          .permission = Permission::kUser,
          .measured = service::Measured::kRead,
-         .query = {{"level", "eventual"}, {"as_of", "-1s"}, {"history", "true"}, {"limit", "10"}}},
+         .name = "getKey",
+         .query = {"level", "max_staleness", "on_lag", "certificate", "as_of", "history", "limit"},
+         .headers = context_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
+         .answers = {{200, {"Bytes", "KeyHistory"}, certified}, {304, {}, certified}}},
         {.method = "PUT",
          .path = Bytes(kPath),
          .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
@@ -320,14 +327,21 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .refuse = refuse,
          .body_bytes_max = base::limits::kValueBytesMax,
          .measured = service::Measured::kWrite,
-         .query = {{"ttl", "1800"}, {"ttl_ms", "500"}, {"write_level", "quorum"}}},
+         .name = "putKey",
+         .query = {"ttl", "ttl_ms", "write_level"},
+         .headers = context_headers({"If-Match", "If-None-Match"}),
+         .body = "Bytes",
+         .answers = {{201, {}, found}, {204, {}, found}}},
         {.method = "DELETE",
          .path = Bytes(kPath),
          .what = "Deletes a key.",
          .answer = by(remove),
          .permission = Permission::kUser,
          .measured = service::Measured::kWrite,
-         .query = {{"write_level", "quorum"}}}};
+         .name = "deleteKey",
+         .query = {"write_level"},
+         .headers = context_headers({"If-Match", "If-None-Match"}),
+         .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session"}}}}};
 }
 
 }  // namespace distkv::http

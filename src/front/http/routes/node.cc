@@ -65,17 +65,23 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
              .path = "/health",
              .what = "Reports whether this node is ready, or what it waits for (503).",
              .answer = health,
-             .permission = Permission::kAnyone},
+             .permission = Permission::kAnyone,
+             .name = "getHealth",
+             .answers = {{200, {"Health"}}}},
             {.method = "GET",
              .path = "/metrics",
              .what = "Returns this node's metrics for Prometheus.",
              .answer = metrics_page,
-             .permission = Permission::kMonitor},
+             .permission = Permission::kMonitor,
+             .name = "getMetrics",
+             .answers = {{200, {"Text"}}}},
             {.method = "GET",
              .path = Bytes(kProblemPath) + "{kind}",
              .what = "Explains a kind of error.",
              .answer = [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); },
-             .permission = Permission::kAnyone}};
+             .permission = Permission::kAnyone,
+             .name = "explainProblem",
+             .answers = {{200, {"Text"}}}}};
 }
 
 }  // namespace distkv::http

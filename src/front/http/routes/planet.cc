@@ -76,10 +76,6 @@ Result<Write> parse_write(base::ByteView body) {
     return Write{*key->text(), *value->text()};
 }
 
-Result<void> take_write_level(const HttpTurn& turn, model::Context& context) {
-    return http_no_query(TRY(http_write_options(turn, context)));
-}
-
 // ---- What answers say
 
 HttpReply said(Json::Object members) {
@@ -140,7 +136,7 @@ public:
         if (!context) {
             co_return context.error();
         }
-        if (const auto taken = take_write_level(turn, *context); !taken) {
+        if (const auto taken = http_write_options(turn, *context); !taken) {
             co_return http_problem(taken.error(), true);
         }
         const auto done = co_await service_.cluster().run(
@@ -171,7 +167,7 @@ public:
         if (!context) {
             co_return context.error();
         }
-        const auto view = view_of(turn, *context);
+        const auto view = http_read_options(turn, service_.world().wall_now(), *context);
         if (!view) {
             co_return http_problem(view.error(), false);
         }
@@ -214,15 +210,6 @@ public:
     }
 
 private:
-    [[nodiscard]] Result<HttpView> view_of(const HttpTurn& turn, model::Context& context) const {
-        HttpView view = TRY(http_read_options(turn, service_.world().wall_now(), context));
-        if (view.as_of || view.versions_max > 0) {
-            return base::fail(base::Errc::kInvalid,
-                              "as_of and history are not supported here; use /v1/kv/default/{key}");
-        }
-        return view;
-    }
-
     service::Service& service_;
     service::Regions& regions_;
 };
@@ -241,6 +228,11 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .permission = Permission::kUser,
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
+             .name = "write",
+             .query = {"write_level"},
+             .headers = context_headers(),
+             .body = "WriteRequest",
+             .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
              .json = R"({"key":"user:123","value":"data"})"},
             {.method = "GET",
              .path = "/read/{key}",
@@ -249,12 +241,17 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .answer = by(&Planet::read),
              .permission = Permission::kUser,
              .measured = service::Measured::kRead,
-             .query = {{"level", "strong"}}},
+             .name = "read",
+             .query = {"level", "max_staleness", "on_lag", "certificate"},
+             .headers = context_headers({"X-DistKV-Certificate"}),
+             .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
             {.method = "GET",
              .path = "/stats",
              .what = "Lists the regions with their health and key counts.",
              .answer = by(&Planet::stats),
-             .permission = Permission::kMonitor}};
+             .permission = Permission::kMonitor,
+             .name = "getStats",
+             .answers = {{200, {"Stats"}}}}};
 }
 
 }  // namespace distkv::http

@@ -1,0 +1,24 @@
+// Errors about the names that a request uses: of parameters, members and settings.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "wire/json.h"
+
+namespace distkv::http {
+
+// "a, b or c"
+std::string alternatives(const std::vector<std::string>& names);
+
+// "unknown setting 'histroy'; did you mean 'history'?"
+base::Error unknown_name(std::string_view kind, std::string_view name,
+                         const std::vector<std::string>& known);
+base::Error repeated_name(std::string_view kind, std::string_view name);
+
+// Refuses a body that is no object, or has an unknown or repeated member.
+base::Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known);
+
+}  // namespace distkv::http
