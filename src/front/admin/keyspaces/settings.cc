@@ -27,7 +27,8 @@ constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
 constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
                                              "sum",    "minimum", "union"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
-constexpr std::string_view kNearest = "nearest";
+// Not `bounded`: it needs a staleness limit, which only a request can give.
+constexpr std::string_view kKeyspaceLevels[] = {"strong", "session", "eventual"};
 
 template <class T>
 Result<void> store(Result<T> parsed, T& into) {
@@ -106,7 +107,8 @@ constexpr Setting kKeyspaceSettings[] = {
     {.name = "level", .example = "session",
      .by_default = "`session` with several regions, else `strong`",
      .help = "The default consistency level of reads: strong, session or eventual.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
+     .parse = [](const Json& value, KeyspaceDraft& draft) -> Result<void> {
+         static_cast<void>(TRY(read_choice(value, kKeyspaceLevels)));
          draft.policy.level_is_named = true;
          return store(model::parse_level(*value.text()), draft.policy.level);
      },
@@ -252,6 +254,9 @@ Result<const Setting*> SettingValues::take(const std::string& word, bool is_new_
             TRY(require(
                 word.size() > name.size() + 1,
                 fmt::format("setting '{0}' needs a value, like {0}={1}", name, setting.example)));
+            if (values[setting.name]) {
+                return std::unexpected(http::repeated_name("setting", name));
+            }
             values[setting.name] = TRY(setting.json_of(word.substr(name.size() + 1)));
             return &setting;
         }

@@ -14,6 +14,8 @@
 
 namespace distkv::admin {
 
+inline constexpr std::string_view kNearest = "nearest";  // The standby, if no region is named.
+
 // What the settings of one request are applied to. Only `policy` starts with present values.
 struct KeyspaceDraft {
     const directory::State& state;

@@ -31,6 +31,10 @@ TEST(KeyspaceSettings, AWrongWordIsExplained) {
     EXPECT_EQ(error("history"), "setting 'history' needs a value, like history=24h");
     EXPECT_EQ(error("replication=two"), "replication: 'two' is not a whole number");
     EXPECT_TRUE(error("partitions=8").contains("cannot be changed"));
+    SettingValues twice;
+    EXPECT_TRUE(twice.take("history=1h", false));
+    EXPECT_EQ(twice.take("history=2h", false).error().detail,
+              "setting 'history' is given twice; give it once");
 }
 
 // DISTKV_REWRITE=1 rewrites the table, which ends the page.

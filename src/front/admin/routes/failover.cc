@@ -94,7 +94,8 @@ Task<Result<FailoverList>> list_failovers(const Parts& parts, NoFields /*request
 }
 
 // Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
-Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced) {
+Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced,
+                           Call& call) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";
     if (plan.way == FailoverWay::kUndecided) {
         return base::fail(Errc::kRetry,
@@ -103,19 +104,20 @@ Result<void> check_may_run(const directory::State& state, const KeyspacePlan& pl
                               "try again, or ask a node in another region");
     }
     if (plan.way == FailoverWay::kForced && !forced) {
-        return base::fail(Errc::kInvalid, name +
-                                              " may lose acknowledged writes; read the plan again, "
-                                              "and accept that with ?forced=true");
+        return call.fail(http::Problem::kLowersProtection,
+                         name +
+                             " may lose acknowledged writes; read the plan again, "
+                             "and accept that with ?forced=true");
     }
     return {};
 }
 
 Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
-                                 const control::Survivors& survivors) {
+                                 const control::Survivors& survivors, Call& call) {
     const directory::State& state = parts.state();
     const RegionPlan plan = TRY(plan_for(parts, {request.region, request.keyspace}, survivors));
     for (const KeyspacePlan& each : plan.keyspaces) {
-        TRY(check_may_run(state, each, request.forced));
+        TRY(check_may_run(state, each, request.forced, call));
     }
     Commands commands;
     for (directory::FailOver& command : commands_for(state, plan.keyspaces)) {
@@ -141,7 +143,7 @@ Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
 Task<Result<Changed>> run_failover(const Parts& parts, const RunFailover& request, Call& call) {
     const control::Survivors survivors = co_await parts.failovers.ask_survivors();
     co_return co_await submit(parts, call,
-                              [&] { return decide_failover(parts, request, survivors); });
+                              [&] { return decide_failover(parts, request, survivors, call); });
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // Answers the operations of api/regions.h, except the health checks.
 #include <algorithm>
 
+#include "admin/keyspaces/settings.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
@@ -35,6 +36,10 @@ Result<Commands> add_region(const Parts& parts, const AddRegion& request) {
                     "name: must be 1 to 64 letters, digits and '_-.', like eu-west");
     }
     const auto known = directory::find_region(parts.state(), name);
+    if (!known && (name == kNearest || name == "." || name == "..")) {
+        return fail(Errc::kInvalid,
+                    fmt::format("name: '{}' is reserved; use a name like eu-west", name));
+    }
     directory::Region region =
         known ? parts.state().cluster().regions.at(*known) : directory::Region{.name = name};
     if (request.place) {

@@ -57,6 +57,12 @@ TEST(ClusterRoutes, KeyspacesComeAndGo) {
              {"POST", kKeyspaces,
               R"({"name":"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"})",
               400, "at most 64"},
+             {"POST", kKeyspaces, R"({"name":".."})", 400, "HTTP clients remove"},
+             {"POST", kKeyspaces, R"({"name":"x","history":"1h","history":"2h"})", 400,
+              "member 'history' is given twice"},
+             {"POST", kKeyspaces, R"({"name":"x","level":"bogus"})", 400,
+              "level: must be strong, session or eventual, not 'bogus'"},
+             {"POST", "/v1/regions", R"({"name":"Nearest","place":"1,2"})", 400, "is reserved"},
              {"DELETE", "/v1/keyspaces/shop?dry_run=true", "", 400, "unknown parameter 'dry_run'"},
              {"DELETE", "/v1/keyspaces/shop", "", 200, "true"},
              {"DELETE", "/v1/keyspaces/none", "", 404, "there is no keyspace 'none'"}});
