@@ -15,6 +15,7 @@
 #include "node/access/users_file.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
+#include "node/clients/commands_route.h"
 #include "node/clients/redirect_clients.h"
 #include "node/clients/served_regions.h"
 #include "node/hang_watch.h"
@@ -179,6 +180,7 @@ private:
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
                                         admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
+        all.push_back(commands_route(running.service));
         std::ranges::move(
             admin::routes({running.world, running.clock, running.directory, running.probes,
                            running.failovers, running.coordinator, running.service, watch,

@@ -98,9 +98,9 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
         EXPECT_EQ(co_await not_refused(world, basic("nobody:pw"), 403),
                   open_routes_and({"POST /v1/login"}));
         co_await set_user(world, "reader on >pw ~* +get");
-        EXPECT_EQ(
-            co_await not_refused(world, basic("reader:pw"), 403),
-            open_routes_and({"POST /v1/login", "GET /read/{key}", "GET /v1/kv/{keyspace}/{key}"}));
+        EXPECT_EQ(co_await not_refused(world, basic("reader:pw"), 403),
+                  open_routes_and({"POST /v1/login", "GET /read/{key}",
+                                   "GET /v1/kv/{keyspace}/{key}", "POST /v1/commands/{keyspace}"}));
 
         co_await set_user(world, "monitor on >pw +admin|monitor keyspaces=other");
         for (const std::string& name : co_await not_refused(world, basic("monitor:pw"), 403)) {
@@ -133,6 +133,11 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"PUT /v1/kv/shop/a", "x", 201},
             {"PUT /v1/kv/shop/b", "x", 403},
             {"GET /v1/kv/shop/b?history=true", "", 403},
+            {"POST /v1/commands/shop", R"({"command":["GET","a"]})", 200},
+            {"POST /v1/commands/shop", R"({"command":["GET","b"]})", 403},
+            {"POST /v1/commands/shop", R"({"command":["ACL","LIST"]})", 403},
+            {"POST /v1/commands/shop", R"({"commands":[["SET","b",1]],"atomic":true})", 403},
+            {"POST /v1/commands/default", R"({"command":["GET","a"]})", 403},
             {"GET /v1/orphans", "", 403},
             {"GET /v1/orphans?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},

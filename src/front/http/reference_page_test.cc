@@ -15,6 +15,7 @@
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
 #include "memory_cluster/memory_regions.h"
+#include "node/clients/commands_route.h"
 #include "os/node.h"
 #include "os/run_program.h"
 #include "world/off_reactor.h"
@@ -43,7 +44,7 @@ struct Parts {
     explicit Parts(const std::string& text) {
         const std::regex moment(R"(\d{4}-\d\d-\d\dT[\d:.]+Z\+\d+|\w{3}, \d\d \w{3} [\d: ]+ GMT)"
                                 R"(|Expires: \d+|up_seconds":\d+|latency_ms":[\d.e-]+)"
-                                R"(|AY63cX[\w-]{21})");  // A token of this cluster.
+                                R"(|\bAQ[\w-]{34})");  // A token of this cluster.
         std::sregex_iterator each(text.begin(), text.end(), moment);
         auto from = text.begin();
         for (; each != std::sregex_iterator(); ++each) {
@@ -89,7 +90,7 @@ public:
 private:
     // A stamp or token on the page must always map to the same one. Other values may vary.
     std::string as_documented(const std::string& on_page, const std::string& now) {
-        const bool is_exact = now.contains('+') || now.starts_with("AY");
+        const bool is_exact = now.contains('+') || now.starts_with("AQ");
         return !is_exact || moments_.emplace(on_page, now).first->second == now ? on_page : now;
     }
 
@@ -140,7 +141,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
     ASSERT_TRUE(node.has_value());
     (*node)->start([&](world::World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
-        service::Service service(world, cluster);
+        resp::RespService service(world, cluster);
         // Act as the home region of `distkv dev`, which answers clients that name no region.
         memory_cluster::MemoryRegions regions;
         regions.region = "us-east";
@@ -151,8 +152,9 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
             region.records = 1;
         }
         cluster.age_us = 0;
-        HttpServer server(service, {.endpoint = "127.0.0.1:0"}, {},
-                          planet_routes(service, regions));
+        std::vector<HttpRoute> routes = planet_routes(service, regions);
+        routes.push_back(node::commands_route(service));
+        HttpServer server(service, {.endpoint = "127.0.0.1:0"}, {}, std::move(routes));
         EXPECT_TRUE((co_await server.start()).has_value());
         Examples examples(world, server.port());
         fresh = with_fresh_table(co_await with_fresh_examples(examples, text));

@@ -1,1 +1,1 @@
-distkv_module(resp TEST_DEPS memory_cluster sim os PUBLIC command_table.h server.h)
+distkv_module(resp TEST_DEPS memory_cluster sim os PUBLIC command_table.h rights.h server.h session.h)

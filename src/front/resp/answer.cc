@@ -152,6 +152,10 @@ Result<model::Context> context_of(const Turn& turn) {
         .budget = turn.service.budget(),
         .session = &client.at_stake,
         .cleared = client.cleared()};
+    if (client.outer != nullptr) {
+        context.budget = client.outer->budget;
+        context.certificate = client.outer->certificate;
+    }
     client.consistency.apply(context);
     return context;
 }
@@ -197,7 +201,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
 
 bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     Connection& client = turn.client;
-    if (client.tracked || !client.keyspace || !client.region) {
+    if (client.tracked || client.outer != nullptr || !client.keyspace || !client.region) {
         return false;
     }
     model::Context context{.keyspace = client.keyspace->id,

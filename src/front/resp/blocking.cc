@@ -94,6 +94,7 @@ Task<bool> RespSession::pause(Waiters::Waiter& waiter, time::MonoTime due) {
     stopwatch_.sent(service_.world(), service_.counters());
     client_.closing = !co_await send() || leaving_ || client_.closing;
     if (!client_.closing) {
+        due = client_.outer == nullptr ? due : std::min(due, client_.outer->blocks_until);
         become_idle();
         static_cast<void>(
             co_await world::with_deadline(service_.world().scheduler(), due, waiter.wait()));

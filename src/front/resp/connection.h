@@ -72,6 +72,13 @@ struct Tracked {
     std::string own_name;  // Its writes carry this name if it skips its own.
 };
 
+// What holds for all commands of a connection that serves one request of another protocol.
+struct OuterRequest {
+    time::Budget budget;
+    time::MonoTime blocks_until;  // A blocking command times out then at the latest.
+    model::Certificate* certificate = nullptr;
+};
+
 struct Connection {
     // A client with more unsent pushes than this is disconnected.
     static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
@@ -80,6 +87,7 @@ struct Connection {
     bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
     std::string peer;
     time::MonoTime since;
+    const OuterRequest* outer = nullptr;
 
     // rights.h keeps these.
     std::string certified_name;        // See world::Stream.

@@ -1,0 +1,241 @@
+#include "node/clients/command_json.h"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+#include <utility>
+
+#include "base/format.h"
+#include "http/names.h"
+#include "http/problem.h"
+#include "wire/base64.h"
+#include "wire/json_string.h"
+
+namespace distkv::node {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using http::Problem;
+using wire::Json;
+using wire::RespValue;
+
+namespace {
+
+constexpr ByteView kCommandSchemas = R"json({
+"CommandRequest": {"title": "CommandRequest", "type": "object", "properties": {
+  "command": {"title": "Command", "type": "array", "minItems": 1,
+    "description": "The name of a command, then its arguments.",
+    "items": {"title": "Word", "anyOf": [{"type": "string"}, {"type": "number"},
+      {"title": "Binary", "type": "object", "required": ["$base64"],
+       "properties": {"$base64": {"type": "string"}}}]}},
+  "commands": {"type": "array", "minItems": 1, "maxItems": 1000,
+    "description": "Instead of command: several, which run in order.",
+    "items": {"$ref": "#/components/schemas/Command"}},
+  "atomic": {"type": "boolean", "description": "The commands run between MULTI and EXEC."}}},
+
+"CommandAnswer": {"title": "CommandAnswer", "type": "object", "properties": {
+  "result": {"title": "Reply", "description": "For command.", "anyOf": [
+    {"type": "null"}, {"type": "boolean"}, {"type": "number"}, {"type": "string"},
+    {"$ref": "#/components/schemas/Binary"},
+    {"type": "array", "items": {"$ref": "#/components/schemas/Reply"}},
+    {"type": "object", "additionalProperties": {"$ref": "#/components/schemas/Reply"}}]},
+  "results": {"type": "array", "description": "For commands: a result or an error for each.",
+    "items": {"title": "CommandOutcome", "type": "object", "properties": {
+      "result": {"$ref": "#/components/schemas/Reply"},
+      "error": {"$ref": "#/components/schemas/Problem"}}}}}}
+})json";
+
+// An object whose only member has one of these names is no map.
+constexpr const char* kBinaryTag = "$base64";
+constexpr const char* kPairsTag = "$pairs";
+constexpr const char* kErrorTag = "$error";
+
+// Any other code of an error is kCommandFailed.
+constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {{"UNKNOWN ", Problem::kUnknownOutcome},
+                                                           {"TRYAGAIN ", Problem::kNothingHappened},
+                                                           {"LAGGING ", Problem::kLagging},
+                                                           {"LOST ", Problem::kLostInFailover},
+                                                           {"OOM ", Problem::kNoRoom},
+                                                           {"WRONGTYPE ", Problem::kWrongType},
+                                                           {"NOPERM ", Problem::kForbidden}};
+
+std::optional<Bytes> word_in(const Json& word) {
+    if (word.text() != nullptr) {
+        return *word.text();
+    }
+    if (word.members() != nullptr) {
+        const Json* const binary = word.find(kBinaryTag);
+        return word.members()->size() == 1 && binary != nullptr && binary->text() != nullptr
+                   ? wire::from_base64(*binary->text())
+                   : std::nullopt;
+    }
+    const Bytes text = word.line();
+    return ByteView("-0123456789").contains(text.front()) ? std::optional(text) : std::nullopt;
+}
+
+Result<std::vector<Bytes>> words_in(const Json& command, const std::string& where) {
+    if (command.items() == nullptr || command.items()->empty()) {
+        return base::fail(Errc::kInvalid, where + R"( must be a list like ["GET","greeting"])");
+    }
+    std::vector<Bytes> words;
+    for (const Json& each : *command.items()) {
+        std::optional<Bytes> word = word_in(each);
+        if (!word) {
+            return base::fail(
+                Errc::kInvalid,
+                fmt::format(R"({}[{}] must be a string, a number, or bytes like {{"{}":"/w=="}})",
+                            where, words.size(), kBinaryTag));
+        }
+        words.push_back(*std::move(word));
+    }
+    return words;
+}
+
+Json problem_json(ByteView error) {
+    return *wire::parse_json(command_problem(error).body);
+}
+
+Json text_json(ByteView bytes) {
+    return wire::is_text(bytes) ? Json(bytes)
+                                : Json(Json::Object{{kBinaryTag, wire::to_base64(bytes)}});
+}
+
+Json reply_json(const RespValue& reply);
+
+// A map is an object if no key is lost or misread that way.
+Json map_json(const std::vector<RespValue>& items) {
+    std::set<ByteView> names{kBinaryTag, kPairsTag, kErrorTag};
+    bool is_object = true;
+    for (std::size_t i = 0; i < items.size() && is_object; i += 2) {
+        const RespValue& key = items[i];
+        is_object = (key.kind == RespValue::Kind::kBulk || key.kind == RespValue::Kind::kSimple) &&
+                    wire::is_text(key.text) && names.insert(key.text).second;
+    }
+    Json::Object members;
+    Json::Array pairs;
+    for (std::size_t i = 0; i < items.size(); i += 2) {
+        if (is_object) {
+            members.emplace_back(items[i].text, reply_json(items[i + 1]));
+        } else {
+            pairs.emplace_back(Json::Array{reply_json(items[i]), reply_json(items[i + 1])});
+        }
+    }
+    if (!is_object) {
+        members.emplace_back(kPairsTag, std::move(pairs));
+    }
+    return members;
+}
+
+Json reply_json(const RespValue& reply) {
+    // Most parsers of JSON would round a greater integer in silence (RFC 7493 2.2).
+    constexpr std::int64_t kExactMax = (std::int64_t{1} << 53) - 1;
+    using enum RespValue::Kind;
+    switch (reply.kind) {
+        case kNull:
+            return {};
+        case kBoolean:
+            return reply.integer != 0;
+        case kInteger:
+            return reply.integer >= -kExactMax && reply.integer <= kExactMax
+                       ? Json(reply.integer)
+                       : Json(std::to_string(reply.integer));
+        case kReal:
+            return std::isfinite(reply.real) ? Json(reply.real)
+                                             : Json(fmt::format("{}", reply.real));
+        case kSimple:
+        case kBulk:
+        case kBigNumber:
+            return text_json(reply.text);
+        case kVerbatim:
+            return text_json(ByteView(reply.text).substr(reply.text.find(':') + 1));
+        case kError:
+            return Json::Object{{kErrorTag, problem_json(reply.text)}};
+        case kMap:
+            return map_json(reply.items);
+        case kArray:
+        case kSet:
+        case kPush:
+            break;
+    }
+    Json::Array items;
+    std::ranges::transform(reply.items, std::back_inserter(items), reply_json);
+    return items;
+}
+
+bool is_error(const RespValue& reply) {
+    return reply.kind == RespValue::Kind::kError;
+}
+
+// An initializer list would copy the value, which may be large.
+Json object_of(const char* name, Json value) {
+    Json::Object members;
+    members.emplace_back(name, std::move(value));
+    return members;
+}
+
+}  // namespace
+
+Result<CommandBatch> parse_batch(ByteView body) {
+    const Json json = TRY(wire::parse_json(body));
+    TRY(http::check_members(json, {"command", "commands", "atomic"}));
+    const Json* const one = json.find("command");
+    const Json* const several = json.find("commands");
+    const Json* const atomic = json.find("atomic");
+    if ((one == nullptr) == (several == nullptr)) {
+        return base::fail(Errc::kInvalid, R"(the body needs either command or commands; )"
+                                          R"(for example: {"command":["GET","greeting"]})");
+    }
+    if (atomic != nullptr && !atomic->yes()) {
+        return base::fail(Errc::kInvalid, "atomic must be true or false");
+    }
+    if (one != nullptr) {
+        if (atomic != nullptr && *atomic->yes()) {
+            return base::fail(Errc::kInvalid, "atomic needs commands instead of command");
+        }
+        auto words = TRY(words_in(*one, "command"));
+        return CommandBatch{.commands = {std::move(words)}, .is_single = true};
+    }
+    const Json::Array* const all = several->items();
+    if (all == nullptr || all->empty() || all->size() > CommandBatch::kCommandsMax) {
+        return base::fail(Errc::kInvalid, fmt::format("commands must be a list of 1 to {} commands",
+                                                      CommandBatch::kCommandsMax));
+    }
+    CommandBatch batch{.is_atomic = atomic != nullptr && *atomic->yes()};
+    for (const Json& each : *all) {
+        auto words = TRY(words_in(each, fmt::format("commands[{}]", batch.commands.size())));
+        batch.commands.push_back(std::move(words));
+    }
+    return batch;
+}
+
+http::HttpReply command_problem(ByteView error) {
+    const auto* const found = std::ranges::find_if(
+        kProblemOfCode, [error](const auto& each) { return error.starts_with(each.first); });
+    return http::http_problem(
+        found == std::end(kProblemOfCode) ? Problem::kCommandFailed : found->second, error);
+}
+
+http::HttpReply batch_answer(const CommandBatch& batch, const std::vector<RespValue>& replies) {
+    // In a transaction, the first error says why EXEC was aborted.
+    if (const auto failed = std::ranges::find_if(replies, is_error);
+        failed != replies.end() && (batch.is_single || batch.is_atomic)) {
+        return command_problem(failed->text);
+    }
+    if (batch.is_single) {
+        return http::http_json(object_of("result", reply_json(replies.front())).line() + '\n');
+    }
+    Json::Array results;
+    for (const RespValue& each : batch.is_atomic ? replies.back().items : replies) {
+        results.push_back(is_error(each) ? object_of("error", problem_json(each.text))
+                                         : object_of("result", reply_json(each)));
+    }
+    return http::http_json(object_of("results", std::move(results)).line() + '\n');
+}
+
+Json command_schemas() {
+    return *wire::parse_json(kCommandSchemas);
+}
+
+}  // namespace distkv::node

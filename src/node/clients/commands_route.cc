@@ -1,0 +1,260 @@
+#include "node/clients/commands_route.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/format.h"
+#include "commands/words.h"
+#include "http/caller.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "node/clients/command_json.h"
+#include "resp/rights.h"
+#include "resp/session.h"
+#include "world/deadline.h"
+
+namespace distkv::node {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using http::HttpReply;
+using http::HttpTurn;
+using world::Task;
+
+namespace {
+
+// Kept small: a body is parsed whole before any other client is served.
+constexpr std::size_t kBatchBytesMax = std::size_t{1} << 20;
+// For all replies of a request together. The largest value fits.
+constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{.reply_bytes_max =
+                                                               base::limits::kRespBulkBytesMax};
+// A command whose budget runs out knows whether it had an effect. It gets this long to say so.
+constexpr time::Duration kLastReplyWithin = std::chrono::milliseconds(100);
+
+// Refuses a command that does not exist, or only changes its connection, which ends with the
+// request. The session checks all else.
+Result<const resp::Command*> row_in_a_request(const std::vector<Bytes>& command) {
+    const std::vector<ByteView> words(command.begin(), command.end());
+    const auto& table = resp::command_table();
+    const resp::Command* const row = table.row_for(words);
+    if (row == nullptr) {
+        const bool is_subcommand = table.row_for({words.data(), 1}) != nullptr;
+        return commands::unknown_command(words, is_subcommand, commands::Caller::kClient);
+    }
+    if (row->name == "ping" || row->name == "echo" || (row->flags & resp::flag::kAdmin) != 0) {
+        return row;
+    }
+    const char* const instead =
+        row->name.ends_with("subscribe") ? "subscribe over RESP"
+        : row->name.ends_with("watch")   ? "compare and write in a script, with EVAL"
+        : row->group == "transactions"   ? R"(send the commands with "atomic":true)"
+        : row->group == "connection"
+            ? "the path names the keyspace, and headers give the user, region, session and level"
+            : nullptr;
+    if (instead == nullptr) {
+        return row;
+    }
+    return base::fail(Errc::kInvalid,
+                      fmt::format("{} needs a connection, which a request does not have; {}",
+                                  commands::upper_case(command.front()), instead));
+}
+
+// Plays a client that sends all commands at once, and leaves when it has all replies.
+class BatchStream final : public world::Stream {
+public:
+    BatchStream(world::World& world, const CommandBatch& batch, ByteView peer)
+        : peer_(peer), answered_(world.scheduler()), decoder_(kBatchReplyLimits) {
+        commands_ = batch.is_atomic ? "MULTI\r\n" : "";
+        for (const std::vector<Bytes>& each : batch.commands) {
+            wire::append_resp_request(commands_, std::vector<ByteView>(each.begin(), each.end()));
+        }
+        commands_ += batch.is_atomic ? "EXEC\r\n" : "";
+        // The replies are read as one array, so that the limits hold for their sum.
+        decoder_.feed(fmt::format("*{}\r\n", batch.commands.size() + (batch.is_atomic ? 2 : 0)));
+    }
+
+    // An earlier end of the stream would tell a blocking command that its client is gone.
+    Task<Result<Bytes>> read(std::size_t bytes_max) override {
+        while (sent_ == commands_.size() && !is_over_) {
+            co_await answered_.wait();
+        }
+        Bytes piece = commands_.substr(sent_, bytes_max);
+        sent_ += piece.size();
+        co_return piece;
+    }
+    Task<Result<void>> write(Bytes bytes) override {
+        decoder_.feed(bytes);
+        replies_ = decoder_.next();
+        is_over_ = !replies_ || replies_->has_value();
+        answered_.wake_all();
+        co_return replies_ ? Result<void>() : base::fail(Errc::kUnknown, replies_.error().detail);
+    }
+    Task<Result<void>> finish() override {
+        is_over_ = true;
+        co_return Result<void>();
+    }
+    [[nodiscard]] std::string peer() const override { return peer_; }
+
+    // Fails if they exceed the limits; nullopt if some are missing.
+    [[nodiscard]] const Result<std::optional<wire::RespValue>>& replies() const { return replies_; }
+
+private:
+    std::string peer_;
+    Bytes commands_;
+    std::size_t sent_ = 0;
+    bool is_over_ = false;
+    world::Signal answered_;
+    wire::RespReplyDecoder decoder_;
+    Result<std::optional<wire::RespValue>> replies_;
+};
+
+// What a request asks for, apart from its context.
+struct BatchRequest {
+    CommandBatch batch;
+    service::Keyspace keyspace;
+    service::Consistency consistency;
+    bool wants_certificate = false;
+    bool only_reads = true;
+};
+
+Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& turn,
+                                   http::HttpContext& context) {
+    BatchRequest request;
+    request.batch = TRY(parse_batch(turn.request.body));
+    for (const std::vector<Bytes>& command : request.batch.commands) {
+        const resp::Command* const row = TRY(row_in_a_request(command));
+        request.only_reads = request.only_reads && (row->flags & resp::flag::kReadonly) != 0;
+    }
+    request.keyspace = TRY(service.cluster().find_keyspace(context.keyspace_name));
+    const http::HttpView view =
+        TRY(http::http_read_options(turn, service.world().wall_now(), context));
+    request.consistency = view.consistency;
+    request.consistency.level = context.level;
+    request.wants_certificate = view.certificate;
+    return request;
+}
+
+// Does what HELLO 3, SELECT, CONSISTENCY, REGION and SESSION would do.
+void set_up_client(resp::Connection& client, const BatchRequest& request,
+                   const http::HttpContext& context) {
+    client.version = wire::RespVersion::k3;
+    client.keyspace = request.keyspace;
+    client.selected = {request.keyspace.id};
+    client.consistency = request.consistency;
+    client.region = service::Region{.id = context.client.region};
+    client.seen = context.seen;
+    client.at_stake = *context.session;
+}
+
+// A node that stops must not wait for the timeouts of blocking commands.
+Task<void> unblock_at_stop(resp::RespService& service, resp::OuterRequest& outer,
+                           std::uint64_t client) {
+    while (!service.world().stopping()) {
+        co_await service.world().stop_signal().wait();
+    }
+    outer.blocks_until = service.world().mono_now();
+    if (resp::Waiters::Waiter* const waiter = service.waiters().find(client)) {
+        waiter->release(resp::Waiters::Waiter::Release::kAsTimeout);
+    }
+}
+
+Task<Result<void>> until_empty(world::Scope& scope) {
+    co_await scope.join();
+    co_return Result<void>();
+}
+
+// Runs the session until it ends, is killed, or is far beyond its budget.
+Task<void> run_session(resp::RespService& service, resp::RespSession& session,
+                       resp::OuterRequest& outer) {
+    world::Scheduler& scheduler = service.world().scheduler();
+    world::Scope watching(scheduler);
+    watching.spawn("unblock_at_stop", unblock_at_stop(service, outer, session.client().id));
+    world::Scope running(scheduler);
+    session.cancel = [&running] { running.cancel(); };
+    running.spawn("commands", session.run());
+    static_cast<void>(co_await world::with_deadline(
+        scheduler, outer.budget.deadline() + kLastReplyWithin, until_empty(running)));
+    session.cancel = [] {};
+}
+
+HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch) {
+    const auto& replies = stream.replies();
+    if (!replies) {
+        return http::http_problem(
+            http::Problem::kReplyTooLong,
+            fmt::format("at most {} bytes, {} values and {} levels",
+                        kBatchReplyLimits.reply_bytes_max, kBatchReplyLimits.items_max,
+                        kBatchReplyLimits.depth_max - 1));
+    }
+    return *replies ? batch_answer(batch, (*replies)->items)
+                    : http::http_problem(http::Problem::kUnknownOutcome,
+                                         "the request timed out, or was cut short");
+}
+
+// The session has checked each reply alone. As there, what a write returns is never dropped.
+HttpReply within_limits(HttpReply reply, service::Login& login, bool only_reads) {
+    if (only_reads && reply.body.size() > login.reply_bytes_max()) {
+        return http::http_problem(http::Problem::kReplyTooLong,
+                                  model::reply_too_large(login.reply_bytes_max()));
+    }
+    const Result<void> held = login.hold(reply.body.size());
+    return held || !only_reads ? std::move(reply) : http::http_problem(held.error(), false);
+}
+
+Task<HttpReply> run_commands(resp::RespService& service, const HttpTurn& turn) {
+    auto context = http::http_context(service, turn, turn.target.segments[2], {});
+    if (!context) {
+        co_return context.error();
+    }
+    const auto request = batch_request(service, turn, *context);
+    if (!request) {
+        co_return http::http_problem(request.error(), false);
+    }
+    // The last tenth of the timeout is for an attempt that has begun when the waiting ends.
+    const time::Duration left = turn.budget.left(service.world().mono_now());
+    model::Certificate certificate;
+    resp::OuterRequest outer{.budget = turn.budget,
+                             .blocks_until = turn.budget.deadline() - left / 10,
+                             .certificate = request->wants_certificate ? &certificate : nullptr};
+    BatchStream stream(service.world(), request->batch, turn.peer);
+    resp::RespSession session(service, stream);
+    resp::Connection& client = session.client();
+    set_up_client(client, *request, *context);
+    client.outer = &outer;
+    resp::log_in(service, client, turn.caller->login().again());
+    co_await run_session(service, session, outer);
+
+    client.login = {};  // It gives back its bytes in flight.
+    HttpReply reply = within_limits(answer_from(stream, request->batch), turn.caller->login(),
+                                    request->only_reads);
+    *context->session = client.token();
+    context->seen = client.session();
+    if (certificate.node != base::NodeId{}) {
+        reply.fields.push_back(
+            {"X-DistKV-Certificate", http::json_of(certificate, service, *context).line()});
+    }
+    http::add_session(reply, service, *context);
+    co_return reply;
+}
+
+}  // namespace
+
+http::HttpRoute commands_route(resp::RespService& service) {
+    return {.method = "POST",
+            .path = "/v1/commands/{keyspace}",
+            .what = "Runs a Redis command, or several.",
+            .answer = [&service](const HttpTurn& turn) { return run_commands(service, turn); },
+            .permission = http::Permission::kUser,
+            .body_bytes_max = kBatchBytesMax,
+            .name = "runCommands",
+            .query = {"level", "max_staleness", "on_lag", "write_level", "certificate"},
+            .headers = http::context_headers({"X-DistKV-Certificate"}),
+            .body = "CommandRequest",
+            .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
+            .schemas = command_schemas,
+            .json = R"({"command":["HSET","user:1","name","Ada"]})"};
+}
+
+}  // namespace distkv::node
