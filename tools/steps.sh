@@ -43,6 +43,7 @@ STEPS=(
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
+    "openapi       | waits | answers fit OpenAPI; a generated client works     | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
     "upgrade       | waits | real nodes are upgraded one by one                | release"
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
@@ -271,6 +272,7 @@ step_shell() { timeout 180 tests/system/shell.py; }
 step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
 step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
+step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 

@@ -1,0 +1,236 @@
+// node conformance.js HOST:PORT: calls every operation of a planet of `distkv dev`, and checks each
+// request and answer against the planet's own /openapi.json. It ends with a dead region.
+//
+// The check goes both ways. An answer may have no member or header that is not described. Every
+// success that is described must be seen, with each of its media types and headers.
+const assert = require('node:assert/strict');
+const {setTimeout: pause} = require('node:timers/promises');
+const SwaggerParser = require('@apidevtools/swagger-parser');
+const Ajv = require('ajv/dist/2020');
+
+const base = `http://${process.argv[2]}`;
+const PATIENCE_MS = 60_000;
+// These need a spare node, or a lost directory. Only their refusals are checked.
+const NEVER_SUCCEED = ['joinCluster', 'meetNodes', 'moveReplica', 'removeNode', 'takeRecovery'];
+// HTTP itself and browsers deal with these.
+const PLAIN_HEADERS = ['cache-control', 'connection', 'content-length', 'content-security-policy',
+                       'content-type', 'date', 'referrer-policy', 'x-content-type-options'];
+
+const ajv = new Ajv({strict: false, validateFormats: false});
+const operations = new Map();
+const unseen = new Set();
+let api;
+
+function closed(_, schema) {
+  const isOpen = schema?.type === 'object' && !('additionalProperties' in schema);
+  return isOpen ? {...schema, additionalProperties: false} : schema;
+}
+
+async function load() {
+  const text = await (await fetch(`${base}/openapi.json`)).text();
+  await SwaggerParser.validate(JSON.parse(text));
+  api = JSON.parse(text.replaceAll('"#/components/schemas/', '"api#/$defs/'), closed);
+  ajv.addSchema({$defs: api.components.schemas}, 'api');
+  for (const [path, methods] of Object.entries(api.paths)) {
+    for (const [method, operation] of Object.entries(methods)) {
+      const name = operation.operationId;
+      assert.match(name, /^[a-z][A-Za-z]+$/, `the name of ${method} ${path}`);
+      assert(!operations.has(name), `${name} names two operations`);
+      operations.set(name, {...operation, path, method: method.toUpperCase()});
+      const {default: _, ...successes} = operation.responses;
+      assert.notDeepEqual(successes, {}, `${name} describes no success`);
+      for (const [status, answer] of Object.entries(successes)) {
+        for (const part of ['', ...Object.keys({...answer.content, ...answer.headers})]) {
+          unseen.add(`${name} ${NEVER_SUCCEED.includes(name) ? 400 : `${status} ${part}`}`.trim());
+        }
+      }
+    }
+  }
+}
+
+function check(schema, value, where) {
+  assert(ajv.validate(schema, value), `${where}: ${ajv.errorsText()} ` +
+         `${JSON.stringify(ajv.errors?.[0].params)} in ${JSON.stringify(value)}`);
+}
+
+function send(name, {body, accept = '*/*', authorization, ...given}) {
+  const operation = operations.get(name);
+  const query = new URLSearchParams();
+  const headers = {accept, ...authorization && {authorization}};
+  let path = operation.path;
+  for (const [key, value] of Object.entries(given)) {
+    const parameter = operation.parameters.find((each) => each.name === key);
+    assert(parameter, `${name} describes no parameter ${key}`);
+    check(parameter.schema, value, `${name}, ${key}`);
+    if (parameter.in === 'path') path = path.replace(`{${key}}`, value);
+    if (parameter.in === 'query') query.append(key, value);
+    if (parameter.in === 'header') headers[key] = value;
+  }
+  const json = operation.requestBody?.content['application/json'];
+  if (json && !Buffer.isBuffer(body)) {
+    check(json.schema, body ?? json.example, `the body of ${name}`);
+    body = JSON.stringify(body ?? json.example);
+  }
+  return fetch(`${base}${path}?${query}`, {method: operation.method, headers, body});
+}
+
+// Without a body, it sends the operation's example. A Buffer is sent as it is.
+async function call(name, given = {}, status = 200) {
+  const said = await send(name, given);
+  const text = await said.text();
+  const where = `${name} ${said.status}`;
+  assert.equal(said.status, status, `${name} ${JSON.stringify(given)}: ${text}`);
+  const described = status >= 400 ? api.components.responses.Problem
+                                  : operations.get(name).responses[status];
+  assert(described, `${where} is not described`);
+  unseen.delete(where);
+  for (const [header, value] of said.headers) {
+    const known = Object.keys(described.headers).find((each) => each.toLowerCase() === header);
+    assert(known || PLAIN_HEADERS.includes(header), `${where} describes no header ${header}`);
+    if (known) {
+      const {schema} = described.headers[known];
+      check(schema, schema.type === 'integer' ? Number(value) : value, `${where}, ${header}`);
+      unseen.delete(`${where} ${known}`);
+    }
+  }
+  const type = said.headers.get('content-type')?.split(';')[0];
+  const body = type?.endsWith('json') ? JSON.parse(text) : text;
+  if (type || described.content) {
+    assert(described.content?.[type], `${where} describes no body of type ${type}`);
+    check(described.content[type].schema, body, where);
+    unseen.delete(`${where} ${type}`);
+  }
+  return {body, headers: said.headers};
+}
+
+async function until(what, isSo) {
+  for (const due = Date.now() + PATIENCE_MS; !await isSo(); await pause(100)) {
+    assert(Date.now() < due, `not in time: ${what}`);
+  }
+}
+
+async function keys() {
+  const key = {keyspace: 'default', key: 'user:123'};
+  const binary = {keyspace: 'default', key: '%FF'};
+  await call('setKeyspaceHistory', {name: 'default'});
+  await call('putKey', {...key, ttl: 1800, body: 'one'}, 201);
+  const {headers} = await call('putKey', {...key, ttl_ms: 1800000, body: 'two'}, 204);
+  const fresh = {level: 'strong', certificate: true};
+  await call('getKey', {...key, ...fresh});
+  await call('getKey', {...key, ...fresh, 'If-None-Match': headers.get('etag')}, 304);
+  await call('putKey', {...key, 'If-None-Match': '*', body: 'three'}, 412);
+  await call('putKey', {...binary, write_level: 'quorum', body: Buffer.from([255])}, 201);
+  await call('read', {key: binary.key, ...fresh});
+  await call('listKeys', {name: 'default', level: 'strong'});
+  await call('deleteKey', binary, 204);
+  await call('getKey', {...binary, history: true, level: 'strong'});
+  await call('getKey', {...key, history: true, limit: 1, level: 'strong'});
+  await call('getKey', {...binary, ...fresh}, 404);
+  await call('read', {key: binary.key, ...fresh}, 404);
+  await call('write');
+}
+
+async function commands() {
+  const run = (body, more, status) =>
+    call('runCommands', {keyspace: 'default', body, ...more}, status);
+  const {headers} = await run(undefined, {'X-Region': 'us-east'});
+  const far = await run({command: ['HGETALL', 'user:1']}, {
+    'X-Region': 'tokyo', 'X-DistKV-Session': headers.get('x-distkv-session'), certificate: true});
+  assert.deepEqual(far.body, {result: {name: 'Ada'}});
+  const near = await run({command: ['GET', 'none']},
+                         {'X-Region': 'tokyo', level: 'eventual', certificate: true});
+  const certificate = JSON.parse(near.headers.get('x-distkv-certificate'));
+  check(api.components.schemas.Certificate, certificate, 'X-DistKV-Certificate');
+  assert.equal(certificate.region, 'asia-pac');
+  await run({commands: [['SET', 'raw', {$base64: '/w=='}], ['GET', 'raw'], ['INCR', 'raw'],
+                        ['HSET', 'odd', '$error', 1], ['HGETALL', 'odd'], ['COMMAND', 'INFO', 'get'],
+                        ['EVAL', 'return {{err="ERR no"}}', 0]]});
+  await run({command: ['GET', 'user:1']}, {level: 'strong'}, 409);
+  await run({command: ['GET']}, {}, 422);
+  await run({command: ['SUBSCRIBE', 'news']}, {}, 400);
+  assert.deepEqual((await run({command: ['BLPOP', 'none', 0]}, {'X-DistKV-Timeout': '1s'})).body,
+                   {result: null});
+  // The light from Tokyo is too slow for this timeout, so the node knows that nothing happened.
+  const late = await run({command: ['INCR', 'late']},
+                         {'X-Region': 'tokyo', 'X-DistKV-Timeout': '50ms'}, 422);
+  assert.match(late.body.detail, /the deadline cannot be met/);
+}
+
+// Calls each GET, and again with the example of each of its parameters.
+async function reads() {
+  const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
+                  kind: 'lagging', file: 'page.css', uid: '1'};
+  const needs = {'max_staleness': {level: 'bounded'}, 'getKey limit': {history: true}};
+  for (const [name, {method, parameters}] of operations) {
+    if (method !== 'GET') continue;
+    const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
+                                         .map((each) => [each.name, inPath[each.name]]));
+    await call(name, given);
+    for (const {name: key, in: place, schema} of parameters) {
+      assert(place !== 'query' || schema.examples, `${name} has no example of ${key}`);
+      if (schema.examples && key !== 'X-DistKV-Timeout') {
+        await call(name, {...given, [key]: schema.examples[0],
+                          ...needs[key], ...needs[`${name} ${key}`]});
+      }
+    }
+  }
+  await call('listRoutesAsText', {accept: 'text/html'});
+  await call('getConsoleFile', {file: 'index.html'});
+  await call('getConsoleFile', {file: 'page.js'});
+}
+
+async function users() {
+  await call('runCommands', {keyspace: 'default', body: {
+    command: ['ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+get']}});
+  await call('logIn', {authorization: `Basic ${btoa('reader:wrong')}`}, 401);
+  const {body} = await call('logIn', {authorization: `Basic ${btoa('reader:secret')}`});
+  const asReader = {keyspace: 'default', authorization: `Bearer ${body.token}`};
+  await call('runCommands', {...asReader, body: {command: ['GET', 'a']}});
+  await call('runCommands', {...asReader, body: {command: ['DEL', 'a']}}, 403);
+}
+
+async function changes() {
+  await call('createKeyspace', {body: {name: 'shop', partitions: 1}});
+  for (const name of [...operations.keys()].filter((each) => each.startsWith('setKeyspace'))) {
+    await call(name, {name: 'shop', forced: true});
+  }
+  await call('dropKeyspace', {name: 'shop'});
+  await call('pauseRegion', {region: 'asia-pac', keyspace: 'default'});
+  await call('resumeRegion', {region: 'asia-pac', keyspace: 'default'});
+  await call('drainNode', {node: 3});
+  await call('undrainNode', {node: 3});
+  await call('resolveOrphans');
+  await call('addRegion');
+  for (const name of NEVER_SUCCEED) {
+    await call(name, name === 'removeNode' ? {node: 1} : {body: Buffer.from('{}')}, 400);
+  }
+}
+
+// Answers have other members when a region is dead. Only consent lets a failover lose writes.
+async function disaster() {
+  const scope = {region: 'asia-pac', keyspace: 'risky'};
+  await call('createKeyspace', {body: {name: 'risky', partitions: 1, home: 'asia-pac',
+                                       acknowledge: 'async', failover: 'manual'}});
+  await until('the other regions follow', async () =>
+    (await call('getLag')).body.keyspaces.find((each) => each.keyspace === 'risky')
+        .regions.every((each) => each.state === 'following'));
+  await call('injectFault', {body: {fault: 'kill', regions: ['asia-pac']}});
+  await until('the home is silent', async () =>
+    (await call('planFailover', scope)).body.keyspaces[0].way === 'forced');
+  assert.equal((await call('runFailover', scope, 409)).body.type, '/v1/problems/lowers-protection');
+  await call('runFailover', {...scope, forced: true});
+  await Promise.all(['getCluster', 'getLag', 'getStats', 'getTraffic', 'listFailovers',
+                     'listFaults', 'listKeyspaces', 'listRegions'].map((name) => call(name)));
+}
+
+async function main() {
+  await load();
+  for (const part of [keys, commands, users, reads, changes, disaster]) {
+    await part();
+    console.log(`ok: the answers fit their schemas: ${part.name}`);
+  }
+  assert.deepEqual([...unseen], [], 'these are described, but were never seen');
+  console.log(`ok: all ${operations.size} operations were called`);
+}
+
+main();
