@@ -213,7 +213,7 @@ struct Invitation {
     }
 };
 inline constexpr Operation<InviteNode, Invitation> kInviteNode{
-    {"POST", "/v1/cluster/tokens", Permission::kClusterAdmin,
+    {"inviteNode", "POST", "/v1/cluster/tokens", Permission::kClusterAdmin,
      "Makes a token with which new nodes can join.", R"({"seconds":3600})"}};
 
 struct NodeRequest {
