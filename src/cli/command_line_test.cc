@@ -88,6 +88,22 @@ TEST(CommandLine, RefusesWithAReason) {
     }
 }
 
+TEST(CommandLine, TheRouterRefusesWithAReason) {
+    for (const Refusal& c : std::vector<Refusal>{
+             {"router us-east", "'us-east' is not a node; use one like us-east=10.0.0.1:8009"},
+             {"router us-east=host", "is not a node"},
+             {"router us-est=host:1", "did you mean 'us-east'?"},
+             {"router fra@91,0=host:1", "latitude goes from -90 to 90"},
+             {"router --listen 0.0.0.0:8009 us-east=host:1", "or --insecure"},
+             {"router --listen [::]:8009 us-east=host:1", "or --insecure"},
+             {"router --listen 8009 us-east=host:1", "--listen: "},
+         }) {
+        const Ran ran = run_line(c.line);
+        EXPECT_EQ(ran.code, Exit::kBadUsage) << c.line;
+        EXPECT_TRUE(ran.err.contains(c.says)) << c.line << '\n' << ran.err;
+    }
+}
+
 TEST(CommandLine, WhoReadsJsonGetsMistakesAsJson) {
     const Ran ran = run_line("cluster statsu --json");
     EXPECT_EQ(ran.code, Exit::kBadUsage);

@@ -25,6 +25,15 @@ inline constexpr std::string_view kServerExamples =
   distkv server --config node.toml      docs/examples/node.toml has every setting, explained
   DISTKV_NODE_DATA=/tmp/n1 distkv server --config node.toml)";
 
+inline constexpr std::string_view kRouter =
+    "Passes each HTTP request to the ready node that is nearest to the client's X-Region, or else "
+    "to the first that is ready. It never repeats a write that may have happened. A region that is "
+    "no well-known place needs its latitude and longitude: fra@50.11,8.68=10.0.0.7:8009.";
+inline constexpr std::string_view kRouterExamples =
+    R"(Try:
+  distkv router us-east=10.1.0.1:8009 eu-west=10.2.0.1:8009 asia-pac=10.3.0.1:8009
+  distkv router --listen 127.0.0.1:8080 us-east=localhost:8010 eu-west=localhost:8011)";
+
 inline constexpr std::string_view kDev =
     "Runs three regions of real nodes, with sockets and disks, in one process. After a restart on "
     "the same --data, even at other ports or with more nodes, it has every acknowledged write.";

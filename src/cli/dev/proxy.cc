@@ -1,6 +1,6 @@
 #include "cli/dev/proxy.h"
 
-#include <utility>
+#include "cli/server/router.h"
 
 namespace distkv::cli {
 
@@ -30,18 +30,13 @@ Task<void> DevProxy::run(world::World& world) {
                          .at = place ? place->at : geo::Coordinates(),
                          .endpoint = node.advertise_http});
     }
-    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s},
-                            std::move(nodes), plan_.nodes.front().client_networks,
+    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s}, nodes,
+                            plan_.nodes.front().client_networks,
                             [this] { return is_ready_.load(); });
-    outcome_ = co_await proxy.start();
+    outcome_ = co_await route_until_stopped(world, proxy);
     if (!outcome_) {
         together_.stop();
-        co_return;
     }
-    while (!world.stopping()) {
-        co_await world.stop_signal().wait();
-    }
-    co_await proxy.stop();
 }
 
 }  // namespace distkv::cli

@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "admin/api/cluster.h"
+#include "base/limits.h"
 #include "cli/help_text.h"
 #include "cli/options.h"
 
@@ -37,6 +38,7 @@ void ServerVerbs::add_to(CLI::App& program, Actions& actions) {
     add_dev(program, actions);
     add_init(program, actions);
     add_server(program, actions);
+    add_router(program, actions);
     add_cert(program, actions);
 }
 
@@ -62,6 +64,23 @@ void ServerVerbs::add_server(CLI::App& program, Actions& actions) {
         server_.environment = environment_of_settings();
         return run_server(server_, output);
     };
+}
+
+void ServerVerbs::add_router(CLI::App& program, Actions& actions) {
+    CLI::App& app = add_verb(program, "router", "Run one HTTP port in front of several regions",
+                             help::kRouter, help::kRouterExamples);
+    app.add_option("nodes", router_.nodes, "The HTTP port of each node, with its region")
+        ->type_name("REGION=HOST:PORT")
+        ->required();
+    app.add_option("--listen", router_.listen, "Where clients connect (default 127.0.0.1:8009)")
+        ->type_name("HOST:PORT");
+    add_flag(app, "--insecure", router_.insecure,
+             "Allow an address that other machines can reach, although the router has no TLS");
+    add_whole(app, "--connections", router_.connections, {1, base::limits::kStreamsPerListenerMax})
+        ->description("The most client connections (default 1000)");
+    add_parsed(app, {.name = "--networks", .type = "LIST"}, router_.networks, parse_networks)
+        ->description("The regions of clients that name none, by address: '10.1.0.0/16 us-east'");
+    actions[&app] = [this](const Output& output) { return run_router(router_, output); };
 }
 
 void ServerVerbs::add_dev(CLI::App& program, Actions& actions) {

@@ -5,6 +5,7 @@
 #include "cli/options.h"
 #include "cli/server/cert.h"
 #include "cli/server/init.h"
+#include "cli/server/router.h"
 #include "cli/server/server.h"
 
 namespace distkv::cli {
@@ -15,11 +16,13 @@ public:
 
 private:
     void add_server(CLI::App& program, Actions& actions);
+    void add_router(CLI::App& program, Actions& actions);
     void add_dev(CLI::App& program, Actions& actions);
     void add_init(CLI::App& program, Actions& actions);
     void add_cert(CLI::App& program, Actions& actions);
 
     Server server_;
+    Router router_;
     Dev dev_;
     Init init_;
     Cert cert_;

@@ -1,5 +1,6 @@
 #include "admin/http_call.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "wire/http/http_response.h"
@@ -107,7 +108,9 @@ bool HttpCallResult::is_problem(http::Problem kind) const {
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                        time::Budget budget) {
     base::Bytes request = encode(question);
-    auto stream = co_await world::with_deadline(world.scheduler(), budget.deadline(),
+    const time::MonoTime now = world.mono_now();
+    const time::MonoTime connected_by = now + std::min(question.connects_within, budget.left(now));
+    auto stream = co_await world::with_deadline(world.scheduler(), connected_by,
                                                 world.streams().connect(question.endpoint));
     if (!stream) {
         co_return base::fail(stream.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,

@@ -26,6 +26,7 @@ struct HttpQuestion {
     bool is_json = false;
     std::vector<HttpText> fields = {};  // Additional header fields.
     std::string host = {};              // The server's name; if empty, the endpoint.
+    time::Duration connects_within = time::Duration::max();  // If less than the budget.
 };
 
 struct HttpCallResult {

@@ -11,6 +11,8 @@
 #include "http/server.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_writer.h"
+#include "world/deadline.h"
+#include "world/scope.h"
 
 namespace distkv::node {
 
@@ -20,27 +22,90 @@ using http::Problem;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
 using world::Task;
+using namespace std::chrono_literals;
 
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
 
-// Sorts the nodes by their distance from the client, nearest first.
-std::vector<ProxiedNode> in_order(const std::vector<ProxiedNode>& nodes,
-                                  const std::optional<geo::Coordinates>& here) {
-    if (!here) {
-        return nodes;
+// A machine that is gone does not refuse a connection. This allows for one lost packet.
+constexpr time::Duration kConnectsWithin = 2s;
+constexpr time::Duration kHealthWithin = 2s;
+constexpr time::Duration kWatchEvery = 500ms;
+// Longer than the resolver's own timeouts, or else abandoned lookups would pile up in its queue.
+constexpr time::Duration kResolvesWithin = 10min;
+
+// Each proxy adds this field to a request. That ends a loop, as when a proxy is its own node.
+constexpr wire::HttpField kVia{"Via", "1.1 distkv"};
+constexpr std::ptrdiff_t kHopsMax = 3;
+
+// Returns the nodes that are ready before the others, and each kind nearest first.
+std::vector<const WatchedNode*> in_order(const std::vector<WatchedNode>& nodes,
+                                         const std::optional<geo::Coordinates>& here) {
+    std::multimap<std::pair<bool, double>, const WatchedNode*> ranked;
+    for (const WatchedNode& node : nodes) {
+        ranked.emplace(std::pair(!node.is_ready, here ? geo::geodesic_metres(*here, node.at) : 0),
+                       &node);
     }
-    std::multimap<double, ProxiedNode> by_metres;
-    for (const ProxiedNode& node : nodes) {
-        by_metres.emplace(geo::geodesic_metres(*here, node.at), node);
-    }
-    std::vector<ProxiedNode> ordered;
-    for (const auto& [metres, node] : by_metres) {
+    std::vector<const WatchedNode*> ordered;
+    for (const auto& [rank, node] : ranked) {
         ordered.push_back(node);
     }
     return ordered;
+}
+
+// The region of a node needs no well-known name.
+Result<geo::Coordinates> place_of(const std::vector<WatchedNode>& nodes, std::string_view region) {
+    const auto node = std::ranges::find(nodes, geo::spelled(region), &WatchedNode::region);
+    return node != nodes.end() ? Result<geo::Coordinates>(node->at) : geo::locate(region);
+}
+
+// Lookups wait for each other, and that of a stopped container may take many seconds. So only this
+// task resolves the name. A node that is ready keeps its address while its name fails.
+Task<void> follow_name(world::World& world, WatchedNode& node) {
+    for (;; co_await world.sleep_for(kWatchEvery)) {
+        const auto stream =
+            co_await world::with_deadline(world.scheduler(), world.mono_now() + kResolvesWithin,
+                                          world.streams().connect(node.endpoint));
+        if (stream) {
+            node.address = (*stream)->peer();
+        } else if (!node.is_ready) {
+            node.address.clear();
+        }
+    }
+}
+
+Task<Result<admin::HttpCallResult>> call_node(world::World& world, const WatchedNode& node,
+                                              admin::HttpQuestion question, time::Duration within) {
+    if (node.address.empty()) {
+        co_return base::fail(Errc::kRetry, node.endpoint + " cannot be reached");
+    }
+    question.endpoint = node.address;
+    question.connects_within = kConnectsWithin;
+    auto said = co_await admin::http_call(world, std::move(question),
+                                          time::Budget::starting(world.mono_now(), within));
+    if (!said && said.error().code != Errc::kRetry) {
+        said.error().code = Errc::kUnknown;  // Half an answer says nothing about the outcome.
+    }
+    co_return said;
+}
+
+Task<void> follow_health(world::World& world, WatchedNode& node) {
+    for (;;) {
+        co_await world.sleep_for(kWatchEvery);
+        const auto said =
+            co_await call_node(world, node, {.endpoint = {}, .target = "/health"}, kHealthWithin);
+        const bool is_ready = said && said->status == 200;
+        if (is_ready && !node.is_ready) {
+            world.log().info("node_ready", {{"region", node.region}, {"at", node.address}});
+        } else if (!is_ready && node.is_ready) {
+            world.log().warn(
+                "node_not_ready",
+                {{"region", node.region}, {"why", said ? said->problem() : said.error().detail}});
+        }
+        node.is_ready = is_ready;
+    }
 }
 
 // Whether a header field is forwarded. Framing fields hold for one connection, and are set again
@@ -56,11 +121,11 @@ bool travels(base::ByteView field) {
 // One client's connection. A request is held until all of it has come.
 class ProxySession final : public service::Session {
 public:
-    ProxySession(world::World& world, const std::vector<ProxiedNode>& nodes,
+    ProxySession(world::World& world, const std::vector<WatchedNode>& nodes,
                  const std::function<bool()>& is_ready, std::string_view region_by_address,
                  world::Stream& stream)
         : world_(world), nodes_(nodes), is_ready_(is_ready), stream_(stream) {
-        if (const auto place = geo::locate(region_by_address)) {
+        if (const auto place = place_of(nodes, region_by_address)) {
             place_by_address_ = *place;
         }
     }
@@ -112,9 +177,15 @@ private:
                 http::http_problem(Problem::kNotReady, "the cluster is still forming"),
                 request.manner);
         }
+        if (std::ranges::count(request.fields, kVia.value, &wire::HttpField::value) >= kHopsMax) {
+            co_return co_await refuse(
+                http::http_problem(Problem::kWrongNode,
+                                   "routers pass this request in a loop; give them only nodes"),
+                request.manner);
+        }
         std::optional<geo::Coordinates> here = place_by_address_;
         if (const auto said = wire::find_field(request.fields, "X-Region")) {
-            const auto place = geo::locate(*said);
+            const auto place = place_of(nodes_, *said);
             if (!place) {
                 co_return co_await refuse(
                     http::http_problem(Problem::kMalformed, "X-Region: " + place.error().detail),
@@ -124,8 +195,8 @@ private:
         }
         const bool writes = request.method != "GET" && request.method != "HEAD";
         Result<admin::HttpCallResult> said = base::fail(Errc::kRetry, "there are no nodes");
-        for (const ProxiedNode& node : in_order(nodes_, here)) {
-            said = co_await ask(node, request);
+        for (const WatchedNode* node : in_order(nodes_, here)) {
+            said = co_await ask(*node, request);
             if (said ? said->status != kWrongNodeStatus
                      : said.error().code != Errc::kRetry && writes) {
                 break;  // It may have happened, so no other node may repeat it.
@@ -148,9 +219,9 @@ private:
         co_return co_await send(std::move(out));
     }
 
-    Task<Result<admin::HttpCallResult>> ask(const ProxiedNode& node, const HttpRequest& request) {
+    Task<Result<admin::HttpCallResult>> ask(const WatchedNode& node, const HttpRequest& request) {
         admin::HttpQuestion question{
-            .endpoint = node.endpoint,
+            .endpoint = {},
             // For HEAD, only the length of the body is passed on.
             .method = std::string(request.method == "HEAD" ? "GET" : request.method),
             .target = std::string(request.target),
@@ -161,10 +232,9 @@ private:
             }
         }
         question.fields.push_back({"X-Region", node.region});
+        question.fields.push_back({std::string(kVia.name), std::string(kVia.value)});
         question.host = wire::find_field(request.fields, "Host").value_or("");
-        co_return co_await admin::http_call(
-            world_, std::move(question),
-            time::Budget::starting(world_.mono_now(), time::kDefaultTimeout));
+        return call_node(world_, node, std::move(question), time::kDefaultTimeout);
     }
 
     Task<bool> refuse(const http::HttpReply& reply, const wire::HttpManner& manner) {
@@ -180,7 +250,7 @@ private:
     }
 
     world::World& world_;
-    const std::vector<ProxiedNode>& nodes_;
+    const std::vector<WatchedNode>& nodes_;
     const std::function<bool()>& is_ready_;
     world::Stream& stream_;
     std::optional<geo::Coordinates> place_by_address_;
@@ -192,9 +262,9 @@ private:
 }  // namespace
 
 RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
-                         std::vector<ProxiedNode> nodes, ClientNetworks networks,
+                         const std::vector<ProxiedNode>& nodes, ClientNetworks networks,
                          std::function<bool()> is_ready)
-    : nodes_(std::move(nodes)),
+    : world_(world),
       networks_(std::move(networks)),
       is_ready_(std::move(is_ready)),
       server_(world, std::move(options),
@@ -206,6 +276,20 @@ RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
                        return std::make_unique<ProxySession>(
                            world, nodes_, is_ready_, region_of_client(networks_, stream.peer()),
                            stream);
-                   }}) {}
+                   }}) {
+    for (const ProxiedNode& node : nodes) {
+        nodes_.push_back({node, node.endpoint});
+    }
+}
+
+Task<void> RegionProxy::watch() {
+    world::Scope watching(world_.scheduler());
+    for (WatchedNode& node : nodes_) {
+        node.address.clear();
+        watching.spawn("follow_name", follow_name(world_, node));
+        watching.spawn("follow_health", follow_health(world_, node));
+    }
+    co_await watching.join();
+}
 
 }  // namespace distkv::node

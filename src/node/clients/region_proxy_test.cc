@@ -21,7 +21,10 @@ struct Behind {
     std::string region;
     ProxiedNode node;
     bool answers = true;  // If false, it hangs up after the request.
-    int asked = 0;
+    bool hangs = false;   // It takes requests, and does nothing more.
+    bool is_ready = true;
+    std::size_t answer_bytes_max = SIZE_MAX;  // It dies after so many.
+    int asked = 0;                            // Health checks do not count.
 };
 
 ProxiedNode at(const char* region, int port) {
@@ -29,7 +32,7 @@ ProxiedNode at(const char* region, int port) {
         .region = region, .at = *geo::locate(region), .endpoint = "node-1:" + std::to_string(port)};
 }
 
-Task<void> serve_one(Behind& behind, std::unique_ptr<world::Stream> stream) {
+Task<void> serve_one(world::World& world, Behind& behind, std::unique_ptr<world::Stream> stream) {
     wire::HttpRequestDecoder decoder;
     wire::HttpRequest request;
     using Found = wire::HttpRequestDecoder::Found;
@@ -43,6 +46,19 @@ Task<void> serve_one(Behind& behind, std::unique_ptr<world::Stream> stream) {
         }
         decoder.feed(*bytes);
     }
+    if (behind.hangs) {
+        co_await world.sleep_for(1min);
+        co_return;
+    }
+    if (request.target == "/health") {
+        base::Bytes out;
+        wire::append_http_answer(out, {.status = behind.is_ready ? 200 : 503});
+        static_cast<void>(co_await stream->write(std::move(out)));
+        static_cast<void>(co_await stream->read(1));
+        co_return;
+    }
+    EXPECT_EQ(wire::find_field(request.fields, "Host"), "shop.example:80");
+    EXPECT_EQ(wire::find_field(request.fields, "Authorization"), "Bearer abc");
     EXPECT_EQ(wire::find_field(request.fields, "X-Region"), behind.region) << "whoever it is for";
     ++behind.asked;
     if (!behind.answers) {
@@ -54,7 +70,7 @@ Task<void> serve_one(Behind& behind, std::unique_ptr<world::Stream> stream) {
                                   wire::find_field(request.fields, "If-Match").value_or("")};
     base::Bytes out;
     wire::append_http_answer(out, {.status = 201, .fields = {&version, 1}, .body = body});
-    static_cast<void>(co_await stream->write(std::move(out)));
+    static_cast<void>(co_await stream->write(out.substr(0, behind.answer_bytes_max)));
     static_cast<void>(co_await stream->finish());
     static_cast<void>(co_await stream->read(1));
 }
@@ -64,7 +80,7 @@ Task<void> serve(world::World& world, Behind& behind) {
     EXPECT_TRUE(listener.has_value());
     world::Scope served(world.scheduler());
     while (auto stream = co_await (*listener)->accept()) {
-        served.spawn("one", serve_one(behind, *std::move(stream)));
+        served.spawn("one", serve_one(world, behind, *std::move(stream)));
     }
 }
 
@@ -76,6 +92,8 @@ public:
         admin::HttpQuestion question{
             .endpoint = kProxy, .method = std::move(method), .target = "/a", .body = "x"};
         question.fields.push_back({"If-Match", "\"7\""});
+        question.fields.push_back({"Authorization", "Bearer abc"});
+        question.host = "shop.example:80";
         if (!region.empty()) {
             question.fields.push_back({"X-Region", std::move(region)});
         }
@@ -87,7 +105,9 @@ public:
         if (said->status == 201) {
             EXPECT_EQ(said->fields.front().value, "\"7\"") << "fields travel both ways";
         }
-        co_return said->status == 201 ? said->body : said->problem();
+        co_return said->status == 201                      ? said->body
+        : said->is_problem(http::Problem::kUnknownOutcome) ? "unknown: " + said->problem()
+                                                           : said->problem();
     }
 
 private:
@@ -116,6 +136,53 @@ TEST(RegionProxy, TheNearestThatLivesServes) {
         const int asked = us.asked;
         EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).contains("closed the connection"));
         EXPECT_EQ(us.asked, asked) << "what may have happened is not done again";
+
+        asia.answers = true;
+        asia.answer_bytes_max = 20;
+        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).starts_with("unknown: "));
+        EXPECT_EQ(us.asked, asked) << "nor after half an answer";
+        co_await proxy.stop();
+    });
+    EXPECT_TRUE(ended);
+}
+
+TEST(RegionProxy, WatchedNodesThatAreNotReadyAreAskedLast) {
+    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+        Behind us{.region = "us-east", .node = at("us-east", 8010)};
+        Behind own{.region = "mine", .node = {"mine", {50, 8}, "node-1:8011"}};
+        RegionProxy proxy(world, {.endpoint = kProxy}, {us.node, own.node}, {});
+        world::Scope scope(world.scheduler());
+        scope.spawn("watch", proxy.watch());
+        EXPECT_TRUE((co_await proxy.start()).has_value());
+        TestClient client(world);
+        EXPECT_TRUE((co_await client.ask("PUT")).contains("cannot be reached"));
+
+        scope.spawn("us", serve(world, us));
+        scope.spawn("own", serve(world, own));
+        co_await world.sleep_for(3s);
+        EXPECT_EQ(co_await client.ask("PUT"), "us-east: PUT /a x");
+        EXPECT_EQ(co_await client.ask("PUT", "MINE"), "mine: PUT /a x");
+
+        us.hangs = true;
+        co_await world.sleep_for(3s);
+        EXPECT_EQ(co_await client.ask("PUT", "us-east"), "mine: PUT /a x");
+        us.hangs = us.is_ready = false;
+        co_await world.sleep_for(3s);
+        EXPECT_EQ(co_await client.ask("PUT", "us-east"), "mine: PUT /a x");
+        own.is_ready = false;
+        co_await world.sleep_for(3s);
+        EXPECT_EQ(co_await client.ask("PUT", "us-east"), "us-east: PUT /a x") << "none is better";
+        co_await proxy.stop();
+    });
+    EXPECT_TRUE(ended);
+}
+
+TEST(RegionProxy, EndsALoop) {
+    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+        RegionProxy proxy(world, {.endpoint = kProxy}, {at("us-east", 8009)}, {});
+        EXPECT_TRUE((co_await proxy.start()).has_value());
+        TestClient client(world);
+        EXPECT_TRUE((co_await client.ask("PUT")).contains("in a loop"));
         co_await proxy.stop();
     });
     EXPECT_TRUE(ended);

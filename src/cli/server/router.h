@@ -1,0 +1,26 @@
+// `distkv router`: one HTTP port in front of nodes of several regions, as a process of its own.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/output.h"
+#include "node/clients/region_proxy.h"
+
+namespace distkv::cli {
+
+struct Router {
+    std::vector<std::string> nodes;  // "REGION=HOST:PORT", or "REGION@LAT,LON=HOST:PORT".
+    std::string listen = "127.0.0.1:8009";
+    bool insecure = false;
+    std::uint64_t connections = 1000;
+    node::ClientNetworks networks;
+};
+// Runs until it is asked to stop.
+Exit run_router(const Router& options, const Output& output);
+
+// Fails if the port cannot be opened.
+world::Task<base::Result<void>> route_until_stopped(world::World& world, node::RegionProxy& proxy);
+
+}  // namespace distkv::cli
