@@ -13,7 +13,12 @@ namespace {
 [[maybe_unused]] const bool kAsked = [] {
     constexpr long kKeptForMs = 2000;
     mi_option_set_enabled_default(mi_option_large_os_pages, true);
+#if MI_MALLOC_VERSION >= 210
+    mi_option_set_default(mi_option_purge_delay, kKeptForMs);
+    mi_option_set_default(mi_option_arena_purge_mult, 1);  // The default is ten times.
+#else
     mi_option_set_default(mi_option_decommit_delay, kKeptForMs);
+#endif
     return true;
 }();
 
