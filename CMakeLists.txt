@@ -6,6 +6,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
     "GCC ${CMAKE_CXX_COMPILER_VERSION} destroys coroutine temporaries twice "
     "(docs/decisions/0001-toolchain.md). Build with clang 19: ./dev build")
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+  message(FATAL_ERROR "clang ${CMAKE_CXX_COMPILER_VERSION} is too old. Install clang 19 or later, "
+    "and run ./dev clean")
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -32,6 +36,9 @@ endif()
 find_package(Threads REQUIRED)
 find_package(GTest REQUIRED)
 find_package(OpenSSL REQUIRED)
+if(POLICY CMP0167)
+  cmake_policy(SET CMP0167 NEW)  # From CMake 3.30 on, Boost describes itself.
+endif()
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 list(APPEND CMAKE_MODULE_PATH /usr/share/cmake/geographiclib)  # Debian ships a find module
 find_package(GeographicLib REQUIRED)

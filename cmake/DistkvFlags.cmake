@@ -16,7 +16,12 @@ target_compile_options(distkv_flags INTERFACE
   "SHELL:-Xclang -fno-pch-timestamp"
   # Keep the build machine's paths out of binaries: a failed CHECK says src/consensus/raft/log.cc.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
-target_link_options(distkv_flags INTERFACE -fuse-ld=lld-19)
+# A later compiler has warnings that we have not seen. They must not stop a user's build.
+if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^19\\.")
+  target_compile_options(distkv_flags INTERFACE -Wno-error)
+endif()
+find_program(DISTKV_LLD NAMES ld.lld-19 ld.lld REQUIRED)
+target_link_options(distkv_flags INTERFACE --ld-path=${DISTKV_LLD})
 
 add_library(distkv_allocator OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
 target_link_libraries(distkv_allocator PUBLIC distkv_flags -Wl,--no-as-needed mimalloc)

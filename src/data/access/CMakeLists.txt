@@ -1,2 +1,2 @@
-find_library(SODIUM_STATIC libsodium.a REQUIRED)
+find_library(SODIUM_STATIC NAMES libsodium.a sodium REQUIRED)
 distkv_module(access LIBS ${SODIUM_STATIC} PUBLIC passwords.h rights.h tokens.h users.h)
