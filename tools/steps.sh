@@ -59,6 +59,8 @@ DEEP_STEPS=(
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
+    "compose       | fetch | docs/operate/compose.md, with podman              | release"
+    "other_system  | cores | ./dev names its needs on another system, builds   | release"
     "fixtures      | cores | every house rule refuses its fixture              |"
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
@@ -199,11 +201,28 @@ step_packages() {
     tools/package/package.sh
     lintian --fail-on error,warning build/package/*.deb
     echo "1 0 2" >"$COUNTS"  # The others are skipped where no container can be started.
-    if [[ $EUID -eq 0 ]] && unshare --mount --pid --fork true 2>/dev/null; then
+    if can_mount; then
         timeout 900 tests/system/install.sh bookworm "Debian 12"
         timeout 900 tests/system/install.sh trixie "Other distributions"
         echo "3 0 0" >"$COUNTS"
     fi
+}
+
+# skip WHAT: the step cannot run here.
+skip() {
+    echo "skipped: it needs $1" >"$NOTE"
+    echo "0 0 1" >"$COUNTS"
+}
+can_mount() { [[ $EUID -eq 0 ]] && unshare --mount --net --pid --fork true 2>/dev/null; }
+
+step_compose() {
+    command -v micromamba >/dev/null || { skip "micromamba, which fetches Docker Compose" && return; }
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 3600 tests/system/compose.sh
+}
+step_other_system() {
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 1800 tests/system/other_system.sh
 }
 
 step_upgrade() { timeout 180 tests/system/upgrade.py; }
