@@ -134,7 +134,7 @@ TEST(RegionProxy, TheNearestThatLivesServes) {
         asia.answers = false;
         EXPECT_EQ(co_await client.ask("GET", "asia-pac"), "us-east: GET /a x");
         const int asked = us.asked;
-        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).contains("closed the connection"));
+        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).starts_with("unknown: "));
         EXPECT_EQ(us.asked, asked) << "what may have happened is not done again";
 
         asia.answers = true;
