@@ -43,7 +43,7 @@ services:
     environment:
       <<: *settings
       DISTKV_NODE_REGION: eu-west
-      DISTKV_CLUSTER_JOIN: us-east:8009,asia-pac:8009
+      DISTKV_CLUSTER_JOIN: us-east:8009
       DISTKV_ADVERTISE_PEER: eu-west:7400
       DISTKV_ADVERTISE_HTTP: eu-west:8009
       DISTKV_ADVERTISE_RESP: 127.0.0.1:${EU_WEST_PORT}
@@ -55,7 +55,7 @@ services:
     environment:
       <<: *settings
       DISTKV_NODE_REGION: asia-pac
-      DISTKV_CLUSTER_JOIN: us-east:8009,eu-west:8009
+      DISTKV_CLUSTER_JOIN: eu-west:8009  # So the regions always join in the same order.
       DISTKV_ADVERTISE_PEER: asia-pac:7400
       DISTKV_ADVERTISE_HTTP: asia-pac:8009
       DISTKV_ADVERTISE_RESP: 127.0.0.1:${ASIA_PAC_PORT}
