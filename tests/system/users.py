@@ -31,7 +31,7 @@ def basic(pair):
 
 def main(stack):
     folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    (home,), (near,), (far,) = start_regions(stack, folder, 1)
+    home, near, far = start_regions(stack, folder, 1)
     admin = client(home)
     admin.execute_command("ACL", "SETUSER", "app", "on", ">app-secret", "~app:*", "&*", "+@all", "-@admin")
     admin.execute_command("ACL", "SETUSER", "gone", "on", ">gone-secret", "+@all")
