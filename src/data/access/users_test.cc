@@ -80,7 +80,9 @@ TEST(Users, PasswordsAreHashedHoweverTheyAreGiven) {
 
 // A change of the parameters would lock every user out.
 TEST(Users, GoldenHash) {
-    EXPECT_EQ(hash_password(digest_of_password("secret"), "salt"), "GOLDENHASH");
+    EXPECT_EQ(hash_password(digest_of_password("secret"), "salt"),
+              "argon2id:63479ad69a090b258277ec8fba6f9941:"
+              "16ee5d33ef3f1506bfff9f4df4aac12758f62453a3b3457b125ac97f5e96b979");
 }
 
 TEST(Users, ASettingThatCannotBeReadAllowsNothing) {

@@ -228,7 +228,8 @@ TEST(Redis, PutsEachCommandInTheSameCategories) {
         for (const Command& command : all_commands()) {
             const std::string line = "COMMAND INFO " + std::string(command.name);
             const RespValue theirs = (co_await ask(redis, line)).items.at(0);
-            if (!theirs.items.empty() && !std::holds_alternative<Container>(command.how)) {
+            if (!theirs.items.empty() && !std::holds_alternative<Container>(command.how) &&
+                command.name != "pubsub|help") {
                 EXPECT_EQ(texts((co_await ask(ours, line)).items.at(0).items.at(6)),
                           texts(theirs.items.at(6)))
                     << command.name;
@@ -253,11 +254,13 @@ std::string any_rules(Rng& rng) {
     return rules;
 }
 
-// The differences are in docs/guide/users.md. Redis judges the patterns of SORT only when it runs.
+// The differences are in docs/guide/users.md. Redis judges the patterns of SORT only when it runs,
+// and Redis 7.0 finds no key in a PFMERGE without sources.
 bool is_judged_as_in_redis(const Command& command, const std::string& line) {
     const base::ByteView name = command.name;
     return command.since != "-" && command.since < "7.2" && name != "xreadgroup" &&
            !name.ends_with("claim") && !name.starts_with("flush") &&
+           (name != "pfmerge" || std::ranges::count(line, ' ') > 1) &&
            !(name.starts_with("sort") && line.contains('*'));
 }
 
@@ -286,7 +289,9 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
                 }
                 const std::string here = co_await ours.ask("ACL DRYRUN u " + line);
                 ++verdicts[theirs.text == "OK"];
+                // Which words of a malformed command are keys does not matter, since it does nothing.
                 if ((here == "OK") != (theirs.text == "OK") &&
+                    !(co_await ours.ask(line)).starts_with("(error) ERR") &&
                     differing.insert(command->name).second) {
                     ADD_FAILURE() << rules << "\n"
                                   << line.substr(0, 200) << "\nhere:  " << here

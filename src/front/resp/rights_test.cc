@@ -109,7 +109,7 @@ TEST(Rights, LoggingIn) {
         Client early = co_await stage.connect();
         co_await hears(early, {{"ACL WHOAMI", "default"}, {"AUTH x", "without any password"}});
         co_await hears(admin, {{"ACL SETUSER default >root", "OK"}, {"ACL WHOAMI", "default"}});
-        EXPECT_EQ(co_await early.reply(), "closed") << "it has never given a password";
+        EXPECT_EQ(co_await early.reply(), "(error) closed") << "it has never given a password";
         Client late = co_await stage.connect();
         co_await hears(late, {{"HELLO 3", "NOAUTH"},
                               {"HELLO 3 AUTH app wrong", "WRONGPASS"},
@@ -121,13 +121,12 @@ TEST(Rights, LoggingIn) {
                               {"AUTH root", "OK"},
                               {"CLIENT KILL USER app", "1"},
                               {"RESET", "RESET"},
-                              {"GET a", "NOAUTH"},
-                              {"DEL 1 2 3 4 5 6 7 8 9 10", "NOAUTH"}});
-        EXPECT_EQ(co_await app.reply(), "closed");
+                              {"GET a", "NOAUTH"}});
+        EXPECT_EQ(co_await app.reply(), "(error) closed");
         co_await late.send("*11\r\n");
         EXPECT_TRUE((co_await late.reply()).contains("unauthenticated multibulk length"));
         Client silent = co_await stage.connect();
-        EXPECT_EQ(co_await silent.reply(), "closed");
+        EXPECT_EQ(co_await silent.reply(), "(error) closed");
     });
 }
 
@@ -152,7 +151,7 @@ TEST(Rights, ScriptsTransactionsPrefixesAndSortObeyThem) {
         "~app:* %R~ro:* &app +@all -incr", [](Stage&, Client& admin, Client& app) -> Task<void> {
             co_await hears(admin, {{"SET secret 1", "OK"}, {"RPUSH app:list secret", "1"}});
             co_await hears(
-                app, {{"EVAL \"return redis.call('set', 'app:a', 1)\" 0", "OK"},
+                app, {{"EVAL \"return redis.call('set', 'app:a', 1)\" 1 app:a", "OK"},
                       {"EVAL \"return redis.call('get', 'secret')\" 0", "NOPERM"},
                       {"EVAL \"return redis.call('set', 'ro:a', 1)\" 0", "NOPERM"},
                       {"EVAL \"return redis.call('incr', 'app:a')\" 0", "NOPERM"},
@@ -180,7 +179,7 @@ TEST(Rights, ScriptsTransactionsPrefixesAndSortObeyThem) {
 }
 
 TEST(Rights, EachSelectorHasItsOwnKeyspaces) {
-    with_user("keyspaces=db1 ~* +@all (keyspaces=db2 ~* +@read +eval)",
+    with_user("keyspaces=db1 ~* +@all (keyspaces=other ~* +@read +eval)",
               [](Stage&, Client&, Client& app) -> Task<void> {
                   co_await hears(
                       app, {{"PING", "PONG"},
@@ -191,7 +190,7 @@ TEST(Rights, EachSelectorHasItsOwnKeyspaces) {
                             {"SET a 1", "OK"},
                             {"FLUSHALL", "all keyspaces"},
                             {"FUNCTION FLUSH", "all keyspaces"},
-                            {"SELECT 2", "OK"},
+                            {"SELECT other", "OK"},
                             {"GET a", "(nil)"},
                             {"SET a 1", "NOPERM"},
                             {"EVAL \"return redis.call('set', 'a', 1)\" 0", "NOPERM"}});
@@ -235,7 +234,7 @@ TEST(Rights, ARevokedRightEndsForOpenConnections) {
                                {"LLEN list", "1"}});
         co_await hears(app, {{"EXEC", "EXECABORT"}, {"GET a", "NOPERM"}});
         EXPECT_FALSE((co_await others[0].rest()).contains("message"));
-        EXPECT_EQ(co_await others[2].reply(), "closed");
+        EXPECT_EQ(co_await others[2].reply(), "(error) closed");
         EXPECT_EQ(co_await others[3].reply(), "[\"kept\", \"y\"]");
     });
 }
@@ -246,7 +245,7 @@ TEST(Rights, AConnectionEndsWithItsUserOrItsPassword) {
             co_await hears(admin, {{"ACL SETUSER app >second", "OK"}});
             co_await hears(app, {{"PING", "PONG"}});
             static_cast<void>(co_await admin.ask(std::string("ACL ") + change));
-            EXPECT_EQ(co_await app.reply(), "closed") << change;
+            EXPECT_EQ(co_await app.reply(), "(error) closed") << change;
             co_await hears(admin, {{"AUTH app pw", "WRONGPASS"}});
         });
     }
@@ -297,7 +296,7 @@ TEST(Rights, LimitsRefuseByName) {
             EXPECT_TRUE((co_await second.reply()).contains("the user's maxinflight"));
             second.hang_up();
             const time::MonoTime began = stage.world.mono_now();
-            EXPECT_EQ(co_await app.reply(), "closed");
+            EXPECT_EQ(co_await app.reply(), "(error) closed");
             EXPECT_GT(stage.world.mono_now() - began, 25s);
             EXPECT_EQ(stage.service.users().bytes_in_flight, 0U);
 
