@@ -150,12 +150,11 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
     };
     Place of_host(*this, host);
     co_await of_host.wait_for_turn();
-    if (hashing_ >= kHashingMax) {
+    Place at_thread(*this, "");  // Only counts: the thread has its own queue.
+    if (at_thread.line().length > kHashingMax) {
         ++users_.overloads;
         co_return base::fail(Errc::kRetry, "overloaded: too many clients are logging in");
     }
-    const std::unique_ptr<std::size_t, void (*)(std::size_t*)> counted(
-        &++hashing_, [](std::size_t* count) { --*count; });
     std::string proof = co_await compute(world_, std::move(hash));
     account = users_.find(given.user);
     if (proof.empty() || account == nullptr || !account->accepts(proof)) {

@@ -62,8 +62,7 @@ private:
     Cluster& cluster_;
     Users& users_;
     AuditLog& audit_;
-    std::map<std::string, Line> lines_;  // By host, and by host and user.
-    std::size_t hashing_ = 0;            // Passwords that wait for the thread.
+    std::map<std::string, Line> lines_;  // By host; by host and user; and "" for all.
 };
 
 }  // namespace distkv::service
