@@ -72,7 +72,7 @@ def main(stack):
 
     audit = [json.loads(line) for line in (folder / "data1" / "audit.log").read_text().splitlines()]
     expect("the audit log has the acts", any(entry["object"] == "default >***" for entry in audit))
-    files = [node.log for node in (home, near, far)] + [*folder.glob("data?/audit.log"), *folder.glob("data?/users")]
+    files = [*folder.glob("*.log"), *folder.glob("data?/audit.log"), *folder.glob("data?/users")]
     expect("no file has a password", not any(b"-secret" in file.read_bytes() for file in files))
     pathlib.Path(os.environ.get("COUNTS", "/dev/null")).write_text("1 0 0\n")
 

@@ -107,7 +107,8 @@ def main():
             print(f"{name.upper()}: {instructions:,.0f} instructions and {allocations:.1f} "
                   f"allocations; {REQUESTS:,} requests, {took:.0f} s")
         for name in "set", "get":
-            print(f"{name.upper()} as a user with rules: {counts['acl-' + name] / counts[name]:.3f} (target 1.03)")
+            ratio = counts["acl-" + name] / counts[name]
+            print(f"{name.upper()} as a user with rules: {ratio:.3f} (target 1.03)")
     finally:
         node.kill()
 

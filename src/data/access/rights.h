@@ -1,6 +1,6 @@
 // What a user may do, in the rules of Redis's ACL, and two more kinds:
 //
-//     +get  -config|set  +@read  allcommands  nocommands      commands; the last rule that fits wins
+//     +get  -config|set  +@read  allcommands  nocommands      commands; the last one that fits wins
 //     ~app:*  %R~log:*  %W~in:*  allkeys  resetkeys           keys
 //     &news.*  allchannels  resetchannels                     channels
 //     keyspaces=shop,cache-*  allkeyspaces                    where all that holds; else everywhere

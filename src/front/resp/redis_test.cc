@@ -289,7 +289,7 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
                 }
                 const std::string here = co_await ours.ask("ACL DRYRUN u " + line);
                 ++verdicts[theirs.text == "OK"];
-                // Which words of a malformed command are keys does not matter, since it does nothing.
+                // It does not matter which words of a malformed command are keys.
                 if ((here == "OK") != (theirs.text == "OK") &&
                     !(co_await ours.ask(line)).starts_with("(error) ERR") &&
                     differing.insert(command->name).second) {

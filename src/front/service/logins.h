@@ -1,7 +1,7 @@
 // Lets clients in: by password, by certificate, by bearer token, or with nothing.
 //
 // Guessing is slow. One host tries one password of a user at a time, and after a wrong one waits
-// kPause for the next. One host has one password hashed at a time, so it cannot keep others waiting.
+// kPause for the next. One host has one password hashed at a time, so it keeps no other waiting.
 //
 // Errors:
 //     kNotFound   the credentials are wrong or missing
