@@ -31,7 +31,7 @@ STEPS=(
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
     "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
     "torture       | waits | real nodes are killed, clients are judged         | release"
-    "defaults      | waits | the defaults survive a region; the README works   | release"
+    "defaults      | waits | the defaults survive the loss of a region         | release"
     "lost_writes   | waits | requests that wait through a loss are told        | release"
     "failover      | waits | docs/operate/failover.md, to the letter           | release"
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
@@ -39,6 +39,7 @@ STEPS=(
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
+    "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
@@ -297,6 +298,18 @@ step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
 step_redis() {
     timeout 300 tests/system/try_page.sh docs/guide/redis.md
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_readme() {
+    local folder said
+    folder=$(mktemp -d)
+    timeout 150 build/distkv dev --ready-file "$folder/ready" >"$folder/log" 2>&1 &
+    until [[ -e $folder/ready ]]; do kill -0 $! && sleep 0.05 || die "the planet did not start"; done
+    said=$(awk '/^```/ {inside = $0 == "```sh"; next} inside' README.md | bash -ex | tee /dev/stderr) || said=
+    kill $! && wait $!
+    rm -r "$folder"
+    [[ $(grep -cx hello <<<"$said") -eq 2 ]] && grep -qx 11 <<<"$said" || die "the first minute went wrong"
     echo "1 0 0" >"$COUNTS"
 }
 

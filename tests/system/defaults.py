@@ -2,7 +2,7 @@
 """Shows that the defaults survive the death of a region. Exit code 1 on failure.
 
     tests/system/defaults.py servers    three servers that set only their region
-    tests/system/defaults.py dev        the README's lines, at once after `distkv dev` says 200 at /health
+    tests/system/defaults.py dev        a write and a failover, at once after `distkv dev` says 200 at /health
 """
 import contextlib
 import json

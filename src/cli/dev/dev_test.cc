@@ -196,7 +196,8 @@ std::string heard_from(const std::string& address, const std::string& endpoint,
 void expect_networks(const std::string& proxy, const std::string& resp) {
     const auto read = [&](const std::string& address, const std::string& field) {
         const std::string heard = heard_from(
-            address, proxy, "GET /read/a?level=eventual HTTP/1.1\r\nHost: a\r\n" + field + "\r\n");
+            address, proxy,
+            "GET /read/a?level=eventual HTTP/1.1\r\nHost: localhost\r\n" + field + "\r\n");
         const std::size_t region = heard.find("\"region\":");
         return region == std::string::npos ? heard : heard.substr(region + 9, 9);
     };
