@@ -86,7 +86,7 @@ std::string with_checksum(const std::string& lines) {
 }
 
 TEST(IdentityText, OfAnotherFormatIsRefusedByName) {
-    for (const std::string format : {"2", "4"}) {
+    for (const std::string format : {"3", "5"}) {
         const auto found =
             decode_identity(with_checksum("DistKV data directory, format " + format + "\nnew 1\n"));
         ASSERT_FALSE(found);
