@@ -122,6 +122,16 @@ TEST(Rights, ANodeJoinsALockedClusterOnlyWithAToken) {
     });
 }
 
+TEST(Rights, AStrangersChunksEndAtTheLimitOfTheRoute) {
+    beside_a_locked_node([](World& world) -> Task<void> {
+        const auto stream = (co_await world.streams().connect(node::test::kHttp)).value();
+        EXPECT_TRUE(
+            co_await stream->write("POST /v1/cluster/join HTTP/1.1\r\nHost: "
+                                   "a\r\nTransfer-Encoding: chunked\r\n\r\nf00000\r\n"));
+        EXPECT_TRUE((co_await stream->read(1000)).value().starts_with("HTTP/1.1 413"));
+    });
+}
+
 TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
     beside_a_locked_node([](World& world) -> Task<void> {
         co_await set_user(world, "shop on >pw +admin|keyspace +@read +@write ~a* keyspaces=shop*");

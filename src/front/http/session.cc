@@ -137,6 +137,7 @@ Task<bool> HttpSession::take_in(const HttpRequest& head) {
         co_return false;
     }
     awaits_body_ = true;
+    decoder_.set_body_bytes_max(route_->body_bytes_max);  // Chunks announce no length.
     if (!head.waits) {
         co_return true;
     }
@@ -149,14 +150,12 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     ++service_.http_counters().commands;
     std::optional<HttpReply> reply;
     awaits_body_ = false;
+    decoder_.set_body_bytes_max(wire::HttpLimits().body_bytes_max);
     // A head is judged before its body comes, and again if its user has changed meanwhile.
     const service::Login& login = caller_.login();
     if (!request.framing.has_body() ||
         (login && (!login.is_valid() || login.rights_version() != rights_version_))) {
         reply = co_await judge(request);
-    }
-    if (!reply && request.body.size() > route_->body_bytes_max) {
-        reply = too_long(*route_);  // A chunked body, whose size was not announced.
     }
     if (!reply) {
         stopwatch_.count(route_->measured);
