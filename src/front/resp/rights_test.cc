@@ -262,6 +262,21 @@ TEST(Rights, ChangesAtTheSameTimeAllHold) {
     });
 }
 
+// The directory changes behind the node's back, as it does while a node is cut off.
+TEST(Rights, ARevokedManagerChangesNoUserThroughANodeThatLags) {
+    for (const char* const now : {"off", "on\n+@all", "on\nnopass\n+ping"}) {
+        for (const char* const line : {"ACL SETUSER back on >b +@all", "ACL DELUSER other"}) {
+            with_user("+@all", [&](Stage& stage, Client& admin, Client& app) -> Task<void> {
+                co_await hears(admin, {{"ACL SETUSER other", "OK"}});
+                std::vector<model::SettingChange> revoke{{"access:user:app", now}};
+                EXPECT_TRUE(co_await stage.cluster.change_settings(revoke, stage.service.budget()));
+                co_await hears(app, {{line, "NOPERM"}});
+                co_await speak(admin, {{"ACL USERS", R"(["app", "default", "other"])"}});
+            });
+        }
+    }
+}
+
 TEST(Rights, SomebodyCanAlwaysManageUsers) {
     talk([](Stage&, Client& admin) -> Task<void> {
         co_await hears(admin, {{"ACL SETUSER default off", "no user would be left"},

@@ -60,6 +60,13 @@ void Login::swap(Login& other) noexcept {
     std::swap(held_, other.held_);
 }
 
+Result<void> Login::check_same(std::uint64_t rights_version) const {
+    return is_valid() && rights_version == account_->rights_version
+               ? Result<void>()
+               : base::fail(Errc::kInvalid,
+                            "NOPERM the user has changed meanwhile; nothing happened");
+}
+
 bool Login::renew() {
     if (!is_valid() && !user().passwords.empty()) {
         proof_ = user().passwords.back();
@@ -166,22 +173,34 @@ bool Users::has_manager_but(std::span<const std::string> names) const {
     });
 }
 
-Task<Result<void>> Users::catch_up(time::Budget budget) {
-    const Result<void> current = co_await cluster_.change_settings({}, budget);
+// Returns a change that does nothing, but fails unless the user is as this node knows it.
+SettingChange Users::unchanged(ByteView name) const {
+    SettingChange change{.name = setting_of_user(name), .only = SettingChange::Only::kIfUnchanged};
+    change.before = known_.settings.text_of(change.name);
+    change.text = change.before.empty() ? std::nullopt : std::optional(change.before);
+    return change;
+}
+
+// Catches up with the directory. Returns unchanged() for the caller, if that has kept its rights.
+Task<Result<SettingChange>> Users::confirm(const Login& by, std::uint64_t rights_version,
+                                           time::Budget budget) {
+    if (const Result<void> current = co_await cluster_.change_settings({}, budget); !current) {
+        co_return base::fail(Errc::kRetry, current.error().detail);
+    }
     follow();
-    co_return current ? current : base::fail(Errc::kRetry, current.error().detail);
+    CO_TRY(by.check_same(rights_version));
+    co_return unchanged(by.user().name);
 }
 
 // Two changes of one user at once must not undo each other: that could revive a right.
-Task<Result<void>> Users::set(std::string name, std::vector<std::string> rules,
+Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std::string> rules,
                               time::Budget budget) {
     constexpr int kAttemptsMax = 8;
+    const std::uint64_t rights_version = by.rights_version();
     for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-        CO_TRY(co_await catch_up(budget));
+        SettingChange caller = CO_TRY(co_await confirm(by, rights_version, budget));
         const Account* const old = find(name);
-        SettingChange change{.name = setting_of_user(name),
-                             .only = SettingChange::Only::kIfUnchanged};
-        change.before = known_.settings.text_of(change.name);
+        SettingChange change = unchanged(name);
         auto apply = [user = old != nullptr ? old->user : User{.name = name}, rules,
                       salt = fmt::format("{} {}", world_.rng().next(), world_.rng().next())] {
             return access::with_rules(user, rules, salt);
@@ -191,7 +210,7 @@ Task<Result<void>> Users::set(std::string name, std::vector<std::string> rules,
             co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
         }
         change.text = access::to_setting(user);
-        std::vector<SettingChange> changes{std::move(change)};
+        std::vector<SettingChange> changes{std::move(caller), std::move(change)};
         const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
         if (done || done.error().code != Errc::kNotFound) {
             follow();
@@ -201,18 +220,19 @@ Task<Result<void>> Users::set(std::string name, std::vector<std::string> rules,
     co_return base::fail(Errc::kRetry, "others keep changing this user");
 }
 
-Task<Result<std::size_t>> Users::remove(std::vector<std::string> names, time::Budget budget) {
-    CO_TRY(co_await catch_up(budget));
+Task<Result<std::size_t>> Users::remove(const Login& by, std::vector<std::string> names,
+                                        time::Budget budget) {
+    SettingChange caller = CO_TRY(co_await confirm(by, by.rights_version(), budget));
     if (!has_manager_but(names)) {
         co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
     }
-    std::vector<SettingChange> changes;
+    std::vector<SettingChange> changes{std::move(caller)};
     for (const User* user : all()) {
         if (std::ranges::count(names, user->name) > 0) {
             changes.push_back({.name = setting_of_user(user->name)});
         }
     }
-    const std::size_t count = changes.size();
+    const std::size_t count = changes.size() - 1;
     CO_TRY(co_await cluster_.change_settings(std::move(changes), budget));
     follow();
     co_return count;

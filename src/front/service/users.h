@@ -67,6 +67,8 @@ public:
 
     // False once the user is off or deleted, or has lost the password that was given.
     [[nodiscard]] bool is_valid() const { return account_->accepts(proof_); }
+    // For work that has waited: kInvalid unless it is valid, and has the rights of that version.
+    [[nodiscard]] base::Result<void> check_same(std::uint64_t rights_version) const;
     // For the connection that has changed its own user's passwords. False if the user is off.
     bool renew();
     // The same login for work on behalf of this connection. No limit refuses it.
@@ -112,10 +114,12 @@ public:
 
     // These change the users of the whole cluster; errors are those of cluster.h. On success this
     // node has the change. Neither leaves the cluster without a user who can manage users.
-    world::Task<base::Result<void>> set(std::string name, std::vector<std::string> rules,
-                                        time::Budget budget);
+    // `by` must stay in place. The change holds only if the directory agrees with this node on its
+    // rights: a node that was cut off may know a user who has been deleted.
+    world::Task<base::Result<void>> set(const Login& by, std::string name,
+                                        std::vector<std::string> rules, time::Budget budget);
     // Returns how many there were.
-    world::Task<base::Result<std::size_t>> remove(std::vector<std::string> names,
+    world::Task<base::Result<std::size_t>> remove(const Login& by, std::vector<std::string> names,
                                                   time::Budget budget);
 
     std::function<void()> on_change = [] {};
@@ -124,7 +128,10 @@ public:
     std::uint64_t overloads = 0;  // Refusals by a limit of a user, or by `limits`.
 
 private:
-    world::Task<base::Result<void>> catch_up(time::Budget budget);
+    world::Task<base::Result<model::SettingChange>> confirm(const Login& by,
+                                                            std::uint64_t rights_version,
+                                                            time::Budget budget);
+    [[nodiscard]] model::SettingChange unchanged(base::ByteView name) const;
     [[nodiscard]] bool has_manager_but(std::span<const std::string> names) const;
 
     world::World& world_;

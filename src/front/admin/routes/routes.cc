@@ -5,6 +5,7 @@
 
 #include "admin/routes/handlers.h"
 #include "base/suggestion.h"
+#include "http/caller.h"
 
 namespace distkv::admin {
 
@@ -28,8 +29,14 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
     constexpr time::Duration kTimeout = std::chrono::seconds(8);
     const time::MonoTime now = parts.world.mono_now();
     const auto budget = time::Budget::starting(now, std::min(kTimeout, call.turn.budget.left(now)));
-    // Another node may have changed the directory a moment ago.
+    // Another node may have changed the directory a moment ago, and the caller's rights with it.
+    const service::Login& login = call.turn.caller->login();
+    const std::uint64_t rights_version = login.rights_version();
     CO_TRY(co_await parts.directory.catch_up(budget));
+    parts.service.users().follow();
+    if (!login.check_same(rights_version)) {
+        co_return call.fail(http::Problem::kForbidden, "the user has changed meanwhile");
+    }
     Commands commands = CO_TRY(decide());
     Changed done;
     for (directory::Command& command : commands) {

@@ -71,8 +71,8 @@ Task<Result<void>> set_user(Turn& turn) {
     for (const std::string& rule : rules) {
         act += ' ' + access::redacted(rule);
     }
-    const Result<void> done =
-        co_await turn.service.users().set(name, std::move(rules), turn.service.budget());
+    const Result<void> done = co_await turn.service.users().set(
+        turn.client.login, name, std::move(rules), turn.service.budget());
     // Words that are no rules stay out of the log: one may be a password that lacks its '>'.
     const bool were_rules = done || done.error().code == base::Errc::kUnknown;
     turn.service.audit().note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer,
@@ -81,9 +81,9 @@ Task<Result<void>> set_user(Turn& turn) {
 }
 
 // A client that changes its own user gets the reply, and stays logged in if the user is still on.
-void after_change(Turn& turn) {
+void after_change(Turn& turn, bool is_done) {
     turn.client.changes_users = false;
-    turn.client.closing = !turn.client.login.renew();
+    turn.client.closing = !(is_done ? turn.client.login.renew() : turn.client.login.is_valid());
     if (!turn.client.closing) {
         apply_user_change(turn.service, turn.client);
     }
@@ -117,7 +117,7 @@ Task<void> acl_setuser(Turn& turn) {
     turn.client.changes_users = true;
     const Result<void> done = co_await set_user(turn);
     done ? turn.out.simple("OK") : turn.out.error(error_text(done.error(), true));
-    after_change(turn);
+    after_change(turn, done.has_value());
 }
 
 Task<void> acl_deluser(Turn& turn) {
@@ -127,11 +127,11 @@ Task<void> acl_deluser(Turn& turn) {
         co_return;
     }
     turn.client.changes_users = true;
-    const auto count =
-        co_await turn.service.users().remove(std::move(names), turn.service.budget());
+    const auto count = co_await turn.service.users().remove(turn.client.login, std::move(names),
+                                                            turn.service.budget());
     count ? turn.out.integer(static_cast<std::int64_t>(*count))
           : turn.out.error(error_text(count.error(), true));
-    after_change(turn);
+    after_change(turn, count.has_value());
 }
 
 void acl_getuser(Turn& turn) {
