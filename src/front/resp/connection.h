@@ -118,6 +118,7 @@ struct Connection {
 
     std::optional<Transaction> transaction;
     std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
+    std::size_t watched_bytes = 0;  // Of their names; it counts only while there are some.
 
     Subscriptions subscribed;
     std::optional<Tracked> tracked;

@@ -45,7 +45,10 @@ void judge_again(RespService& service, Connection& client) {
     if (client.transaction) {
         client.transaction->refused = true;
     }
-    if (!keeps_subscriptions(client)) {
+    const ByteView tracking[] = {"client", "tracking", "on"};
+    if (!keeps_subscriptions(client) ||
+        (client.tracked &&
+         client.permit.check(command_table(), *command_table().row_for(tracking), tracking))) {
         client.hang_up();
     }
     const Turn* const blocked = client.blocked_in;

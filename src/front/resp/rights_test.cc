@@ -239,6 +239,26 @@ TEST(Rights, ARevokedRightEndsForOpenConnections) {
     });
 }
 
+TEST(Rights, TrackingEndsWithTheRightToIt) {
+    with_user("~* +@all", [](Stage&, Client& admin, Client& app) -> Task<void> {
+        co_await hears(app, {{"HELLO 3", "proto"}, {"CLIENT TRACKING on BCAST", "OK"}});
+        co_await hears(admin, {{"ACL SETUSER app -client|tracking", "OK"}, {"SET a 1", "OK"}});
+        EXPECT_EQ(co_await app.reply(), "(error) closed");
+    });
+}
+
+TEST(Rights, WatchedKeysFitIntoOneRequest) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        std::string said = "OK";
+        int keys = 0;
+        for (; said == "OK" && keys < 400; ++keys) {
+            said = co_await client.ask("WATCH " + std::to_string(keys) + std::string(60'000, 'k'));
+        }
+        EXPECT_EQ(said, "(error) ERR too many watched keys");
+        co_await hears(client, {{"UNWATCH", "OK"}, {"WATCH " + std::string(60'000, 'k'), "OK"}});
+    });
+}
+
 TEST(Rights, AConnectionEndsWithItsUserOrItsPassword) {
     for (const char* const change : {"DELUSER app", "SETUSER app off", "SETUSER app >new <pw"}) {
         with_user("+@all", [change](Stage&, Client& admin, Client& app) -> Task<void> {
@@ -332,7 +352,9 @@ TEST(Rights, TheLogsSayWhoDidWhatAndHoldNoPassword) {
         };
         co_await hears(admin, {{"CONFIG SET slowlog-log-slower-than 0", "OK"},
                                {"ACL SETUSER b on >hunter2", "OK"},
-                               {"ACL SETUSER b hunter2", "Syntax error"}});
+                               {"ACL SETUSER b hunter2", "Syntax error"},
+                               {"CONFIG SET requirepass hunter2", "Unknown option"},
+                               {"WITH strong AUTH b hunter2", "ERR"}});
         co_await hears(app, {{"GET a", "NOPERM"},
                              {"GET b", "NOPERM"},
                              {"AUTH hunter2 b", "WRONGPASS"},
@@ -341,6 +363,7 @@ TEST(Rights, TheLogsSayWhoDidWhatAndHoldNoPassword) {
                   "act default config|set in default: slowlog-log-slower-than 0\n"
                   "act default acl|setuser b on >***\n"
                   "act default acl|setuser b (failed)\n"
+                  "act default config|set in default: requirepass\n"
                   "refusal app command get\n"
                   "refusal  auth password\n"
                   "login b password \n");

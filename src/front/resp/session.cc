@@ -151,6 +151,9 @@ void RespSession::note_act(const Turn& turn) {
         if (arguments.size() < service::AuditLog::kObjectBytesMax) {
             arguments.append(" ").append(word.substr(0, 128));
         }
+        if (may_precede_secret(word)) {
+            break;
+        }
     }
     service_.audit().note({service::AuditEntry::kAct, client_.login.user().name, client_.peer,
                            std::string(turn.command.name), std::move(arguments)});

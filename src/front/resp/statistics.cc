@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "resp/command_table.h"
+#include "resp/words.h"
 
 namespace distkv::resp {
 
@@ -18,6 +19,11 @@ std::string more(std::size_t count, const char* what) {
 }
 
 }  // namespace
+
+bool may_precede_secret(base::ByteView word) {
+    constexpr base::ByteView kWords[] = {"AUTH", "SETUSER", "REQUIREPASS", "MASTERAUTH"};
+    return std::ranges::any_of(kWords, [word](base::ByteView each) { return says(word, each); });
+}
 
 void SlowLog::trim() {
     entries.resize(std::min(entries.size(), static_cast<std::size_t>(entries_max)));
@@ -81,8 +87,11 @@ std::vector<std::string> CommandWatch::words_for_log() const {
          std::span(words_).first(std::min(word_count_, kWordsMax))) {
         words.push_back(beginning +
                         (bytes > kWordBytesMax ? more(bytes - kWordBytesMax, "bytes") : ""));
+        if (may_precede_secret(beginning)) {
+            break;
+        }
     }
-    if (word_count_ > kWordsMax) {
+    if (word_count_ > kWordsMax && words.size() == kWordsMax) {
         words.back() = more(word_count_ - kWordsMax + 1, "arguments");
     }
     if (batch_.size() > 1) {

@@ -16,6 +16,10 @@ namespace distkv::resp {
 struct Command;
 struct Connection;
 
+// Whether a password may follow this word, even in a command that is refused: "requirepass", or an
+// AUTH behind WITH. Logs leave out the rest.
+bool may_precede_secret(base::ByteView word);
+
 struct SlowLog {
     static constexpr std::int64_t kEntriesMax = 10'000;  // Each takes 5 KiB at most.
 

@@ -197,7 +197,11 @@ Task<void> watch(Turn& turn) {
         co_return;
     }
     const auto keys = turn.words.subspan(1);
-    if (turn.client.watched.size() + keys.size() > kCommandElementsMax) {
+    // EXEC takes them all along in one request.
+    const std::size_t bytes =
+        (turn.client.watched.empty() ? 0 : turn.client.watched_bytes) + bytes_of(keys);
+    if (turn.client.watched.size() + keys.size() > kCommandElementsMax ||
+        bytes > kRequestBytesMax) {
         turn.out.error("ERR too many watched keys");
         co_return;
     }
@@ -222,6 +226,7 @@ Task<void> watch(Turn& turn) {
     turn.client.seen = std::max(turn.client.seen, reply->at);
     // An empty partition answers as of stamp 0, which would mean "at any time".
     const time::Hlc as_of = std::max(reply->at, time::Hlc{1});
+    turn.client.watched_bytes = bytes;
     for (std::size_t i = 0; i < keys.size(); ++i) {
         const model::Version& version = reply->answers[i].version;
         // A key that is watched already keeps its earlier version.
