@@ -40,7 +40,7 @@ std::string quoted(std::string_view text) {
 
 struct Shown {
     std::string operator()(const OtherValue&) const { return "that kind of value"; }
-    std::string operator()(const std::string& text) const { return quoted(text); }
+    std::string operator()(const std::string& text) const { return node::quoted(text); }
     std::string operator()(std::int64_t number) const { return std::to_string(number); }
     std::string operator()(bool flag) const { return flag ? "true" : "false"; }
     std::string operator()(const std::vector<std::string>& list) const {
@@ -48,7 +48,7 @@ struct Shown {
         for (const std::string& each : list) {
             all += (all.empty() ? "" : ", ") + each;
         }
-        return "[" + quoted(all) + "]";
+        return "[" + node::quoted(all) + "]";
     }
 };
 
@@ -92,7 +92,7 @@ bool is_of_kubernetes(const std::string& variable, const std::string& value) {
 }
 
 std::string unknown(const std::string& name, const std::vector<std::string>& known) {
-    const std::string what = "unknown setting " + quoted(name) + "; ";
+    const std::string what = "unknown setting " + node::quoted(name) + "; ";
     // The name may be right, but in the wrong table.
     const std::string last = name.substr(name.rfind('.') + 1);
     const auto same = std::ranges::find_if(known, [&last](const std::string& each) {

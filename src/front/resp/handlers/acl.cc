@@ -63,7 +63,7 @@ Task<Result<void>> set_user(Turn& turn) {
         if (!is_known_to_rules(command)) {
             co_return refuse(fmt::format(
                 "ERR Error in ACL SETUSER modifier {}: Unknown command or category name in ACL{}",
-                quoted(command),
+                commands::quoted(command),
                 command.starts_with("select|") ? "; use keyspaces=default,db1" : ""));
         }
     }
