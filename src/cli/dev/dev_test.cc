@@ -130,7 +130,7 @@ time::Hlc written(const std::string& endpoint) {
 // Tests each `on_lag` choice with a session that is five seconds ahead, so the far region lags.
 void expect_lag(const std::string& far, base::ClusterId cluster, const std::string& data) {
     // Only the cluster's key can make such a token. In the file it follows its name and its length.
-    const std::string users = base::file_text(data + "/us-east-1/users");
+    const std::string users = base::file_text(data + "/data/us-east-1/users");
     const std::size_t at = users.find(access::kKeySetting) + access::kKeySetting.size() + 1;
     const model::SharedSettings settings{
         .texts = {{std::string(access::kKeySetting), users.substr(at, 64)}}};

@@ -29,8 +29,8 @@ TEST(ShellCommands, AskForACertificateOnlyWhereItChangesNothing) {
               "with bounded 1s onlag fail CERTIFICATE get k");
     for (const char* line :
          {"blpop k 0", "xread block 0 streams k $", "ping", "multi", "watch k", "scan 0",
-          "publish a b", "asof 1s get k", "with certificate get k",
-          "with strong certificate get k", "with strong", "with bounded", "with", "unknown k"}) {
+          "publish a b", "asof 1s get k", "with certificate get k", "with strong certificate get k",
+          "with strong", "with bounded", "with", "unknown k"}) {
         EXPECT_EQ(certified(line), "") << line;
     }
 }

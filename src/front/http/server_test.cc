@@ -101,6 +101,8 @@ TEST(HttpServer, AnswersWhatOthersAdd) {
             "POST /v1/cluster/bob HTTP/1.1\r\nHost: h\r\n"
             "Transfer-Encoding: chunked\r\n\r\n6\r\nhello!\r\n0\r\n\r\n");
         EXPECT_EQ(co_await client.status(), 413);
+        EXPECT_EQ(co_await client.rest(), "");
+        client = HttpClient((co_await world.streams().connect("node-1:8009")).value());
         EXPECT_TRUE((co_await client.ask("POST /v1/cluster/bob", "", "hello!")).starts_with("413"));
         EXPECT_EQ(co_await client.rest(), "");
         co_await server.stop();

@@ -201,6 +201,7 @@ async function changes() {
   await call('undrainNode', {node: 3});
   await call('resolveOrphans');
   await call('addRegion');
+  await call('inviteNode');
   for (const name of NEVER_SUCCEED) {
     await call(name, name === 'removeNode' ? {node: 1} : {body: Buffer.from('{}')}, 400);
   }

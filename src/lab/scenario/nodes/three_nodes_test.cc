@@ -3,6 +3,8 @@
 #include "scenario/nodes/three_nodes_test.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <iostream>
 
 #include <gtest/gtest.h>
 
@@ -75,7 +77,11 @@ ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions region
       branches_(branches),
       planet_(planet_of(seed, length, regions_, servers_), [this](World& world) {
           return world.node().value <= servers_ ? serve(world) : use(world);
-      }) {}
+      }) {
+    if (std::getenv("DISTKV_DIARY") != nullptr) {  // Prints the logs of the nodes.
+        planet_.stage().diary = [](std::string_view line) { std::cout << line << '\n'; };
+    }
+}
 
 void ThreeNodes::run() {
     planet_.run();
@@ -147,7 +153,7 @@ Task<void> ThreeNodes::serve(World& world) {
     }
     const auto ended = co_await node::run(
         world, std::move(options), [this](node::Running& running) { return accompany(running); });
-    EXPECT_TRUE(ended.has_value());
+    EXPECT_TRUE(ended.has_value()) << ended.error().detail;
     co_await world.sleep_for(24h);
 }
 
