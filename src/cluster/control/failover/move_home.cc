@@ -134,22 +134,18 @@ Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t t
     std::vector branches(directory.followers_of(group).begin(),
                          directory.followers_of(group).end());
     sort_as_standbys(directory, group, branches);
-    // A standby that cannot write could not take over, so the others are preferred.
-    std::vector<GroupId> stuck;
-    const auto is_stuck = [&](GroupId one) { return !probes_.can_write(*directory.find(one)); };
-    std::ranges::copy_if(branches, std::back_inserter(stuck), is_stuck);
-    std::erase_if(branches, is_stuck);
-    branches.insert(branches.end(), stuck.begin(), stuck.end());
     directory::SetStandbys next{
         .group = group, .epoch = now->epoch, .version = now->standbys_version};
     std::vector<Candidate> followers;
     for (const GroupId branch : branches) {
+        // A branch with a full disk seems to keep up until the next write, which it would block.
+        const directory::Branch& its = *directory.find(branch);
         Candidate& one = followers.emplace_back(
             Candidate{.group = branch,
                       .progress = place_of_(branch).value_or(partition::Progress{}),
                       .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
                       .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
-                      .is_paused = cannot_stand_by(directory, *directory.find(branch))});
+                      .is_paused = cannot_stand_by(directory, its) || !probes_.can_write(its)});
         if (one.is_wanted && !one.is_confirmed &&
             (one.progress.taken >= led_group.standbys_index ||
              MUTANT(control_confirms_too_early))) {
@@ -198,8 +194,10 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
     const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
     if (!moved) {
         led_groups_[group].move_again = world_.mono_now() + kMoveAgainAfter;
+        co_return moved;
     }
-    co_return moved;
+    // The new home writes only once its standby follows it, so do not wait for the next round.
+    co_return led(group, term) == nullptr ? moved : co_await configure(group);
 }
 
 // If the target does not catch up in time, the group hands over to itself, and stays the home.

@@ -18,7 +18,7 @@ struct Candidate {
     partition::Progress progress;
     bool is_wanted = false;  // As in directory::Standbys.
     bool is_confirmed = false;
-    bool is_paused = false;  // Also if it is not yet wholly in its region.
+    bool is_paused = false;  // Also if it cannot write, or is not yet wholly in its region.
 };
 
 // `followers` must be sorted by sort_as_standbys(). The result is ascending.
