@@ -283,6 +283,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ReactorStorage storage{world, clock, bulletin, {world, std::move(engine), options.tier_bytes}};
     bulletin.addresses.learn(options.contacts);
     options.host.ends_with_world = false;
+    options.host.urgent_group = control::kDirectoryGroup;
     CO_TRY(co_await storage.open(options));
     ControlPlane plane(bulletin, storage);
     ReactorServices services(storage, plane, options);

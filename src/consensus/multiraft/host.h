@@ -37,6 +37,9 @@ struct HostOptions {
     wal::LogOptions log;
     std::string snapshots = "snapshots";  // The directory for snapshot files.
 
+    // The followers of this group hear of each commit at once, not with the next heartbeat.
+    GroupId urgent_group;
+
     // A leader puts its group to sleep after this much idle time.
     time::Duration sleep_after = 2s;
 

@@ -277,7 +277,7 @@ void Replicas::add(Found found) {
     raft::Options options = host_.options.raft;
     options.id = found.identity.replica;
     options.timeouts = time::suggest_timeouts({});
-    options.tells_commit_late = true;
+    options.tells_commit_late = found.id != host_.options.urgent_group;
     // Keep the cache small: there are many groups, and the shared log has a cache of its own.
     options.cache_bytes_max = std::min(options.cache_bytes_max, std::size_t{256} << 10);
     const raft::HardState state = found.start.hard_state;
