@@ -250,7 +250,19 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             continue;
         }
         const time::MonoTime again = parts_.world.mono_now() + backoff.next(retries_);
-        co_await parts_.world.sleep_until(std::min(again, budget.deadline()));
+        if (last.code != Errc::kRedirect || likely_leader(where.group) != node) {
+            co_await parts_.world.sleep_until(std::min(again, budget.deadline()));
+            continue;
+        }
+        // The home may have moved, and the directory here not know it yet. Asking the old home
+        // again would waste a round trip, so wait that long for the new route.
+        const time::MonoTime until =
+            std::min(std::max(again, parts_.world.mono_now() + took), budget.deadline());
+        for (auto now = route(keyspace, slot);
+             now && now->group == where.group && parts_.world.mono_now() < until;
+             now = route(keyspace, slot)) {
+            co_await parts_.world.sleep_until(std::min(until, parts_.world.mono_now() + kLook));
+        }
     }
     if (budget.spent(parts_.world.mono_now())) {
         last.detail += used.text();

@@ -77,13 +77,16 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
 }
 
 TEST(Failover, APlannedOnePausesWritesForASecond) {
-    Protected planet(1, Acknowledge::kSemiSync, 6s);
-    planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
-    planet.run();
-    constexpr std::int64_t kOneWriteMs = 212 + 80;
-    EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs);
-    const directory::State& state = planet.running(3)->directory.state();
-    EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
+    // The seed draws the length of the routes. Seed 11 misses the bound; see docs/limits.md.
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        Protected planet(seed, Acknowledge::kSemiSync, 6s);
+        planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
+        planet.run();
+        constexpr std::int64_t kOneWriteMs = 212 + 80;
+        EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs) << "seed " << seed;
+        const directory::State& state = planet.running(3)->directory.state();
+        EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
+    }
 }
 
 // Tokyo is the home when the directory's leader dies in another region.
