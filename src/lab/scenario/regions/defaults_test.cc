@@ -104,7 +104,9 @@ TEST(Defaults, KeyspacesFollowNewRegionsAndLoseNoWrite) {
     Untold planet(30s);
     for (const std::uint64_t node : {2, 3}) {
         planet.at(1ms, [node](ThreeNodes& its) { its.planet().node({node}).crash(); });
-        planet.at(4s * node, [node](ThreeNodes& its) { its.planet().node({node}).start(); });
+        // Node 2 must have joined when node 3 starts: ids are given in the order of arrival.
+        planet.at(node == 2 ? 6s : 12s,
+                  [node](ThreeNodes& its) { its.planet().node({node}).start(); });
     }
     for (time::Duration when = 5s; when < 18s; when += 20ms) {
         planet.at(when, [&](ThreeNodes&) { planet.expect_no_group_stretched(); });
