@@ -5,7 +5,7 @@ Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another 
 16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
 counts. Then they get keys in the same way. What an idle node does is subtracted. FOLDER gets
 callgrind.set and callgrind.get, for `callgrind_annotate`. Needs valgrind (Debian's package), and
-two minutes of an idle machine.
+two minutes of an idle machine. Run it with PYTHONPATH=tests/system.
 """
 import functools
 import pathlib

@@ -189,6 +189,21 @@ Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
     co_return CO_TRY(co_await std::move(serving));
 }
 
+// Waits until `again`. After a redirect that names no other leader, the home may have left the
+// group `former` before the directory here knows it. Asking there again would waste a round trip,
+// so the caller allows that long. The wait ends as soon as the route changes.
+Task<void> await_retry(world::World& world, time::MonoTime again, std::optional<GroupId> former,
+                       auto route) {
+    if (!former) {
+        co_await world.sleep_until(again);
+        co_return;
+    }
+    for (auto now = route(); now && now->group == former && world.mono_now() < again;
+         now = route()) {
+        co_await world.sleep_until(std::min(again, world.mono_now() + kLook));
+    }
+}
+
 }  // namespace
 
 Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
@@ -249,20 +264,11 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             co_await parts_.world.sleep_for(n > 0 && nearby ? kLook : time::Duration::zero());
             continue;
         }
-        const time::MonoTime again = parts_.world.mono_now() + backoff.next(retries_);
-        if (last.code != Errc::kRedirect || likely_leader(where.group) != node) {
-            co_await parts_.world.sleep_until(std::min(again, budget.deadline()));
-            continue;
-        }
-        // The home may have moved, and the directory here not know it yet. Asking the old home
-        // again would waste a round trip, so wait that long for the new route.
-        const time::MonoTime until =
-            std::min(std::max(again, parts_.world.mono_now() + took), budget.deadline());
-        for (auto now = route(keyspace, slot);
-             now && now->group == where.group && parts_.world.mono_now() < until;
-             now = route(keyspace, slot)) {
-            co_await parts_.world.sleep_until(std::min(until, parts_.world.mono_now() + kLook));
-        }
+        const bool moved = last.code == Errc::kRedirect && likely_leader(where.group) == node;
+        const auto pause = std::max(backoff.next(retries_), moved ? took : time::Duration{});
+        const time::MonoTime again = std::min(parts_.world.mono_now() + pause, budget.deadline());
+        co_await await_retry(parts_.world, again, moved ? std::optional(where.group) : std::nullopt,
+                             [&] { return route(keyspace, slot); });
     }
     if (budget.spent(parts_.world.mono_now())) {
         last.detail += used.text();
