@@ -63,15 +63,26 @@ def http(port, path, body=None, headers=None):
         return 0, str(error)
 
 
+CLAIMS = []  # A named socket for each port that this process has taken; other tests see the name.
+
+
 def free_ports(count):
-    """Ports that nobody listens on now."""
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
+    """Ports that stay free. They lie below those that the kernel gives to outgoing connections."""
+    ports = []
+    for port in range(29_000, 32_000):
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f"\0distkv-test-port-{port}")
+            with socket.socket() as probe:
+                probe.bind(("0.0.0.0", port))
+        except OSError:
+            claim.close()
+            continue
+        CLAIMS.append(claim)
+        ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise OSError(f"fewer than {count} of the ports 29000 to 31999 are free")
 
 
 def enter_network(name):
