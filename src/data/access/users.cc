@@ -179,7 +179,7 @@ std::vector<std::string> commands_named(std::span<const std::string> rules) {
 }
 
 std::string redacted(ByteView rule) {
-    // A selector takes no password, but somebody may have put one there.
+    // A selector takes no password, but an admin may have typed one there.
     for (std::size_t i = 0; i < rule.size(); ++i) {
         if ((i == 0 || rule[i - 1] == ' ' || rule[i - 1] == '(') &&
             is_about_password(rule.substr(i))) {

@@ -33,7 +33,7 @@ void log_in(RespService& service, Connection& client, service::Login login);
 // Logs a stranger in if it needs no password. kInvalid has the text for the client.
 base::Result<void> recognise(RespService& service, Connection& client);
 
-// Makes the client whoever it is without AUTH, which may be a stranger.
+// Resets the client to its identity before any AUTH; that may be a stranger.
 void start_afresh(RespService& service, Connection& client);
 
 // Call this when the client has changed its keyspace.

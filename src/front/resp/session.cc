@@ -102,7 +102,7 @@ Task<void> RespSession::run() {
     co_await service::send_away(service_.world(), stream_);
 }
 
-// A client may be somebody without AUTH. That must be known before its first request is decoded,
+// A client may have a user without AUTH. The session finds it before it decodes a request,
 // because strangers have lower limits.
 void RespSession::greet() {
     is_greeted_ = true;

@@ -97,7 +97,7 @@ public:
     // It begins with the open default user.
     Users(world::World& world, Cluster& cluster);
 
-    // From now on nobody can log in, until adopt() is called.
+    // The node refuses every login until adopt() is called.
     void forget() { is_known_ = false; }
     [[nodiscard]] bool is_known() const { return is_known_; }
     void adopt(base::ClusterId cluster, const model::SharedSettings& settings);

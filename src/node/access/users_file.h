@@ -10,7 +10,7 @@
 
 namespace distkv::node {
 
-// Without a sound file, nobody can log in until follow_users() finds this node in the directory.
+// Without a sound file, the node refuses logins until follow_users() finds it in the directory.
 world::Task<void> load_users(world::World& world, service::Users& users);
 
 // Applies each change of the directory to the users, and so to their open connections.

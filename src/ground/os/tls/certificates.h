@@ -20,7 +20,7 @@ struct CertificateWish {
     bool is_for_user = false;
 };
 
-// Returns 64 hexadecimal digits that nobody can guess. World::rng() is not good for secrets.
+// Returns 64 unpredictable hexadecimal digits. World::rng() is not good for secrets.
 std::string random_secret();
 
 Credentials make_authority(const CertificateWish& wish);
