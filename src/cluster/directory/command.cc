@@ -23,7 +23,7 @@ constexpr auto kSettingChanges = [](auto& f, auto& changes) {
 void fields(auto& f, Like<Bootstrap> auto& command) {
     f(command.cluster);
     f.bytes(command.name, kNameBytesMax);
-    f(command.created, command.join_secret, command.feature_level);
+    f(command.created, command.feature_level);
     f.bytes(command.region, kNameBytesMax);
     f(command.incarnation.bytes, command.info, command.partitions, command.replication_factor);
     kSettingChanges(f, command.settings);

@@ -20,7 +20,6 @@ struct Bootstrap {
     ClusterId cluster;
     std::string name;
     time::Hlc created;
-    SecretHash join_secret{};
     std::uint64_t feature_level = 0;
     std::string region;
     Incarnation incarnation;

@@ -15,7 +15,6 @@
 // own, with replicas in its region only; one takes the writes, the home, the others follow it.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -78,8 +77,6 @@ inline constexpr std::uint64_t kWeightMax = 10'000;
 
 // ---- The cluster --------------------------------------------------------------------------------
 
-using SecretHash = std::array<std::uint8_t, 32>;
-
 struct Region {
     std::string name;
     // The incarnation of the region as a writer (model/origin.h). A region that has lost its
@@ -95,7 +92,6 @@ struct Cluster {
     std::string name;
     std::uint64_t feature_level = 0;  // The formats that may be written (model/feature_level.h).
     time::Hlc created;
-    SecretHash join_secret{};
     std::map<RegionId, Region> regions;
 
     // The next id of each kind. They only grow.

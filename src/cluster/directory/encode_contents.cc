@@ -24,7 +24,7 @@ void fields(auto& f, Like<Region> auto& region) {
 void fields(auto& f, Like<Cluster> auto& cluster) {
     f(cluster.id);
     f.bytes(cluster.name, kNameBytesMax);
-    f(cluster.feature_level, cluster.created, cluster.join_secret);
+    f(cluster.feature_level, cluster.created);
     f.table(cluster.regions, kRegionsMax, "region");
     f(cluster.next_node, cluster.next_group, cluster.next_replica, cluster.next_keyspace);
     f(cluster.revision);

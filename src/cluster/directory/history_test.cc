@@ -147,7 +147,6 @@ Bootstrap bootstrap_of(std::uint64_t partitions, std::uint64_t replication_facto
     return {.cluster = ClusterId{77},
             .name = "earth",
             .created = at(1),
-            .join_secret = {1, 2, 3},
             .feature_level = 1,
             .region = "home",
             .incarnation = incarnation_of(1),

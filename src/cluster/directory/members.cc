@@ -66,7 +66,6 @@ base::Result<Answer> State::run(const Bootstrap& command) {
     made.name = command.name;
     made.feature_level = command.feature_level;
     made.created = command.created;
-    made.join_secret = command.join_secret;
     made.regions[RegionId{1}] = {.name = command.region};
     const NodeId node = add_member({.incarnation = command.incarnation,
                                     .region = command.region,

@@ -119,14 +119,13 @@ TEST(Recovery, IsReadAsItWasWritten) {
     EXPECT_EQ(decode_survivor_state(encode(survivor)).value(), survivor);
 }
 
-TEST(Recovery, ANodeWithAMajorityRefusesItAndKeepsItsSecret) {
-    test::beside_a_node("secret", [](world::World& world) -> world::Task<void> {
+TEST(Recovery, ANodeWithAMajorityRefusesIt) {
+    test::beside_a_node("majority", [](world::World& world) -> world::Task<void> {
         const auto budget = time::Budget::starting(world.mono_now(), std::chrono::seconds(10));
         admin::HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
         const admin::HttpCallResult told =
             (co_await admin::http_call(world, question, budget)).value();
         const SurvivorState here = decode_survivor_state(told.body).value();
-        EXPECT_EQ(here.directory.cluster.join_secret, directory::SecretHash{});
         question.method = "POST";
         question.body = encode(
             Recovery{here.directory.cluster.id, here.end,

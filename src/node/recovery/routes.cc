@@ -71,11 +71,7 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
 }
 
 Task<Result<HttpReply>> show_survivor_state(Running& running) {
-    SurvivorState survivor = CO_TRY(co_await survivor_state_of(running));
-    survivor.directory.cluster.join_secret = {};
-    if (survivor.taken) {
-        survivor.taken->directory.cluster.join_secret = {};
-    }
+    const SurvivorState survivor = CO_TRY(co_await survivor_state_of(running));
     co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
                         .body = encode(survivor)};
 }
@@ -106,7 +102,6 @@ private:
             co_return base::fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
         }
         const SurvivorState here = CO_TRY(co_await survivor_state_of(running_));
-        recovery.directory.cluster.join_secret = here.directory.cluster.join_secret;
         if (here.taken != recovery) {
             CO_TRY(check_recovery(recovery, here));
             if (std::exchange(saves_, true)) {
