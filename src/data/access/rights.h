@@ -59,8 +59,7 @@ public:
     [[nodiscard]] bool allows_command(base::ByteView name, Categories categories) const;
     [[nodiscard]] bool allows_key(base::ByteView key, KeyUse use) const {
         for (const KeyPattern& each : keys_) {
-            if (each.allows(use) &&
-                (each.is_prefix ? key.starts_with(each.prefix()) : base::matches(each.glob, key))) {
+            if (each.allows(use) && each.matches(key)) {
                 return true;
             }
         }
@@ -91,7 +90,14 @@ private:
         [[nodiscard]] bool allows(KeyUse wanted) const {
             return (std::to_underlying(wanted) & ~std::to_underlying(use)) == 0;
         }
-        [[nodiscard]] base::ByteView prefix() const { return {glob.data(), glob.size() - 1}; }
+        [[nodiscard]] bool matches(base::ByteView key) const {
+            if (!is_prefix) {
+                return base::matches(glob, key);
+            }
+            // The first byte spares most patterns that do not match a call of memcmp.
+            const base::ByteView prefix(glob.data(), glob.size() - 1);
+            return prefix.empty() || (key.starts_with(prefix.front()) && key.starts_with(prefix));
+        }
         bool operator==(const KeyPattern&) const = default;
     };
 
