@@ -12,7 +12,7 @@
 #include "directory/branch.h"
 #include "http/routes/planet.h"
 #include "node/access/audit_file.h"
-#include "node/access/users_file.h"
+#include "node/access/users_copy.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
 #include "node/clients/commands_route.h"
@@ -262,6 +262,8 @@ Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
     if (keeps_users) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
+        actors.spawn("ask_for_users",
+                     ask_for_users(world, running.probes, running.directory.addresses(), users));
         actors.spawn("audit_file", write_audit_file(world, running.service.audit()));
     }
 }
@@ -313,6 +315,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     Front front(running, watch, options);
     world::Scope access(world.scheduler());
     co_await start_access(running, access, options.keeps_users);
+    serve_users(world, storage.switchboard, services.service.users());
     CO_TRY(co_await front.start());
     running.set_connections_max = [&front](std::size_t most) { front.set_connections_max(most); };
     if (options.advertised) {

@@ -21,10 +21,7 @@ void Switchboard::connect(FrameFormat format, Actor actor) {
 
 Task<void> Switchboard::run() {
     for (int n = 1;; ++n) {
-        const Frame frame = co_await world_.network().receive();
-        if (!is_deaf_) {
-            hand_over(frame);
-        }
+        hand_over(co_await world_.network().receive());
         if (n % kFramesAtOnce == 0) {
             co_await world_.yield();
         }
@@ -34,6 +31,9 @@ Task<void> Switchboard::run() {
 void Switchboard::hand_over(const Frame& frame) {
     const std::size_t format =
         frame.payload.empty() ? 0 : static_cast<std::uint8_t>(frame.payload.front());
+    if (is_deaf_ && format != static_cast<std::size_t>(FrameFormat::kUsers)) {
+        return;
+    }
     if (format >= actors_.size() || !actors_[format]) {
         ++refused_;
         world_.mark(Mark::kFrameMalformed);

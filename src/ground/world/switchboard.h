@@ -16,8 +16,9 @@ namespace distkv::world {
 enum class FrameFormat : std::uint8_t {
     kGroups = 1,  // multiraft/frame.h
     kCalls = 2,   // peer/calls.h
+    kUsers = 3,   // node/access/users_copy.h
 };
-inline constexpr std::size_t kFrameFormatsEnd = 3;
+inline constexpr std::size_t kFrameFormatsEnd = 4;
 
 class Switchboard {
 public:
@@ -32,7 +33,8 @@ public:
     // While it runs, it is the reactor's only receiver of frames.
     Task<void> run();
 
-    // While it is deaf, it drops all frames. The other nodes then treat this one as cut off.
+    // While it is deaf, it drops all frames but kUsers. The other nodes then treat this one as cut
+    // off, but a revocation still reaches it.
     void set_deaf(bool is_deaf) { is_deaf_ = is_deaf; }
     [[nodiscard]] bool is_deaf() const { return is_deaf_; }
 

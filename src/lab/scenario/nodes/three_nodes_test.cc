@@ -151,6 +151,7 @@ Task<void> ThreeNodes::serve(World& world) {
     if (region == without_data_) {
         options.enrolment.info.weight = 0;
     }
+    configure(options);
     const auto ended = co_await node::run(
         world, std::move(options), [this](node::Running& running) { return accompany(running); });
     EXPECT_TRUE(ended.has_value()) << ended.error().detail;

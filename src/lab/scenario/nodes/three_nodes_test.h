@@ -51,6 +51,9 @@ public:
     // Tells the keyspace nothing, neither its regions nor async. Call it before run().
     void keep_defaults() { keeps_defaults_ = true; }
 
+    // Changes the options of every node. Set it before run().
+    std::function<void(node::AssemblyOptions&)> configure = [](node::AssemblyOptions&) {};
+
     // Schedules `what` to run after the time `when`.
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {
         planet_.stage().events.schedule_in(when, [this, what = std::move(what)] { what(*this); });

@@ -1,4 +1,4 @@
-// The file `users` in the data directory: this node's copy of the users, and the key for tokens.
+// This node's copy of the users and of the key for tokens. It is kept in the file `users`.
 //
 // After a restart the directory is known only once a majority of it is heard, and it then replays
 // its log. With this file, a node that is cut off still lets its operators in, and no revoked right
@@ -6,7 +6,9 @@
 #pragma once
 
 #include "control/directory_copy.h"
+#include "control/probes/probes.h"
 #include "service/users.h"
+#include "world/switchboard.h"
 
 namespace distkv::node {
 
@@ -20,5 +22,11 @@ world::Task<void> follow_users(base::NodeId node, control::DirectoryCopy& copy,
 // Rewrites the file whenever the users have changed.
 world::Task<void> save_users(world::World& world, control::DirectoryCopy& copy,
                              service::Users& users);
+
+// A node whose disk is full or hangs cannot follow the directory. So it asks the other nodes for
+// newer users twice a second. Call serve_users() before the switchboard runs.
+void serve_users(world::World& world, world::Switchboard& switchboard, service::Users& users);
+world::Task<void> ask_for_users(world::World& world, const control::Probes& probes,
+                                const control::AddressBook& addresses, const service::Users& users);
 
 }  // namespace distkv::node

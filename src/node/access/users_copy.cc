@@ -1,4 +1,4 @@
-#include "node/access/users_file.h"
+#include "node/access/users_copy.h"
 
 #include "base/crc32c.h"
 #include "base/fields.h"
@@ -13,6 +13,7 @@ namespace {
 
 constexpr const char* kUsersFile = "users";
 constexpr time::Duration kSaveUsersAgainAfter = std::chrono::seconds(5);
+constexpr time::Duration kAskForUsersEvery = std::chrono::milliseconds(500);
 
 // The file has the CRC32C of these fields, and then the fields.
 constexpr auto kKnownUsersFields = [](auto& f, auto& known) {
@@ -21,6 +22,22 @@ constexpr auto kKnownUsersFields = [](auto& f, auto& known) {
     f(known.cluster, known.settings.version);
     f.table(known.settings.texts, model::kSharedSettingsMax, "setting", kText, kText);
 };
+
+// A question has the asker's cluster and version, and no texts. Only newer users are an answer.
+struct UsersFrame {
+    bool is_question = false;
+    KnownUsers known;
+};
+constexpr auto kUsersFrameFields = [](auto& f, auto& frame) {
+    f.version(static_cast<std::uint8_t>(world::FrameFormat::kUsers));
+    f(frame.is_question);
+    kKnownUsersFields(f, frame.known);
+};
+
+// The next question makes up for a frame that is lost.
+void send_users(world::World& world, world::Address to, const UsersFrame& frame) {
+    static_cast<void>(world.network().send(to, base::to_bytes(frame, kUsersFrameFields)));
+}
 
 base::Bytes encode_users(const KnownUsers& known) {
     const base::Bytes fields = base::to_bytes(known, kKnownUsersFields);
@@ -85,6 +102,38 @@ Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service
         } else {
             world.log().warn("users_not_saved", {{"why", done.error()}});
             co_await world.sleep_for(kSaveUsersAgainAfter);
+        }
+    }
+}
+
+void serve_users(world::World& world, world::Switchboard& switchboard, service::Users& users) {
+    switchboard.connect(world::FrameFormat::kUsers, [&world, &users](const world::Frame& frame) {
+        const auto theirs = base::from_bytes<UsersFrame>(frame.payload, "users", kUsersFrameFields);
+        const KnownUsers& ours = users.known();
+        if (!theirs || !users.is_known() || theirs->known.cluster != ours.cluster) {
+            return;
+        }
+        const std::uint64_t version = theirs->known.settings.version;
+        if (theirs->is_question && version < ours.settings.version) {
+            send_users(world, frame.from, {.known = ours});
+        } else if (!theirs->is_question && version > ours.settings.version) {
+            users.adopt(ours.cluster, theirs->known.settings);
+        }
+    });
+}
+
+Task<void> ask_for_users(world::World& world, const control::Probes& probes,
+                         const control::AddressBook& addresses, const service::Users& users) {
+    for (;; co_await world.sleep_for(kAskForUsersEvery)) {
+        const control::Conditions own = probes.conditions_of(world.node());
+        if (!own.has(control::Condition::kDiskLow) && !own.has(control::Condition::kDiskHangs)) {
+            continue;
+        }
+        const KnownUsers& ours = users.known();
+        const UsersFrame question{.is_question = true,
+                                  .known = {ours.cluster, {.version = ours.settings.version}}};
+        for (const base::NodeId node : addresses.others()) {
+            send_users(world, world::control_address(node), question);
         }
     }
 }

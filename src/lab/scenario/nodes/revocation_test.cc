@@ -1,0 +1,81 @@
+// A revocation reaches a node whose disk is in trouble, and outlasts a restart.
+#include <gtest/gtest.h>
+
+#include "base/format.h"
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using world::Task;
+
+constexpr std::uint64_t kTroubledNode = 3;
+
+Task<std::string> ask_own_node(world::World& world, std::vector<std::string> words) {
+    RespClient client(world);
+    EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", world.node()), 1s));
+    const auto reply = co_await client.ask(std::move(words), 5s);
+    co_return reply ? reply->text : reply.error().detail;
+}
+
+// The default user loses ECHO at 30 s.
+class Revocation : public ThreeNodes {
+public:
+    Revocation() : ThreeNodes(1, 60s) {
+        configure = [](node::AssemblyOptions& options) { options.keeps_users = true; };
+        expect(29s, kTroubledNode, {"ECHO", "allowed"}, "allowed");
+        expect(30s, 1, {"ACL", "SETUSER", "default", "-echo"}, "OK");
+    }
+
+    void expect_denied(time::Duration when) {
+        expect(when, kTroubledNode, {"ECHO", "allowed"}, "NOPERM");
+    }
+    // Shows that the revocation has not come through the directory.
+    void expect_directory_behind(time::Duration when) {
+        at(when, [this](ThreeNodes&) {
+            EXPECT_LT(running(kTroubledNode)->directory.state().contents().settings.version,
+                      running(1)->directory.state().contents().settings.version);
+        });
+    }
+    sim::Node& troubled() { return planet().node({kTroubledNode}); }
+
+private:
+    void expect(time::Duration when, std::uint64_t node, const std::vector<std::string>& words,
+                const std::string& start) {
+        act(when, node, [=](node::Running& running) -> Task<void> {
+            const std::string said = co_await ask_own_node(running.world, words);
+            EXPECT_TRUE(said.starts_with(start)) << said;
+        });
+    }
+};
+
+TEST(RevokedRight, EndsAtANodeWhoseDiskHangs) {
+    Revocation planet;
+    planet.at(20s, [&](ThreeNodes&) { planet.troubled().disk().hang_for(1h); });
+    planet.expect_directory_behind(31s);
+    planet.expect_denied(32s);
+    planet.play();
+}
+
+TEST(RevokedRight, EndsAtANodeWhoseDiskIsFull) {
+    Revocation planet;
+    planet.at(20s, [&](ThreeNodes&) { planet.troubled().disk().set_full(true); });
+    planet.expect_directory_behind(31s);
+    planet.expect_denied(32s);
+    planet.play();
+}
+
+TEST(RevokedRight, DoesNotReturnAtANodeThatRestartsCutOff) {
+    Revocation planet;
+    planet.at(32s, [&](ThreeNodes&) {
+        planet.cut({1}, {kTroubledNode});
+        planet.cut({2}, {kTroubledNode});
+        planet.troubled().crash();
+        planet.troubled().start();
+    });
+    planet.expect_denied(40s);
+    planet.play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
