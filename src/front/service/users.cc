@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/format.h"
+#include "base/mutant.h"
 
 namespace distkv::service {
 
@@ -210,6 +211,9 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
             co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
         }
         change.text = access::to_setting(user);
+        if (MUTANT(service_overwrites_users)) {
+            change = {.name = change.name, .text = change.text};
+        }
         std::vector<SettingChange> changes{std::move(caller), std::move(change)};
         const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
         if (done || done.error().code != Errc::kNotFound) {

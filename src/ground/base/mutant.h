@@ -129,6 +129,7 @@
     X(resp_tracks_stale_reads, "a tracked read may be older than the changes that were heard")     \
     X(resp_keeps_the_turn, "a blocked client that leaves does not wake the next one")              \
     X(resp_exec_ignores_watch, "EXEC takes effect though a watched key has changed")               \
+    X(service_overwrites_users, "a change of a user undoes another one of the same moment")        \
     X(http_forgets_the_condition, "If-Match is judged once, not when it is written")               \
     X(http_trusts_any_page, "a page of a stranger may write through a browser")                    \
     X(resp_replies_out_of_order, "the reply of what had to be waited for stands too early")        \

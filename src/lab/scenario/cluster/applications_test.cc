@@ -18,9 +18,10 @@ ClusterRun run_of(std::uint64_t seed) {
 
 // Runs seeds until every checker has checked something.
 void expect_all_to_be_checked(const std::function<ClusterRun(std::uint64_t seed)>& run_of_seed) {
-    std::set<std::string> idle{"writes modelled", "scripts modelled",  "MULTIs modelled",
-                               "reads modelled",  "final states read", "jobs checked",
-                               "queues checked",  "messages checked",  "cached keys checked"};
+    std::set<std::string> idle{"writes modelled",    "scripts modelled",  "MULTIs modelled",
+                               "reads modelled",     "final states read", "jobs checked",
+                               "queues checked",     "messages checked",  "cached keys checked",
+                               "revocations checked"};
     for (std::uint64_t seed = 1; !idle.empty(); ++seed) {
         ASSERT_LE(seed, 20U) << testing::PrintToString(idle);
         ClusterReport report = run_cluster(run_of_seed(seed));
@@ -82,6 +83,10 @@ TEST(PlantedBugs, ASweepThatTakesTheLivingIsNoticed) {
 
 TEST(PlantedBugs, AnAnswerGivenToTheNeighbourIsNoticed) {
     expect_found("coordinator_answers_the_neighbour", "commands of one pipeline");
+}
+
+TEST(PlantedBugs, ARevocationThatIsUndoneIsNoticed) {
+    expect_found("service_overwrites_users", "was revoked");
 }
 
 TEST(PlantedBugs, AStaleCacheIsNoticed) {
