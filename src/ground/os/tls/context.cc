@@ -98,6 +98,18 @@ base::Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext:
     return expires;
 }
 
+// A node cannot know whom its clients trust, but no client accepts these.
+base::Result<void> check_for_clients(X509* own, const std::string& file) {
+    const char* const flaw = ::X509_cmp_current_time(::X509_get0_notAfter(own)) < 0 ? "has expired"
+                             : ::X509_cmp_current_time(::X509_get0_notBefore(own)) > 0
+                                 ? "is not valid yet"
+                             : !is_of_node(own) ? "is not valid for servers"
+                                                : nullptr;
+    return flaw == nullptr
+               ? base::Result<void>()
+               : base::fail(base::Errc::kInvalid, "TLS certificate " + file + " " + flaw);
+}
+
 Context context_without_files(TlsContext::With with) {
     Context context(::SSL_CTX_new(::TLS_method()));
     CHECK(context != nullptr, "out of memory");
@@ -195,11 +207,12 @@ std::string user_of(const SSL* session) {
     }
     const X509_NAME* const subject = ::X509_get_subject_name(certificate);
     const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (at < 0 || ::X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) {
+        return "";  // Of two names, the authority may have checked only the other one.
+    }
     unsigned char* text = nullptr;
-    const int size =
-        at < 0 ? 0
-               : ::ASN1_STRING_to_UTF8(
-                     &text, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+    const int size = ::ASN1_STRING_to_UTF8(
+        &text, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
     std::string name(text, text + std::max(size, 0));
     OPENSSL_free(text);
     return name;
@@ -222,8 +235,11 @@ base::Result<void> TlsContext::check_speaks_for(base::NodeId node) const {
 
 base::Result<void> TlsContext::reload(base::NodeId node) {
     Loaded next = TRY(read_files(*state_));
+    X509* const own = ::SSL_CTX_get0_certificate(next.context.get());
     if (state_->with == With::kPeers) {
-        TRY(check_node_names(::SSL_CTX_get0_certificate(next.context.get()), node, "this node's"));
+        TRY(check_node_names(own, node, "this node's"));
+    } else if (own != nullptr) {
+        TRY(check_for_clients(own, state_->options.certificate_file));
     }
     const std::lock_guard lock(state_->mutex);
     state_->loaded = std::move(next);
