@@ -38,7 +38,8 @@ Task<Result<base::Bytes>> ask_survivor(const AdminClient& client, std::string at
                                                                     .target = node::kRecoveryPath,
                                                                     .body = std::move(body)}));
     if (said.status != 200) {
-        co_return base::fail(Errc::kInvalid, at + ": " + said.problem());
+        co_return base::fail(said.status >= 500 ? Errc::kRetry : Errc::kInvalid,
+                             at + ": " + said.problem());
     }
     co_return said.body;
 }
@@ -49,15 +50,23 @@ Task<Result<node::SurvivorState>> survivor_state_at(const AdminClient& client, s
 }
 
 // Asks each node that any answer names: the first node's directory may be old. Says why a node
-// does not count: one with a wrong certificate is alive, and must not be removed by mistake.
+// does not count: one with a wrong certificate is alive, and must not be removed by mistake. One
+// that refuses the caller ends the recovery: the caller's rights may have been revoked.
 Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Output& output) {
     const std::string first = client.at();
     const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(client, first));
     SurvivorStates found{{first, asked}};
     std::set<std::string> tried{first, ""};
+    std::string refusal;
     const auto ask = [&](std::string at, base::NodeId node) -> Task<void> {
         auto survivor = co_await survivor_state_at(client, at);
-        if (!survivor) {
+        if (!survivor && survivor.error().code == Errc::kInvalid &&
+            co_await client.send({.endpoint = at, .target = "/health"})) {
+            refusal = fmt::format(
+                "node {} is alive, and refuses the request: {}. Log in as a user that every "
+                "survivor knows, or stop that node",
+                node, printable(survivor.error().detail));
+        } else if (!survivor) {
             output.err << fmt::format("Node {} counts as lost: {}\n", node,
                                       printable(survivor.error().detail));
         } else if (survivor->node == node) {
@@ -75,6 +84,9 @@ Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Out
             }
         }
         co_await asking.join();
+    }
+    if (!refusal.empty()) {
+        co_return base::fail(Errc::kInvalid, refusal);
     }
     co_return found;
 }
