@@ -107,6 +107,10 @@ def locked(one):
     run(PROGRAM, "cert", "client", "default", "--out", tls)
     user = one.redis("", ssl_certfile=tls / "default.pem", ssl_keyfile=tls / "default.key")
     expect("a certificate names a user", user.get("greeting") == b"hello")
+    run("openssl", "req", "-x509", "-new", "-key", tls / "default.key", "-CA", one.ca, "-CAkey", tls / "ca.key",
+        "-subj", "/CN=default/CN=other", "-addext", "extendedKeyUsage=clientAuth", "-out", tls / "two.pem")
+    user = one.redis("", ssl_certfile=tls / "two.pem", ssl_keyfile=tls / "default.key")
+    expect("one with two names does not", "Authentication required" in fails(user.ping))
     expect("a node's does not", "alert" in fails(one.redis("", ssl_certfile=tls / "node.pem").ping))
 
 
@@ -133,6 +137,7 @@ def joining(one, two, stranger, password):
     def add(node, at):
         said = run(PROGRAM, "cluster", "add", "--region", "local", "--host", "127.0.0.1", "--ca", at.ca,
                    "--at", f"https://127.0.0.1:{at.http}", "--password-file", at.data / "password")
+        expect("a new node verifies clients as the others do", 'verify = "optional"' in said)
         return f'join = ["127.0.0.1:{node.http}"]\n', re.search(r'^token = "(.*)"$', said, re.M)[1]
 
     join, token = add(one, one)
@@ -185,6 +190,11 @@ def own_certificate(one, two, folder, password):
         (certs / f"web.{ending}").unlink()
     one.process.send_signal(signal.SIGHUP)
     one.logs("certificates_not_reloaded")
+    run(PROGRAM, "cert", "client", "web", "--out", certs)
+    one.process.send_signal(signal.SIGHUP)
+    one.logs("is not valid for servers")
+    for ending in ("pem", "key"):
+        (certs / f"web.{ending}").unlink()
     run(*renew, 90)
     one.process.send_signal(signal.SIGHUP)
     one.logs("certificates_reloaded")

@@ -6,11 +6,14 @@ import contextlib
 import json
 import os
 import pathlib
+import subprocess
 import tempfile
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import redis
 
-from real_nodes import expect, http, start_regions, wait
+from real_nodes import PROGRAM, expect, http, start_regions, wait
 
 
 def client(node, user=None, password=None):
@@ -27,6 +30,28 @@ def says(node, user, password, *command):
 
 def basic(pair):
     return {"Authorization": "Basic " + base64.b64encode(pair.encode()).decode()}
+
+
+class KnowsOtherUsers(BaseHTTPRequestHandler):
+    """Stands for a node that is alive, and no longer knows the caller."""
+    def do_GET(self):
+        self.send_error(503 if self.path == "/health" else 401)
+
+
+def cut_off_administrator(stack, folder, far, other):
+    """For all that `far` knows, the others have deleted this administrator."""
+    def cluster(*words):
+        return subprocess.run([PROGRAM, "cluster", *words, "--at", f"127.0.0.1:{far.http}", "--password-file",
+                               folder / "password"], capture_output=True, text=True, check=False)
+
+    (folder / "password").write_text("root-secret")
+    added = cluster("add", "--region", "local", "--host", "127.0.0.1")
+    expect("it makes no join token", not added.stdout and "cannot reach the directory" in added.stderr)
+    server = stack.enter_context(HTTPServer(("127.0.0.1", other.http), KnowsOtherUsers))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    stack.callback(server.shutdown)
+    planned = cluster("recover")
+    expect("a node that refuses the login is not lost", not planned.stdout and "1 is alive" in planned.stderr)
 
 
 def main(stack):
@@ -69,6 +94,7 @@ def main(stack):
     expect("alone after a restart, it lets an operator in", says(far, None, "root-secret", "PING") is True)
     expect("and no stranger", "AuthenticationError" in says(far, None, None, "PING"))
     expect("and no deleted user", "invalid username" in says(far, "gone", "gone-secret", "PING"))
+    cut_off_administrator(stack, folder, far, home)
 
     audit = [json.loads(line) for line in (folder / "data1" / "audit.log").read_text().splitlines()]
     expect("the audit log has the acts", any(entry["object"] == "default >***" for entry in audit))

@@ -236,8 +236,14 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
                      : "the other nodes cannot reach " + machine.host +
                            "; use the address of the new machine");
     }
-    const std::string settings = machine.settings(invited.join, invited.tls) +
-                                 "token = " + wire::Json(invited.token).line() + "\n";
+    std::string settings = machine.settings(invited.join, invited.tls) +
+                           "token = " + wire::Json(invited.token).line() + "\n";
+    if (invited.verify != "off") {
+        settings +=
+            "\n[client_tls]  # Add the ca, certificate and key that the other nodes name.\n"
+            "verify = " +
+            wire::Json(invited.verify).line() + "\n";
+    }
     output.out << (output.json
                        ? wire::Json(wire::Json::Object{{"settings", settings}}).line() + "\n"
                        : settings);

@@ -192,6 +192,7 @@ Result<node::Admission> open_secrets(const Settings& settings, const node::Membe
         }
         admission.needs_certificate =
             !settings.makes_its_certificate() || settings.client_tls_verify == "required";
+        admission.verifies_clients = settings.client_tls_verify;
     }
     return admission;
 }

@@ -21,6 +21,8 @@ struct Admission {
     std::string fingerprint = {};  // For tokens.
     // New nodes need a certificate from their operator before they can ask to join.
     bool needs_certificate = false;
+    std::string verifies_clients =
+        "off";  // The setting client_tls.verify, which they should share.
 };
 
 }  // namespace distkv::node

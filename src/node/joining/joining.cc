@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/api/cluster.h"
+#include "admin/routes/routes.h"
 #include "base/format.h"
 #include "directory/region_names.h"
 #include "node/joining/meeting.h"
@@ -199,17 +200,19 @@ Task<Result<JoinAnswer>> admit(const Gate& gate, const JoinRequest& request, adm
 }
 
 Task<Result<admin::Invitation>> invite(const Gate& gate, admin::InviteNode request,
-                                       admin::Call& /*call*/) {
+                                       admin::Call& call) {
     CO_TRY(check_knows_cluster(gate));
     if (request.seconds == 0 || request.seconds > admin::kTokenSecondsMax) {
         co_return fail(Errc::kInvalid,
                        fmt::format("seconds: must be from 1 to {}", admin::kTokenSecondsMax));
     }
+    static_cast<void>(CO_TRY(co_await admin::confirm_caller(gate.directory, gate.service, call)));
     const JoinToken token{gate.admission.fingerprint,
                           gate.world.wall_now() + std::chrono::seconds(request.seconds)};
     admin::Invitation invitation{.token = token.signed_with(gate.admission.secrets.secret),
                                  .tls = gate.tls.with_clients,
-                                 .needs_certificate = gate.admission.needs_certificate};
+                                 .needs_certificate = gate.admission.needs_certificate,
+                                 .verify = gate.admission.verifies_clients};
     std::vector<std::string>& join = invitation.join;
     for (const auto& [node, member] : gate.directory.state().contents().members) {
         if (!member.is_removed() && !member.info.endpoints.http.empty()) {

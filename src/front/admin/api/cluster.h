@@ -205,11 +205,13 @@ struct Invitation {
     std::vector<std::string> join;
     bool tls = false;
     bool needs_certificate = false;
+    std::string verify;
     Fields fields() {
         return {{"token", token, "For cluster.token."},
                 {"join", join, "For cluster.join."},
                 {"tls", tls, "The ports for clients speak TLS."},
-                {"needs_certificate", needs_certificate, "The new node needs files in [tls]."}};
+                {"needs_certificate", needs_certificate, "The new node needs files in [tls]."},
+                {"verify", verify, "For client_tls.verify."}};
     }
 };
 inline constexpr Operation<InviteNode, Invitation> kInviteNode{

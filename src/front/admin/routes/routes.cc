@@ -23,20 +23,26 @@ Routes routes(const Parts& parts) {
     return all;
 }
 
-Task<Result<Changed>> submit(const Parts& parts, Call& call,
-                             std::function<Result<Commands>()> decide) {
+Task<Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
+                                          service::Service& service, Call& call) {
     // It outlasts an election between continents, and the program's verbs wait longer.
     constexpr time::Duration kTimeout = std::chrono::seconds(8);
-    const time::MonoTime now = parts.world.mono_now();
+    const time::MonoTime now = service.world().mono_now();
     const auto budget = time::Budget::starting(now, std::min(kTimeout, call.turn.budget.left(now)));
-    // Another node may have changed the directory a moment ago, and the caller's rights with it.
     const service::Login& login = call.turn.caller->login();
     const std::uint64_t rights_version = login.rights_version();
-    CO_TRY(co_await parts.directory.catch_up(budget));
-    parts.service.users().follow();
+    CO_TRY(co_await directory.catch_up(budget));
+    service.users().follow();
     if (!login.check_same(rights_version)) {
         co_return call.fail(http::Problem::kForbidden, "the user has changed meanwhile");
     }
+    co_return budget;
+}
+
+Task<Result<Changed>> submit(const Parts& parts, Call& call,
+                             std::function<Result<Commands>()> decide) {
+    const time::Budget budget =
+        CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
     Commands commands = CO_TRY(decide());
     Changed done;
     for (directory::Command& command : commands) {
