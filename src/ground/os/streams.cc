@@ -61,8 +61,14 @@ Result<std::unique_ptr<world::Listener>> Streams::listen_there(const SocketAddre
     return listener;
 }
 
+// "tls://name@address:port" calls the address, and expects a certificate for the name.
 Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoint) {
     const bool has_tls = CO_TRY(take_scheme(endpoint));
+    std::string name;
+    if (const std::size_t at = endpoint.find('@'); has_tls && at != std::string::npos) {
+        name = endpoint.substr(0, at);
+        endpoint.erase(0, at + 1);
+    }
     auto addresses = CO_TRY(co_await addresses_of(endpoint));
     // A name may resolve to several addresses, and not all of them may have a listener.
     Result<std::unique_ptr<world::Stream>> stream =
@@ -75,7 +81,7 @@ Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoi
     }
     if (stream && has_tls) {
         co_return co_await call_with_tls(streaming_, *std::move(stream),
-                                         parse_endpoint(endpoint)->host);
+                                         name.empty() ? parse_endpoint(endpoint)->host : name);
     }
     co_return stream;
 }

@@ -1,6 +1,7 @@
 // What a TlsContext holds. Only the TLS files include this.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -27,6 +28,7 @@ struct TlsContext::State {
     const With with;
     Loaded loaded{};
     std::mutex mutex{};  // Guards `loaded`.
+    std::atomic<bool> has_listener = false;
 
     // A session that trusts and shows what the files say. It accepts only a node on the other side.
     [[nodiscard]] Session session();

@@ -349,6 +349,7 @@ void TlsListener::log_refusal(const world::Stream& stream, const std::string& wh
 
 std::unique_ptr<world::Listener> listen_with_tls(Streaming& streaming,
                                                  std::unique_ptr<world::Listener> plain) {
+    streaming.client_tls->state().has_listener = true;
     return std::make_unique<TlsListener>(streaming, std::move(plain));
 }
 
@@ -358,6 +359,9 @@ Task<Result<std::unique_ptr<world::Stream>>> call_with_tls(Streaming& streaming,
     TlsContext::State& ours =
         (streaming.peer_tls != nullptr ? streaming.peer_tls : streaming.client_tls)->state();
     Session session = ours.session();
+    if (ours.has_listener) {
+        ::SSL_certs_clear(session.get());
+    }
     if (ours.with == TlsContext::With::kPeers || !ours.options.fingerprint.empty()) {
         SSL_set_tlsext_host_name(session.get(), kServerNameOfNodes);
     } else if (::X509_VERIFY_PARAM_set1_ip_asc(::SSL_get0_param(session.get()), host.c_str()) !=
