@@ -47,7 +47,7 @@ HttpCallResult said_in(const wire::HttpResponse& response) {
 
 // Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
 base::Error explain(const base::Bytes& begin, base::Error error) {
-    if (begin.empty() || begin.starts_with("HTTP/")) {
+    if (base::ByteView("HTTP/").starts_with(begin.substr(0, 5))) {
         return error;
     }
     const bool redis = std::string_view("-+$*:%").contains(begin.front());
