@@ -90,12 +90,19 @@ TEST(CommandLine, RefusesWithAReason) {
 
 TEST(CommandLine, TheRouterRefusesWithAReason) {
     for (const Refusal& c : std::vector<Refusal>{
-             {"router us-east", "'us-east' is not a node; use one like us-east=10.0.0.1:8009"},
+             {"router us-east",
+              "'us-east' is not a node; use one like us-east=https://10.0.0.1:8009"},
              {"router us-east=host", "is not a node"},
              {"router us-est=host:1", "did you mean 'us-east'?"},
              {"router fra@91,0=host:1", "latitude goes from -90 to 90"},
              {"router --listen 0.0.0.0:8009 us-east=host:1", "or --insecure"},
              {"router --listen [::]:8009 us-east=host:1", "or --insecure"},
+             {"router us-east=host:1", "to host:1 in the clear; use https://, or --insecure"},
+             {"router --ca ca.pem us-east=http://[fd00::1]", "to [fd00::1]:80 in the clear"},
+             {"router us-east=rediss://host", "is not a node"},
+             {"router us-east=https://ann:secret@host", "takes no user or password"},
+             {"router --ca missing.pem us-east=host:1", "TLS authority missing.pem"},
+             {"router --listen-cert a.pem us-east=[::1]:1", "both --listen-cert and --listen-key"},
              {"router --listen 8009 us-east=host:1", "--listen: "},
          }) {
         const Ran ran = run_line(c.line);

@@ -28,10 +28,12 @@ inline constexpr std::string_view kServerExamples =
 inline constexpr std::string_view kRouter =
     "Passes each HTTP request to the ready node that is nearest to the client's X-Region, or else "
     "to the first that is ready. It never repeats a write that may have happened. A region that is "
-    "no well-known place needs its latitude and longitude: fra@50.11,8.68=10.0.0.7:8009.";
+    "no well-known place needs its latitude and longitude: fra@50.11,8.68=https://db:8009. "
+    "Beyond loopback it needs TLS, to clients and to nodes. SIGHUP reads the certificates again.";
 inline constexpr std::string_view kRouterExamples =
     R"(Try:
-  distkv router us-east=10.1.0.1:8009 eu-west=10.2.0.1:8009 asia-pac=10.3.0.1:8009
+  distkv router --ca ca.pem us-east=https://10.1.0.1:8009 eu-west=https://10.2.0.1:8009
+  distkv router --listen 0.0.0.0:443 --listen-cert web.pem --listen-key web.key eu-west=https://db
   distkv router --listen 127.0.0.1:8080 us-east=localhost:8010 eu-west=localhost:8011)";
 
 inline constexpr std::string_view kDev =

@@ -39,6 +39,21 @@ def expect(what, is_so):
     print(f"ok: {what}", flush=True)
 
 
+def run(*words):
+    """Returns all that the command prints, whether it succeeds or not."""
+    done = subprocess.run(list(map(str, words)), check=False, text=True, capture_output=True)
+    return done.stdout + done.stderr
+
+
+def start_process(stack, log, *words):
+    """Runs `distkv WORDS` until the ExitStack ends."""
+    with open(log, "w") as file:
+        process = subprocess.Popen([PROGRAM, *words], stderr=file)
+    stack.callback(process.wait)
+    stack.callback(process.kill)
+    return process
+
+
 def distkv(at, words):
     subprocess.run([PROGRAM, *words.split(), "--at", at], check=True, stdout=subprocess.DEVNULL)
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Tests real nodes that other machines could reach: TLS for stock clients and for hostile ones, the
-first password, new certificates, and joining by token. Exit code 1 on failure.
+first password, new certificates, joining by token, and the router. Exit code 1 on failure.
 
 It runs on Debian's Python, which has redis-py.
 """
@@ -12,18 +12,12 @@ import resource
 import signal
 import socket
 import ssl
-import subprocess
 import tempfile
 import time
 
 import redis
 
-from real_nodes import PATIENCE, PROGRAM, Redis, expect, free_ports, wait
-
-
-def run(*words):
-    done = subprocess.run(list(map(str, words)), check=False, text=True, capture_output=True)
-    return done.stdout + done.stderr
+from real_nodes import PATIENCE, PROGRAM, Redis, expect, free_ports, run, start_process, wait
 
 
 class Server:
@@ -42,10 +36,7 @@ class Server:
             f"[listen]\n{ports.format(listen, self.peer, self.resp, self.http)}"
             f"[advertise]\n{ports.format('127.0.0.1', self.peer, self.resp, self.http)}"
             f"[cluster]\npartitions = 2\n{more}")
-        with open(self.log, "w") as log:
-            self.process = subprocess.Popen([PROGRAM, "server", "--config", self.config], stderr=log)
-        self.stack.callback(self.process.wait)
-        self.stack.callback(self.process.kill)
+        self.process = start_process(self.stack, self.log, "server", "--config", self.config)
         return self
 
     def logs(self, text):
@@ -157,6 +148,48 @@ def joining(one, two, stranger, password):
     return token
 
 
+def routed(stack, folder, one, stranger, password):
+    """The nearest node has another authority. The other one asks its clients for certificates."""
+    certs, log, port = folder / "router", folder / "router.log", free_ports(1)[0]
+    renew = (PROGRAM, "cert", "node", "--out", certs, "--name", "web", "--host", "127.0.0.1")
+    run(PROGRAM, "cert", "create", "--out", certs)
+    run(*renew)
+    router = start_process(
+        stack, log, "router", "--listen", f"0.0.0.0:{port}", "--listen-cert", certs / "web.pem",
+        "--listen-key", certs / "web.key", "--ca", one.ca, f"us-east=https://127.0.0.1:{stranger.http}",
+        f"eu-west=https://localhost:{one.http}", f"asia-pac=https://127.0.0.2:{one.http}")
+
+    def ask(path, *more):
+        return run("curl", "-sS", "--cacert", certs / "ca.pem", *more, f"https://127.0.0.1:{port}{path}")
+
+    for why in ("us-east.*certificate is refused", "asia-pac.*IP address mismatch"):
+        wait(f"the router logs {why}", lambda why=why: re.search(why, log.read_text()))
+    key, login = "/v1/kv/default/routed", ("-u", f"default:{password}")
+    ask(key, *login, "-X", "PUT", "-d", "through")
+    expect("the router writes and reads", ask(key, *login) == one.curl(key, password) == "through")
+    expect("it lends no rights", '"status":401' in ask(key))
+    expect("it tells a plain client", "https://" in run("curl", f"http://127.0.0.1:{port}/health"))
+    for ending in ("pem", "key"):
+        (certs / f"web.{ending}").unlink()
+    router.send_signal(signal.SIGHUP)
+    wait("it misses the files", lambda: "certificates_not_reloaded" in log.read_text())
+    expect("it keeps the old certificate", ask(key, *login) == "through")
+    run(*renew)
+    router.send_signal(signal.SIGHUP)
+    wait("it reads the files", lambda: "certificates_reloaded" in log.read_text())
+    expect("it shows the new one",
+           ssl.get_server_certificate(("127.0.0.1", port)) == (certs / "web.pem").read_text())
+    router.terminate()
+    expect("it stops", router.wait(PATIENCE) == 0)
+
+    start_process(stack, log, "router", "--listen", f"127.0.0.1:{port}", "--ca", one.ca,
+                  f"us-east=127.0.0.1:{stranger.http}")
+    wait("it refuses its only node", lambda: "certificate is refused" in log.read_text())
+    said = run("curl", "-s", "-X", "PUT", "-d", "x", f"http://127.0.0.1:{port}{key}")
+    expect(f"a write that was never sent is not unknown: {said}",
+           "certificate is refused" in said and "unknown-outcome" not in said)
+
+
 def own_certificate(one, two, folder, password):
     """Both nodes move to other ports. They must meet, though clients see another authority now."""
     certs = folder / "public"
@@ -258,6 +291,7 @@ def main():
         secrets = (password, token.split(".")[1], (one.data / "secret").read_text().strip(), "PRIVATE KEY")
         expect("no secret is in a log", not any(secret in logs for secret in secrets))
         locked(one)
+        routed(stack, folder, one, stranger, password)
         own_certificate(one, two, folder, password)
         opened_later(late)
         given_authority(folder, *(Server(stack, folder, name) for name in ("three", "four", "five")))

@@ -1,8 +1,14 @@
 #include "cli/server/router.h"
 
+#include <optional>
+
+#include "admin/http_call.h"
 #include "cli/arguments.h"
+#include "cli/login.h"
+#include "node/settings/settings.h"
 #include "os/endpoint.h"
 #include "os/node.h"
+#include "world/off_reactor.h"
 #include "world/scope.h"
 
 namespace distkv::cli {
@@ -14,12 +20,18 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Result<node::ProxiedNode> parse_routed_node(const std::string& text) {
-    const std::size_t equals = text.find('=');
-    const std::string endpoint = equals == std::string::npos ? "" : text.substr(equals + 1);
-    if (!os::parse_endpoint(endpoint)) {
+// As for other verbs, a node without a scheme speaks TLS if an authority is named.
+Result<node::ProxiedNode> parse_routed_node(const std::string& text, const Router& options) {
+    if (text.contains('@') && text.find(':') < text.rfind('@')) {
         return base::fail(Errc::kInvalid,
-                          in_quotes(text) + " is not a node; use one like us-east=10.0.0.1:8009");
+                          "the URL of a node takes no user or password; each client sends its own");
+    }
+    const std::size_t equals = text.find('=');
+    const auto url = parse_server_url(equals == std::string::npos ? "" : text.substr(equals + 1));
+    if (!url || url->is_redis() || !url->user.empty()) {
+        return base::fail(
+            Errc::kInvalid,
+            in_quotes(text) + " is not a node; use one like us-east=https://10.0.0.1:8009");
     }
     const std::string region = text.substr(0, equals);
     const std::size_t at = region.find('@');
@@ -27,21 +39,52 @@ Result<node::ProxiedNode> parse_routed_node(const std::string& text) {
     if (!place) {
         return base::fail(Errc::kInvalid, in_quotes(text) + ": " + place.error().detail);
     }
-    return node::ProxiedNode{
-        .region = geo::spelled(region.substr(0, at)), .at = *place, .endpoint = endpoint};
+    const std::string host = TRY(os::parse_endpoint(url->address)).host;
+    const bool has_tls = url->scheme.empty() ? !or_variable(options.ca, "DISTKV_CA").empty()
+                                             : url->scheme == "https";
+    if (!has_tls && !node::is_loopback(host) && !options.insecure) {
+        return base::fail(Errc::kInvalid, "passwords would travel to " + url->address +
+                                              " in the clear; use https://, or --insecure if the "
+                                              "network is trusted");
+    }
+    return node::ProxiedNode{.region = geo::spelled(region.substr(0, at)),
+                             .at = *place,
+                             .endpoint = url->address,
+                             .tls_host = has_tls ? host : ""};
 }
 
 // Returns the address in numbers, so that the one that was judged is the one that is opened.
-Result<std::string> address_of_router(const Router& options) {
+Result<std::string> endpoint_of_router(const Router& options) {
+    if (options.listen_cert.empty() != options.listen_key.empty()) {
+        return base::fail(Errc::kInvalid,
+                          "a certificate needs its key; give both --listen-cert and --listen-key");
+    }
     const auto addresses = TRY(os::resolve(TRY(os::parse_endpoint(options.listen))));
     std::string address = to_string(addresses.front());
+    if (!options.listen_cert.empty()) {
+        return std::string(admin::kTlsScheme) + address;
+    }
     if (!address.starts_with("127.") && !address.starts_with("[::1]") && !options.insecure) {
         return base::fail(Errc::kInvalid,
                           "other machines can reach " + address +
-                              ", and the router has no TLS; use 127.0.0.1, or --insecure if only "
-                              "trusted clients can connect");
+                              ", and their passwords would travel in the clear; use --listen-cert "
+                              "and --listen-key, or --insecure if the network is trusted");
     }
     return address;
+}
+
+Task<void> reload_router_certificates(world::World& world, os::Node& process,
+                                      world::Signal& hung_up) {
+    for (;;) {
+        co_await hung_up.wait();
+        const auto reloaded = co_await world::off_reactor(
+            world, [&process] { return process.reload_certificates(); });
+        if (reloaded) {
+            world.log().info("certificates_reloaded", {});
+        } else {
+            world.log().error("certificates_not_reloaded", {{"why", reloaded.error().detail}});
+        }
+    }
 }
 
 }  // namespace
@@ -56,30 +99,43 @@ Task<Result<void>> route_until_stopped(world::World& world, node::RegionProxy& p
 }
 
 Exit run_router(const Router& options, const Output& output) {
+    const auto endpoint = endpoint_of_router(options);
+    if (!endpoint) {
+        return complain(output, Exit::kBadUsage, "--listen: " + endpoint.error().detail);
+    }
     std::vector<node::ProxiedNode> nodes;
     for (const std::string& text : options.nodes) {
-        const auto node = parse_routed_node(text);
+        const auto node = parse_routed_node(text, options);
         if (!node) {
             return complain(output, Exit::kBadUsage, node.error().detail);
         }
         nodes.push_back(*node);
     }
-    const auto address = address_of_router(options);
-    if (!address) {
-        return complain(output, Exit::kBadUsage, "--listen: " + address.error().detail);
-    }
-    const auto process = os::Node::make({.node = {1}, .stop_on_signals = true});
+    std::optional<world::Signal> hung_up;
+    const auto process = os::Node::make(
+        {.node = {1},
+         .client_tls = os::TlsOptions{.ca_file = or_variable(options.ca, "DISTKV_CA"),
+                                      .certificate_file = options.listen_cert,
+                                      .key_file = options.listen_key},
+         .stop_on_signals = true,
+         .on_hangup = [&hung_up] {
+             if (hung_up) {
+                 hung_up->wake_all();
+             }
+         }});
     if (!process) {
-        return complain(output, Exit::kRefused, process.error().detail);
+        return complain(output, Exit::kBadUsage, process.error().detail);
     }
     Result<void> outcome;
     (*process)->start([&](world::World& world) -> Task<void> {
         node::RegionProxy proxy(
             world,
-            {.endpoint = *address, .connections_max = options.connections, .silence_max = 2min},
+            {.endpoint = *endpoint, .connections_max = options.connections, .silence_max = 2min},
             nodes, options.networks);
         world::Scope watching(world.scheduler());
         watching.spawn("watch", proxy.watch());
+        watching.spawn("reload", reload_router_certificates(world, **process,
+                                                            hung_up.emplace(world.scheduler())));
         outcome = co_await route_until_stopped(world, proxy);
     });
     (*process)->join();

@@ -11,8 +11,11 @@
 namespace distkv::cli {
 
 struct Router {
-    std::vector<std::string> nodes;  // "REGION=HOST:PORT", or "REGION@LAT,LON=HOST:PORT".
+    std::vector<std::string> nodes;  // "REGION=URL", or "REGION@LAT,LON=URL".
+    std::string ca;
     std::string listen = "127.0.0.1:8009";
+    std::string listen_cert;
+    std::string listen_key;
     bool insecure = false;
     std::uint64_t connections = 1000;
     node::ClientNetworks networks;

@@ -70,12 +70,17 @@ void ServerVerbs::add_router(CLI::App& program, Actions& actions) {
     CLI::App& app = add_verb(program, "router", "Run one HTTP port in front of several regions",
                              help::kRouter, help::kRouterExamples);
     app.add_option("nodes", router_.nodes, "The HTTP port of each node, with its region")
-        ->type_name("REGION=HOST:PORT")
+        ->type_name("REGION=URL")
         ->required();
+    app.add_option("--ca", router_.ca, "The nodes' authority (DISTKV_CA; default: the system's)")
+        ->type_name("FILE");
     app.add_option("--listen", router_.listen, "Where clients connect (default 127.0.0.1:8009)")
         ->type_name("HOST:PORT");
+    app.add_option("--listen-cert", router_.listen_cert, "Speak TLS to clients, and show this")
+        ->type_name("FILE");
+    app.add_option("--listen-key", router_.listen_key, "Its key")->type_name("FILE");
     add_flag(app, "--insecure", router_.insecure,
-             "Allow an address that other machines can reach, although the router has no TLS");
+             "Allow plain HTTP with clients and nodes on other machines");
     add_whole(app, "--connections", router_.connections, {1, base::limits::kStreamsPerListenerMax})
         ->description("The most client connections (default 1000)");
     add_parsed(app, {.name = "--networks", .type = "LIST"}, router_.networks, parse_networks)

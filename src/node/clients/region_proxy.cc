@@ -81,12 +81,18 @@ Task<Result<admin::HttpCallResult>> call_node(world::World& world, const Watched
     if (node.address.empty()) {
         co_return base::fail(Errc::kRetry, node.endpoint + " cannot be reached");
     }
-    question.endpoint = node.address;
+    question.endpoint = node.tls_host.empty()
+                            ? node.address
+                            : std::string(admin::kTlsScheme) + node.tls_host + "@" + node.address;
+    question.host = question.host.empty() ? node.address : question.host;
     question.connects_within = kConnectsWithin;
     auto said = co_await admin::http_call(world, std::move(question),
                                           time::Budget::starting(world.mono_now(), within));
-    if (!said && said.error().code != Errc::kRetry) {
-        said.error().code = Errc::kUnknown;  // Half an answer says nothing about the outcome.
+    if (!said) {
+        // kInvalid: the handshake has failed, or the port speaks no HTTP. So no node was asked.
+        // Half an answer says nothing about the outcome.
+        Errc& code = said.error().code;
+        code = code == Errc::kRetry || code == Errc::kInvalid ? Errc::kRetry : Errc::kUnknown;
     }
     co_return said;
 }

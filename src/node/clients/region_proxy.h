@@ -19,6 +19,8 @@ struct ProxiedNode {
     std::string region;
     geo::Coordinates at;   // The place of the region.
     std::string endpoint;  // For HTTP.
+    // If set, the node speaks TLS, and its certificate must name this host.
+    std::string tls_host = {};
 };
 
 // What the proxy knows of a node.
