@@ -1,7 +1,6 @@
 #include "node/clients/served_cluster.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "directory/spread.h"
 #include "orphans/list.h"
 #include "service/database.h"
+#include "world/endpoint.h"
 
 namespace distkv::node {
 
@@ -262,16 +262,13 @@ std::optional<service::Member> ServedCluster::member(NodeId node) {
         return std::nullopt;
     }
     const directory::Endpoints& at = member->info.endpoints;
-    const std::string& endpoint = at.cluster.empty() ? at.resp : at.cluster;
-    const std::size_t colon = endpoint.rfind(':');
-    std::uint16_t port = 0;
-    if (colon == std::string::npos ||
-        std::from_chars(endpoint.data() + colon + 1, endpoint.data() + endpoint.size(), port).ec !=
-            std::errc()) {
+    // Clients of Redis Cluster expect an IPv6 address without brackets.
+    const auto endpoint = world::parse_endpoint(at.cluster.empty() ? at.resp : at.cluster);
+    if (!endpoint) {
         return std::nullopt;
     }
     return service::Member{
-        .id = node, .host = endpoint.substr(0, colon), .port = port, .region = region_of(node)};
+        .id = node, .host = endpoint->host, .port = endpoint->port, .region = region_of(node)};
 }
 
 // A database that was never written to has the topology of the default keyspace. The node that gets
