@@ -31,7 +31,7 @@ base::Result<Machine> Machine::named(const std::string& region, const std::strin
         return base::fail(base::Errc::kInvalid,
                           in_quotes(host) +
                               " cannot be a host; use the machine's address or name, without a "
-                              "port, like 10.0.0.1 or db1.example.com");
+                              "port, like 10.0.0.1, fd00::1 or db1.example.com");
     }
     return Machine{.region = name, .host = host};
 }
