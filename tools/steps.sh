@@ -49,6 +49,7 @@ STEPS=(
     "upgrade       | waits | real nodes are upgraded one by one                | release"
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
     "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
+    "ipv6          | waits | IPv6 and TLS: init, cli, bench, router, recover   | release"
     "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
     "deploy        | waits | docs/operate/deploy.md, to the letter             | release"
 )
@@ -229,6 +230,11 @@ step_other_system() {
 step_upgrade() { timeout 180 tests/system/upgrade.py; }
 step_tls() { timeout 240 tests/system/tls.py; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
+step_ipv6() {
+    local alone=(unshare --net --map-root-user)
+    "${alone[@]}" ip address add fd00::1 dev lo || { skip "namespaces, and IPv6" && return; }
+    timeout 240 "${alone[@]}" tests/system/ipv6.py
+}
 step_tls_page() {
     local said
     said=$(timeout 120 tests/system/try_page.sh docs/operate/tls.md | tee /dev/stderr)
