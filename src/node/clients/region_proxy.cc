@@ -97,19 +97,21 @@ Task<Result<admin::HttpCallResult>> call_node(world::World& world, const Watched
     co_return said;
 }
 
+// A new error is logged too: a node that was down may return with a wrong certificate.
 Task<void> follow_health(world::World& world, WatchedNode& node) {
-    for (;;) {
+    for (std::string last_error;;) {
         co_await world.sleep_for(kWatchEvery);
         const auto said =
             co_await call_node(world, node, {.endpoint = {}, .target = "/health"}, kHealthWithin);
         const bool is_ready = said && said->status == 200;
+        const std::string error = said ? "" : said.error().detail;
         if (is_ready && !node.is_ready) {
             world.log().info("node_ready", {{"region", node.region}, {"at", node.address}});
-        } else if (!is_ready && node.is_ready) {
-            world.log().warn(
-                "node_not_ready",
-                {{"region", node.region}, {"why", said ? said->problem() : said.error().detail}});
+        } else if (!is_ready && (node.is_ready || error != last_error)) {
+            world.log().warn("node_not_ready",
+                             {{"region", node.region}, {"why", said ? said->problem() : error}});
         }
+        last_error = error;
         node.is_ready = is_ready;
     }
 }
