@@ -98,8 +98,9 @@ def locked(one):
     run(PROGRAM, "cert", "client", "default", "--out", tls)
     user = one.redis("", ssl_certfile=tls / "default.pem", ssl_keyfile=tls / "default.key")
     expect("a certificate names a user", user.get("greeting") == b"hello")
-    run("openssl", "req", "-x509", "-new", "-key", tls / "default.key", "-CA", one.ca, "-CAkey", tls / "ca.key",
-        "-subj", "/CN=default/CN=other", "-addext", "extendedKeyUsage=clientAuth", "-out", tls / "two.pem")
+    run("openssl", "req", "-x509", "-new", "-key", tls / "default.key", "-CA", one.ca,
+        "-CAkey", tls / "ca.key", "-subj", "/CN=default/CN=other", "-out", tls / "two.pem",
+        "-addext", "extendedKeyUsage=clientAuth")
     user = one.redis("", ssl_certfile=tls / "two.pem", ssl_keyfile=tls / "default.key")
     expect("one with two names does not", "Authentication required" in fails(user.ping))
     expect("a node's does not", "alert" in fails(one.redis("", ssl_certfile=tls / "node.pem").ping))
@@ -128,7 +129,8 @@ def joining(one, two, stranger, password):
     def add(node, at):
         said = run(PROGRAM, "cluster", "add", "--region", "local", "--host", "127.0.0.1", "--ca", at.ca,
                    "--at", f"https://127.0.0.1:{at.http}", "--password-file", at.data / "password")
-        expect("a new node verifies clients as the others do", 'verify = "optional"' in said)
+        expect("a new node verifies clients as the others do",
+               ('verify = "optional"' in said) == (at is one))
         return f'join = ["127.0.0.1:{node.http}"]\n', re.search(r'^token = "(.*)"$', said, re.M)[1]
 
     join, token = add(one, one)
