@@ -69,6 +69,24 @@ TEST(Rights, EveryCommandIsRefusedToAStranger) {
     });
 }
 
+TEST(Rights, ALongRequestToANodeThatStartsIsNoProtocolError) {
+    talk([](Stage& stage, Client&) -> Task<void> {
+        std::string request = "*12\r\n$6\r\nEXISTS\r\n";
+        for (int i = 0; i < 11; ++i) {
+            request += "$1\r\na\r\n";
+        }
+        stage.service.users().forget();
+        Client early = co_await stage.connect();
+        co_await early.send(request);
+        EXPECT_TRUE((co_await early.reply()).starts_with("(error) TRYAGAIN"));
+        Client patient = co_await stage.connect();
+        EXPECT_TRUE((co_await patient.ask("PING")).starts_with("(error) TRYAGAIN"));
+        stage.service.users().adopt({}, {});
+        co_await patient.send(request);
+        EXPECT_EQ(co_await patient.reply(), "0");
+    });
+}
+
 TEST(Rights, EveryCommandIsRefusedAfterAWrongPassword) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         EXPECT_EQ(co_await admin.ask("ACL SETUSER default >pw"), "OK");

@@ -105,7 +105,7 @@ Task<void> RespSession::run() {
 // A client may have a user without AUTH. The session finds it before it decodes a request,
 // because strangers have lower limits.
 void RespSession::greet() {
-    is_greeted_ = true;
+    is_greeted_ = service_.users().is_known();
     client_.certified_name = stream_.certified_name();
     if (!client_.login) {
         start_afresh(service_, client_);
@@ -356,9 +356,12 @@ Task<void> RespSession::wait_for(Turn& turn) {
     }
 }
 
+// A node that knows no users yet has a stranger's limits for all, so the request may be right.
 void RespSession::answer_protocol_error() {
     ++service_.counters().protocol_errors;
-    RespWriter(replies_, client_.version).error("ERR " + decoder_.error().detail);
+    RespWriter(replies_, client_.version)
+        .error(is_greeted_ ? "ERR " + decoder_.error().detail
+                           : "TRYAGAIN this node does not know its cluster yet");
 }
 
 // Returns false if the connection is broken.
