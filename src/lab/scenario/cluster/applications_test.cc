@@ -93,8 +93,9 @@ TEST(PlantedBugs, AStaleCacheIsNoticed) {
     expect_found("resp_tracks_stale_reads", "is cached as");
 }
 
-// A node that has a subscriber is cut off from the other nodes for twice as long as they keep
-// messages. Its clients stay connected, and the publishers move to other nodes.
+// A node that has a subscriber is cut off from the other nodes. Its clients stay connected. Its
+// publishers need a timeout or two of 6 s to reach other nodes, which keep a message for 15 s. The
+// cut lasts longer than both together, so messages are gone when it ends.
 ClusterReport with_a_subscriber_cut_off(std::uint64_t seed) {
     sim::Planet* planet = nullptr;
     bool is_cut = false;
@@ -106,7 +107,7 @@ ClusterReport with_a_subscriber_cut_off(std::uint64_t seed) {
             return;
         }
         is_cut = true;
-        isolate(*planet, running.world.node(), run.nodes + 1, 30s);
+        isolate(*planet, running.world.node(), run.nodes + 1, 40s);
     };
     return run_cluster(run);
 }
