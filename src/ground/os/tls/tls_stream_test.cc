@@ -88,10 +88,14 @@ public:
     std::unique_ptr<Node> node;
 };
 
+// One reactor does both sides of 200 handshakes at once, so their deadline would measure the
+// machine. AHandshakeHasADeadline tests it.
 TEST_F(TlsStreams, ConformAsPlainOnesDo) {
+    NodeOptions options = with(files("node"));
+    options.streams.handshake_time_max = 1h;
     for (const auto& each : world::conformance::stream_cases()) {
         SCOPED_TRACE(each.name);
-        run_node(with(files("node")), [&each](World& world) {
+        run_node(options, [&each](World& world) {
             return world::conformance::talk_to_oneself(world, each, "tls://127.0.0.1");
         });
     }
