@@ -288,7 +288,7 @@ Task<Result<void>> cluster_recover(const AdminClient& client, const std::string&
     CO_TRY(show(plan_of(recovery, usable), print_recovery, output));
     std::ostream& notes = output.json ? output.err : output.out;
     if (confirm.empty()) {
-        notes << "This is only the plan. It cannot be undone once you run:\n"
+        notes << "This is only the plan. It cannot be undone once you run, with the same login:\n"
               << "  distkv cluster recover --at " << client.url() << " --confirm " << code << "\n";
         co_return Result<void>();
     }
