@@ -31,7 +31,7 @@ Task<Result<admin::HttpCallResult>> call_as(world::World& world, const Login& lo
 
 Result<ServerUrl> http_url(const std::string& at) {
     const std::string given = or_variable(at, "DISTKV_AT");
-    const ServerUrl url = TRY(parse_server_url(given.empty() ? "localhost:8009" : given));
+    ServerUrl url = TRY(parse_server_url(given.empty() ? "localhost:8009" : given));
     if (url.is_redis()) {
         return base::fail(Errc::kInvalid,
                           fmt::format("{} is a URL for Redis clients; this verb needs the node's "

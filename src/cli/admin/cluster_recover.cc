@@ -53,7 +53,7 @@ Task<Result<node::SurvivorState>> survivor_state_at(const AdminClient& client, s
 // does not count: one with a wrong certificate is alive, and must not be removed by mistake. One
 // that refuses the caller ends the recovery: the caller's rights may have been revoked.
 Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Output& output) {
-    const std::string first = client.at();
+    const std::string& first = client.at();
     const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(client, first));
     SurvivorStates found{{first, asked}};
     std::set<std::string> tried{first, ""};

@@ -65,7 +65,7 @@ Result<Files> certify(const Cert& options, bool is_for_user) {
         return base::fail(Errc::kInvalid, authority.certificate + ", " + authority.key + ": " +
                                               made.error().detail);
     }
-    const Files files = files_of(options, options.name);
+    Files files = files_of(options, options.name);
     TRY(write_new(files, *made));
     return files;
 }

@@ -148,7 +148,7 @@ Task<Result<Identity>> read_identity(World& world, const Settings& settings, boo
 
 Outcome learn_identity(const ServerOptions& options) {
     bool is_claimed = false;
-    const std::optional<Identity> identity = TRY(run_in_small_world(options, {}, [&](World& world) {
+    std::optional<Identity> identity = TRY(run_in_small_world(options, {}, [&](World& world) {
         return read_identity(world, options.settings, is_claimed);
     }));
     if (!identity || (identity->member && !is_claimed)) {

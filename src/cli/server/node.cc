@@ -329,7 +329,7 @@ private:
             world,
             [node = node_.get(), settings = options_.settings, secrets = admission_.secrets,
              id = world.node()]() -> Result<void> {
-                const Result<void> renewed = renew_certificate(settings, secrets, id);
+                Result<void> renewed = renew_certificate(settings, secrets, id);
                 TRY(node->reload_certificates());
                 return renewed;
             });

@@ -39,7 +39,7 @@ constexpr std::string_view kShellExamples = R"(Try:
   distkv cli --json <commands.txt)";
 
 Result<CommandWords> parse_level_words(const std::string& text) {
-    const CommandWords words = TRY(words_of_line(text));
+    CommandWords words = TRY(words_of_line(text));
     const std::vector<base::ByteView> views(words.begin(), words.end());
     wire::RespArguments rest = views;
     if (rest.empty() || !service::take_consistency(rest) || !rest.empty()) {
