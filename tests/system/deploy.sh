@@ -18,7 +18,9 @@ export PATH=$WORK/bin:$PATH
 cat >"$WORK/bin/ssh" <<'END'
 #!/bin/bash
 MACHINE=$WORK/${1#root@} && export MACHINE
-exec nsenter --net="$MACHINE/net" --mount="$MACHINE/mount" bash -c "${*:2}"
+# Without --root, entering a mount namespace would leave the chroot of `./dev test --bare`.
+exec nsenter --net="$MACHINE/net" --mount="$MACHINE/mount" --root="$MACHINE/root" \
+    --wd="$MACHINE/root" bash -c "${*:2}"
 END
 cat >"$WORK/bin/systemctl" <<'END'
 #!/bin/bash
@@ -45,6 +47,7 @@ for host in 10.0.1.1 10.0.2.1 10.0.3.1 10.0.2.2; do
     read -r first < <(unshare --net --mount bash -c 'echo $$ && exec sleep infinity')
     ln -s "/proc/$first/ns/net" "$machine/net"
     ln -s "/proc/$first/ns/mnt" "$machine/mount"
+    ln -s "/proc/$first/root" "$machine/root"
     ip link add "to$host" master internet up type veth peer eth0 netns "$first"
     ssh "root@$host" "set -e
         ip link set lo up && ip link set eth0 up && ip address add $host/16 dev eth0
