@@ -231,7 +231,8 @@ step_upgrade() { timeout 180 tests/system/upgrade.py; }
 step_tls() { timeout 240 tests/system/tls.py; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
 step_ipv6() {
-    local alone=(unshare --net --map-root-user)
+    local alone=(unshare --net)
+    [[ $EUID -eq 0 ]] || alone+=(--map-root-user)  # A chroot allows no user namespace.
     "${alone[@]}" ip address add fd00::1 dev lo || { skip "namespaces, and IPv6" && return; }
     timeout 240 "${alone[@]}" tests/system/ipv6.py
 }
