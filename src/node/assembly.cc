@@ -268,6 +268,27 @@ Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users
     }
 }
 
+Running parts_of(ReactorStorage& storage, ControlPlane& plane, ReactorServices& services,
+                 RoomWatch& room) {
+    return {storage.world,
+            storage.clock,
+            storage.store,
+            *storage.host,
+            *storage.partitions,
+            plane.directory,
+            plane.probes,
+            services.auditor,
+            plane.failovers,
+            services.replicator,
+            services.coordinator,
+            services.driver,
+            services.service,
+            services.served,
+            room,
+            storage.calls,
+            {}};
+}
+
 Task<void> accompany(Running& running, const Companion& companion) {
     co_await companion(running);
 }
@@ -295,22 +316,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
                               plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,
-                    clock,
-                    storage.store,
-                    *storage.host,
-                    *storage.partitions,
-                    plane.directory,
-                    plane.probes,
-                    services.auditor,
-                    plane.failovers,
-                    services.replicator,
-                    services.coordinator,
-                    services.service,
-                    services.served,
-                    room,
-                    storage.calls,
-                    {}};
+    Running running = parts_of(storage, plane, services, room);
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     world::Scope access(world.scheduler());

@@ -29,6 +29,7 @@
 #include "partition/partitions.h"
 #include "replication/replicator.h"
 #include "resp/server.h"
+#include "txn/driver.h"
 
 namespace distkv::node {
 
@@ -94,6 +95,7 @@ struct Running {
     control::Failovers& failovers;
     replication::Replicator& replicator;
     coordinator::Coordinator& coordinator;
+    txn::Driver& driver;
     resp::RespService& service;
     ServedCluster& served;
     RoomWatch& room;

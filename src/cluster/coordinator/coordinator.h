@@ -44,9 +44,10 @@ public:
     };
     explicit Coordinator(Parts parts);
 
-    // Runs the operations atomically. All keys must be in one partition (else kInvalid). kUnknown:
-    // it may have happened. kRetry: it has not, and the budget is spent. kNotFound: there is no
-    // such keyspace. A write that has an id already keeps it; any node may repeat such a write.
+    // Runs the operations atomically. The partition of the first key gets them (Request::slot()),
+    // and makes a transaction of them if it must. kUnknown: it may have happened. kRetry: it has
+    // not, and the budget is spent. kNotFound: there is no such keyspace. A write that has an id
+    // already keeps it; any node may repeat such a write.
     // A request whose session must hear of a loss first gets model::lost_in_failover().
     world::Task<base::Result<model::Reply>> execute(model::Request request);
 
@@ -60,6 +61,7 @@ public:
 
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
+    // If an operation may touch other keys than its own, all go in one request, to keep their order.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);
 
@@ -92,6 +94,13 @@ public:
     // Deletes every key that exists when it begins, and returns when all are gone. It works by
     // partition, so others may see a part of it. After an error, some keys may remain.
     world::Task<base::Result<time::Hlc>> clear(model::Context context);
+
+    // Takes a step of a transaction at the leader of the slot's home. It retries as execute() does.
+    world::Task<base::Result<partition::TxnReply>> ask_partition(partition::TxnCall call,
+                                                                 time::Budget budget);
+    // Returns the slots of each partition, ascending.
+    [[nodiscard]] base::Result<std::vector<model::SlotRange>> partitions_of(
+        model::KeyspaceId keyspace) const;
 
     // What failovers may have lost, as this node knows it. Valid until the caller waits.
     const model::Losses& losses();
@@ -126,10 +135,8 @@ private:
     [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
                                                    model::SlotId slot) const;
     [[nodiscard]] base::GroupId nearest_branch(base::GroupId home) const;
-    // Returns the slot of the first key. All other keys must be in its partition.
-    [[nodiscard]] base::Result<model::SlotId> common_slot(
-        model::KeyspaceId keyspace, std::span<const model::Op> ops,
-        std::span<const model::Watched> watched) const;
+    // Whether the request names a key outside of the partition of that slot.
+    [[nodiscard]] bool spans_partitions(const model::Request& request, model::SlotId slot) const;
     [[nodiscard]] base::NodeId likely_leader(base::GroupId group);
     // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
@@ -159,8 +166,6 @@ private:
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc
-    [[nodiscard]] base::Result<std::vector<model::SlotRange>> partitions_of(
-        model::KeyspaceId keyspace) const;
     world::Task<base::Result<model::ScanPage>> scan_partition(model::Scan scan);
     world::Task<base::Result<model::ScanPage>> scan_side_by_side(
         model::Context context, std::vector<model::ScanPlace> starts, std::uint64_t keys_min);

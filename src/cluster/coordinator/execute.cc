@@ -58,11 +58,15 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 // A write gets an id, so that it takes effect once, however often it is tried. It travels at the
 // session level, because only that level sends Context::seen: the leader stamps above it.
 Task<Result<Reply>> Coordinator::execute(Request request) {
-    const model::SlotId slot =
-        request.clears
-            ? *request.clears
-            : CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
+    const std::optional<model::SlotId> first = request.slot();
+    if (!first) {
+        co_return base::fail(Errc::kInvalid, "a request needs at least one operation");
+    }
+    const model::SlotId slot = *first;
     CO_TRY(model::check(request));
+    if (!request.context.needs_home() && !request.writes() && spans_partitions(request, slot)) {
+        request.context.level = model::Level::kStrong;  // Only homes take part in transactions.
+    }
     const time::Budget budget = request.context.budget;
     const bool is_new = request.id.sequence == 0;
     if (is_new) {  // Otherwise it may have happened, and must not be refused as if it had not.
@@ -105,6 +109,12 @@ Task<Result<model::PastPage>> Coordinator::versions(const model::Context& contex
         co_await keep_trying(slot, std::move(query), context.budget));
 }
 
+Task<Result<partition::TxnReply>> Coordinator::ask_partition(partition::TxnCall call,
+                                                             time::Budget budget) {
+    const model::SlotId slot = call.slot;
+    co_return answer_to<partition::TxnCall>(co_await keep_trying(slot, std::move(call), budget));
+}
+
 model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
     CHECK(stamp != time::Hlc{});  // A sequence of 0 means that a request has no id.
     return {.coordinator = parts_.world.node().value,
@@ -114,14 +124,10 @@ model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
 
 std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context,
                                                    std::span<const Op> ops) {
-    const Result<model::SlotId> slot = common_slot(context.keyspace, ops, {});
-    if (!slot) {
-        return std::unexpected(slot.error());
-    }
-    if (std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); })) {
+    if (ops.empty() || std::ranges::any_of(ops, model::writes, &Op::action)) {
         return std::nullopt;
     }
-    const Result<Route> where = route_read(context, *slot);
+    const Result<Route> where = route_read(context, model::slot_of(ops.front().key));
     if (!where) {
         return std::unexpected(where.error());
     }

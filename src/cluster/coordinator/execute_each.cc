@@ -39,8 +39,9 @@ struct Coordinator::Batch {
 
     void split() {
         places.reserve(ops.size());
+        const bool stay_together = std::ranges::any_of(ops, model::is_wide);
         for (std::size_t i = 0; i < ops.size(); ++i) {
-            const model::SlotId slot = model::slot_of(ops[i].key);
+            const model::SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
             if (const Result<Route> where = owner.route(context.keyspace, slot)) {
                 places.push_back({*where, i});
             } else {
@@ -159,7 +160,7 @@ struct Coordinator::Batch {
         for (std::size_t i = 0; i < part.places.size(); ++i) {
             if (reply) {
                 done[part.places[i].op] =
-                    Done{std::move(reply->answers[i]), reply->at, reply->age_us};
+                    Done{std::move(reply->answers[i]), reply->at, reply->age_us, reply->transacted};
             } else {
                 done[part.places[i].op] = std::unexpected(reply.error());
             }

@@ -242,7 +242,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
                 add_answer(*context, *admitted, std::get<model::ScanPage>(*answer).at, false);
             }
             retries_.succeeded();
-            counts_.local += n == 0 && node == parts_.world.node() ? 1 : 0;
+            counts_.local += n == 0 && node == parts_.world.node() && context != nullptr ? 1 : 0;
             co_return answer;
         }
         last = std::move(answer).error();
@@ -306,7 +306,10 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
         },
         [&](const model::Scan& scan) { return reads.scan(group, scan); },
         [&](const model::PastQuery& query) { return reads.versions(group, query); },
-        [&](const model::EventQuery& query) { return reads.listen(group, query); }};
+        [&](const model::EventQuery& query) { return reads.listen(group, query); },
+        [&](const partition::TxnCall& call) {
+            return parts_.partitions.participant.serve(group, call);
+        }};
     return std::visit(
         [&]<class Query>(const Query& query) { return as_answered<Query>(serve(query)); }, asked);
 }

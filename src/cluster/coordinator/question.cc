@@ -13,10 +13,10 @@ using base::Result;
 // A query or its answer takes up the rest of the call, in its own format.
 template <class T>
 void call_part(auto& f, T& part) {
-    constexpr std::tuple kDecoders{&model::decode_reply,     &model::decode_scan,
-                                   &model::decode_scan_page, &model::decode_past_query,
-                                   &model::decode_past_page, &model::decode_event_query,
-                                   &model::decode_event_page};
+    constexpr std::tuple kDecoders{
+        &model::decode_reply,      &model::decode_scan,         &model::decode_scan_page,
+        &model::decode_past_query, &model::decode_past_page,    &model::decode_event_query,
+        &model::decode_event_page, &partition::decode_txn_call, &partition::decode_txn_reply};
     f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
 }
 

@@ -5,11 +5,12 @@
 //     byte    version, 1
 //     varint  group
 //     byte    1: the rest is a request (model/request.h); 2: a scan (model/scan.h); 3: a question
-//             about the versions of a key (model/past.h); 4: about events (model/event.h)
+//             about the versions of a key (model/past.h); 4: about events (model/event.h); 5: a
+//             step of a transaction (partition/txn/messages.h)
 // An answer:
 //     byte    version, 1
 //     byte    1: the rest is the reply (model/request.h); 3: a page (model/scan.h); 4: versions
-//             (model/past.h); 6: events (model/event.h)
+//             (model/past.h); 6: events (model/event.h); 7: the reply to a step
 //     byte    5: bytes explanation (model/explanation.h), then the reply as in 1
 //     byte    2: another node leads: varint node (0: not known), bytes why
 #pragma once
@@ -23,6 +24,7 @@
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
+#include "partition/txn/messages.h"
 
 namespace distkv::coordinator {
 
@@ -31,13 +33,15 @@ model::Reply answer_type(const model::Request&);
 model::ScanPage answer_type(const model::Scan&);
 model::PastPage answer_type(const model::PastQuery&);
 model::EventPage answer_type(const model::EventQuery&);
+partition::TxnReply answer_type(const partition::TxnCall&);
 template <class Query>
 using AnswerTo = decltype(answer_type(std::declval<Query>()));
 
 template <class... Queries>
 std::variant<AnswerTo<Queries>...> answer_type(const std::variant<Queries...>&);
 
-using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery>;
+using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery,
+                           partition::TxnCall>;
 using Answered = decltype(answer_type(std::declval<Asked>()));
 
 // Unwraps the outcome of a query of that type.
@@ -70,7 +74,7 @@ struct Explained {
     bool operator==(const Explained&) const = default;
 };
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
-                            model::EventPage>;
+                            model::EventPage, partition::TxnReply>;
 
 base::Bytes encode(const Question& question);
 // `explanation` is as in model::decode_request().

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "model/slot.h"
 
@@ -89,29 +90,17 @@ void Coordinator::certify(const model::Request& request, NodeId node, const mode
          .write_level = writes ? std::optional(context.write_level) : std::nullopt});
 }
 
-Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
-                                               std::span<const model::Op> ops,
-                                               std::span<const model::Watched> watched) const {
-    std::optional<model::SlotId> first;
-    const auto check = [&](base::ByteView key) -> Result<void> {
-        const model::SlotId slot = model::slot_of(key);
-        first = first.value_or(slot);
-        if (slot != *first &&
-            TRY(route(keyspace, slot)).group != TRY(route(keyspace, *first)).group) {
-            return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
-        }
-        return {};
+bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {
+    const directory::State& directory = parts_.directory();
+    const auto is_elsewhere = [&](base::ByteView key) {
+        const model::SlotId other = model::slot_of(key);
+        return other != slot && directory.branch_of(request.context.keyspace, other) !=
+                                    directory.branch_of(request.context.keyspace, slot);
     };
-    for (const model::Op& op : ops) {
-        TRY(check(op.key));
-    }
-    for (const model::Watched& one : watched) {
-        TRY(check(one.key));
-    }
-    if (!first) {
-        return base::fail(Errc::kInvalid, "a request needs at least one operation");
-    }
-    return *first;
+    return std::ranges::any_of(request.watched, is_elsewhere, &model::Watched::key) ||
+           std::ranges::any_of(request.ops, [&](const model::Op& op) {
+               return std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+           });
 }
 
 // Prefers what the local replica knows, then the last guess, the preferred leader, and any replica.

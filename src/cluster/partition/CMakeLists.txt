@@ -1,2 +1,3 @@
 distkv_module(partition TEST_DEPS sim memory_engine history wire
-  PUBLIC partitions.h regions/following.h regions/loss.h state/entry.h upkeep/sum.h)
+  PUBLIC attempt.h partitions.h regions/following.h regions/loss.h state/entry.h txn/messages.h
+    upkeep/sum.h write/gone_keys.h)

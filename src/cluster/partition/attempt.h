@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/request.h"
+#include "partition/state/transactions.h"
 #include "raft/entry.h"
 #include "storage/engine.h"
 
@@ -22,6 +23,11 @@ struct AwaitApplied {  // This entry of the current term must be applied.
 struct AwaitCeiling {  // The ceiling must reach this, so no later leader reads or stamps below it.
     time::Hlc moment;
 };
+struct AwaitLock {  // A transaction must free this key.
+    base::Bytes key;
+    AttemptId holder = {};
+    time::Hlc age = {};  // Of the waiter, if it is a transaction too.
+};
 struct AwaitClock {};  // This node's clock must be able to give stamps again.
 struct Yield {};       // The request only yields, to give other tasks a turn.
 
@@ -29,7 +35,8 @@ struct Yield {};       // The request only yields, to give other tasks a turn.
 struct Answered {
     model::Reply reply;
 };
-struct Scanned {};  // The page is complete.
+struct Scanned {};      // The page is complete.
+struct NeedsDriver {};  // It has keys of other partitions, and must run as a transaction.
 
 // The write is evaluated and appended. The reply holds once Writes::await_write() has succeeded.
 struct PendingWrite {
@@ -45,9 +52,33 @@ struct HeldBack {
 };
 
 struct Attempt {
-    std::variant<NeedsRows, AwaitApplied, AwaitCeiling, AwaitClock, Yield, Answered, Scanned,
-                 PendingWrite, HeldBack>
+    std::variant<NeedsRows, AwaitApplied, AwaitCeiling, AwaitLock, AwaitClock, Yield, Answered,
+                 Scanned, NeedsDriver, PendingWrite, HeldBack>
         result;
+};
+
+// The transactions that one request has waited for.
+class LockWaits {
+public:
+    // Whether a transaction other than this one has made the request wait.
+    [[nodiscard]] bool has_met_another(const AttemptId& holder) const {
+        return holders_ > 0 && holder != last_;
+    }
+
+    // Returns true if the request must run as a transaction. That is also so if it meets a third
+    // holder: others may lock its keys in turn for ever, unless it takes locks too.
+    bool needs_driver(const Attempt& attempt) {
+        const auto* const lock = std::get_if<AwaitLock>(&attempt.result);
+        if (lock != nullptr && lock->holder != last_) {
+            last_ = lock->holder;
+            ++holders_;
+        }
+        return holders_ > 2 || std::holds_alternative<NeedsDriver>(attempt.result);
+    }
+
+private:
+    AttemptId last_;
+    int holders_ = 0;
 };
 
 // Attempts per request, with a wait between two. If more are needed, something is wrong with the

@@ -12,9 +12,11 @@
 #include "base/check.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
+#include "partition/txn/locks.h"
 #include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
 #include "partition/write/overlay.h"
+#include "storage/version_key.h"
 
 namespace distkv::partition {
 
@@ -64,6 +66,17 @@ public:
     // These two cover the applied writes and the pending ones.
     [[nodiscard]] time::Hlc newest() const { return seen_.newest(); }
     [[nodiscard]] const LastWrites& gone() const { return gone_; }
+
+    // These three tell of entries that are not applied yet.
+    [[nodiscard]] bool is_pending(const model::KeyName& key) const {
+        return overlay_.find(storage::key_prefix(key)).has_value();
+    }
+    [[nodiscard]] std::optional<std::uint64_t> index_of(const model::ProposalId& id) const {
+        return overlay_.find(id);
+    }
+    [[nodiscard]] std::optional<std::uint64_t> pending_clear(std::uint64_t applied) const {
+        return clear_index_ > applied ? std::optional(clear_index_) : std::nullopt;
+    }
 
     void note_applied(std::uint64_t index) { overlay_.applied(index); }
 
@@ -191,6 +204,7 @@ struct Leading {
     Acknowledgements acknowledgements;
     Following following;
     ReapSchedule reaping;
+    Locks locks;
     Cache cache;  // Only used under a memory limit.
 };
 

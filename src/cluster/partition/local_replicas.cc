@@ -8,6 +8,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "partition/write/evaluation.h"
+#include "world/deadline.h"
 
 namespace distkv::partition {
 
@@ -15,6 +16,13 @@ using base::Errc;
 using base::GroupId;
 using base::Result;
 using world::Task;
+
+namespace {
+
+// Nobody wakes a request when a lock lapses, or is lost with its leader. So it looks again.
+constexpr time::Duration kLookAtLockEvery = std::chrono::milliseconds(100);
+
+}  // namespace
 
 LocalReplicas::LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
                              clock::DurableClock& clock, PartitionOptions options)
@@ -56,6 +64,7 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     const std::uint64_t applied = here.machine.now().mark.at.index;
     leading.writes.note_applied(applied);
     leading.proposals.note_applied(applied);
+    leading.locks.note_applied(applied);
     return &leading;
 }
 
@@ -179,6 +188,38 @@ void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceilin
     }
 }
 
+// ---- Transactions
+
+std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
+                                                  const Record& record, base::ByteView key) {
+    if (const Locks::Holder* const holder = leading.locks.holder_of(key)) {
+        if (!holder->has_lapsed(world_.mono_now())) {
+            return holder->attempt;
+        }
+        world_.mark(world::Mark::kLockLapsed);
+        unlock(id, leading, holder->attempt);
+    }
+    const Intent* const intent = record.transactions.intent_on(key);
+    return intent == nullptr ? std::nullopt : std::optional(intent->attempt);
+}
+
+void LocalReplicas::unlock(GroupId id, Leading& leading, const AttemptId& attempt) {
+    wake(id, leading.locks.remove(attempt));
+}
+
+void LocalReplicas::wake(GroupId id, const std::vector<base::Bytes>& keys) {
+    for (const base::Bytes& key : keys) {
+        store_.key_waits().wake(id, key);
+    }
+}
+
+Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request& request) {
+    if (!driver_) {
+        co_return base::fail(Errc::kRedirect, "this node drives no transactions");
+    }
+    co_return co_await driver_(id, request);
+}
+
 // ---- Waiting
 
 Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
@@ -196,6 +237,13 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         host_.want_ceiling(id, ceiling_for(ceiling->moment));
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
+    } else if (auto* lock = std::get_if<AwaitLock>(&attempt.result)) {
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), began + kLookAtLockEvery,
+            store_.key_waits().wait({id, std::move(lock->key), lock->age})));
+        ++lock_counts_.waits;
+        lock_counts_.waited += world_.mono_now() - began;
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedLock});
     } else if (std::holds_alternative<AwaitClock>(attempt.result)) {
         co_await clock_.ceiling_raised();
         explain(id, context, began, {.kind = model::StepKind::kAwaitedClock});

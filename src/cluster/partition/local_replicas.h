@@ -93,6 +93,29 @@ public:
     // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
     void renew_ceiling(base::GroupId id, Leading& leading, time::Hlc ceiling, time::Hlc moment);
 
+    // Whether any key of the group is locked, or has an intent.
+    [[nodiscard]] static bool has_locks(const Leading& leading, const Record& record) {
+        return !leading.locks.empty() || !record.transactions.intents().empty();
+    }
+    // Returns the attempt that has a lock or an intent on the key. A lapsed lock is freed first.
+    std::optional<AttemptId> holder_of(base::GroupId id, Leading& leading, const Record& record,
+                                       base::ByteView key);
+    // Frees the attempt's locks. wake() lets the requests go on that wait for these keys.
+    void unlock(base::GroupId id, Leading& leading, const AttemptId& attempt);
+    void wake(base::GroupId id, const std::vector<base::Bytes>& keys);
+
+    // The driver runs a request as a transaction, with this group as its primary.
+    using Driver = std::function<world::Task<base::Result<model::Reply>>(base::GroupId id,
+                                                                         const model::Request&)>;
+    void set_driver(Driver driver) { driver_ = std::move(driver); }
+    world::Task<base::Result<model::Reply>> drive(base::GroupId id, const model::Request& request);
+
+    struct LockCounts {
+        std::uint64_t waits = 0;
+        time::Duration waited{};
+    };
+    [[nodiscard]] const LockCounts& lock_counts() const { return lock_counts_; }
+
     // Waits for what the attempt needs before the next one.
     world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
                                          const model::Context& context);
@@ -121,6 +144,8 @@ private:
     clock::DurableClock& clock_;
     PartitionOptions options_;
     base::IdMap<base::GroupId, Leading> leading_;
+    Driver driver_;
+    LockCounts lock_counts_;
     std::set<base::GroupId> loading_;  // Groups that are loading rows for eviction.
     world::Signal loaded_{world_.scheduler()};
 };

@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "partition/txn/participant.h"
 #include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
@@ -23,6 +24,7 @@ struct Partitions {
     Follower follower{replicas, standbys};
     Reads reads{replicas, standbys, follower};
     Writes writes{replicas, standbys};
+    Participant participant{replicas, standbys, writes};
     Upkeep upkeep{replicas, follower, reads, writes};
 };
 

@@ -4,7 +4,6 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
-#include "model/slot.h"
 
 namespace distkv::partition {
 
@@ -56,13 +55,8 @@ Result<void> check_route(const GroupState& state, const Request& request) {
     if (request.writes() || request.context.needs_home()) {
         TRY(check_takes_writes(state));
     }
-    for (const model::Op& op : request.ops) {
-        TRY(check_slot(state, model::slot_of(op.key)));
-    }
-    for (const model::Watched& watched : request.watched) {
-        TRY(check_slot(state, model::slot_of(watched.key)));
-    }
-    return request.clears ? check_slot(state, *request.clears) : Result<void>();
+    const std::optional<model::SlotId> slot = request.slot();
+    return slot ? check_slot(state, *slot) : Result<void>();
 }
 
 }  // namespace distkv::partition

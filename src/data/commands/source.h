@@ -10,8 +10,7 @@
 
 namespace distkv::commands {
 
-// Errors: kRetry: it is not in memory, and the request is evaluated again when it is. kInvalid: the
-// key belongs to another partition.
+// Errors: kRetry: it is not at hand, and the request is evaluated again when it is.
 class Source {
 public:
     Source() = default;
@@ -29,6 +28,8 @@ public:
                                                   base::ByteView /*element*/) {
         return std::nullopt;
     }
+    // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
+    virtual void note_spoiled(wire::RespArguments /*words*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.
     virtual lua::Interpreter& interpreter() = 0;
 };

@@ -67,6 +67,17 @@ std::unexpected<base::Error> wrong_arity(ByteView name) {
     return refuse("ERR wrong number of arguments for '" + lower_case(name) + "' command");
 }
 
+std::vector<ByteView> keys_named_by(const model::Op& op) {
+    if (!model::is_wide(op)) {
+        return {op.key};
+    }
+    const std::vector<base::Bytes>& said = std::get<model::Call>(op.action).words;
+    const std::vector<ByteView> words(said.begin(), said.end());
+    const Command* const row = row_for(words);
+    return row != nullptr && row->takes(words.size()) ? row->keys.in(words)
+                                                      : std::vector<ByteView>();
+}
+
 model::Op call_of(RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version) {
     const std::vector<ByteView> named = keys.in(words);

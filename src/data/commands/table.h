@@ -163,4 +163,7 @@ std::unexpected<base::Error> wrong_arity(base::ByteView name);
 model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version);
 
+// Returns the keys that the operation names. A script may use others too.
+std::vector<base::ByteView> keys_named_by(const model::Op& op);
+
 }  // namespace distkv::commands

@@ -1,6 +1,7 @@
 #include "commands/workspace.h"
 
 #include "base/limits.h"
+#include "commands/collections/collection.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
 #include "commands/words.h"
@@ -47,6 +48,14 @@ void notify_of(const model::Op& op, bool exists, Workspace& keys) {
 }
 
 }  // namespace
+
+bool OpenKey::is_gone() const {
+    return crdt::type_at(core, header, {}) == crdt::Type::kNone;
+}
+
+std::uint64_t OpenKey::reap_at_ms() const {
+    return crdt::has_debris(core) ? 0 : header.expires_ms.value_or(UINT64_MAX);
+}
 
 void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
     now_ = now;
@@ -174,6 +183,24 @@ Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_n
         part.cells = *std::move(cells);
     }
     return &part;
+}
+
+// The elements of a deleted or expired collection are in no index that a command would walk.
+Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
+                                   std::uint64_t bytes_max) {
+    const OpenKey& key = *TRY(open(name));
+    const crdt::Type type = crdt::type_at(key.core, key.header, now_);
+    if (type == crdt::Type::kNone || !crdt::has_element(crdt::tag_of(type)) ||
+        crdt::has_debris(key.core) || key.core.summary.of(type) > elements_max ||
+        key.core.summary.bytes > bytes_max) {
+        return false;
+    }
+    Collection collection = TRY(Collection::open(*this, name, type));
+    for (const Item& item : TRY(collection.elements(0, collection.size()))) {
+        collection.want(item.element);
+    }
+    TRY(check_unspoiled());
+    return true;
 }
 
 // ---- Writing
@@ -390,10 +417,10 @@ Result<void> Workspace::run(const Command& command, Invocation& call) {
     static_cast<void>(next_writer());
     const auto* const make = std::get_if<MakePlan>(&command.how);
     Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
-    if (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps)) {
-        return spoil(std::move(ran).error());
+    if (spoiled_ || (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps))) {
+        source_.note_spoiled(call.words);
+        return spoil(ran ? *spoiled_ : std::move(ran).error());
     }
-    TRY(check_unspoiled());
     return ran;
 }
 

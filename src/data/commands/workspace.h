@@ -36,6 +36,11 @@ struct OpenKey {
     bool had_elements = false;  // The source may have some.
     bool changed = false;
     time::Hlc written;  // When a client last changed it.
+
+    // Whether it holds no value, not even an expired one.
+    [[nodiscard]] bool is_gone() const;
+    // When it needs the reaper: for its expiry, or at once for its debris. UINT64_MAX: never.
+    [[nodiscard]] std::uint64_t reap_at_ms() const;
 };
 
 struct Written {
@@ -68,7 +73,14 @@ public:
 
     // Give all attempts of a request the same seed. Otherwise each draws other elements, and finds
     // those missing from memory in turn. Without a seed, the time is used.
-    void set_seed(std::uint64_t seed) { seed_ = seed; }
+    void set_seed(std::uint64_t seed) {
+        seed_ = seed;
+        rng_.reset();
+    }
+
+    // Loads all elements of a collection, unless it is larger than this. Returns whether it has.
+    base::Result<bool> load_whole(base::ByteView name, std::uint64_t elements_max,
+                                  std::uint64_t bytes_max);
 
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
     // Afterwards keys() are as the store will have them, and writer() has the last stamp.

@@ -22,8 +22,8 @@ namespace {
 
 // Returns the latest write that the client can know of by that answer. A key's version implies all
 // that its writer knew. A missing key has no version for its removal, so `at` counts.
-time::Hlc told_by(const OpReply& answer, time::Hlc at) {
-    return answer.version == model::Version{} ? at : answer.version.hlc;
+time::Hlc told_by(const OpReply& answer, time::Hlc at, time::Hlc transacted) {
+    return answer.version == model::Version{} ? at : std::max(answer.version.hlc, transacted);
 }
 
 void remember(Connection& client, time::Hlc told, bool writes) {
@@ -44,7 +44,8 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
         return;
     }
     for (const OpReply& answer : reply->answers) {
-        remember(turn.client, writes ? reply->at : told_by(answer, reply->at), writes);
+        remember(turn.client, writes ? reply->at : told_by(answer, reply->at, reply->transacted),
+                 writes);
     }
     plan.say({.of = reply->answers, .at = reply->at}, turn.out);
 }
@@ -118,7 +119,7 @@ void learn(Connection& client, const model::Action& action, model::SlotId slot, 
     if (tells_nothing(action)) {
         client.written.add(slot, done.at);
     } else {
-        remember(client, writes ? done.at : told_by(done.reply, done.at), writes);
+        remember(client, writes ? done.at : told_by(done.reply, done.at, done.transacted), writes);
     }
 }
 

@@ -108,9 +108,9 @@ public:
     Cluster(const Cluster&) = delete;
     Cluster& operator=(const Cluster&) = delete;
 
-    // The operations take effect together and in order, unless a watched key has changed. All keys
-    // must be in one partition, else it fails with kInvalid and kCrossSlot. The reply has one
-    // answer per operation, of the kind that its action has; or none if a watched key changed.
+    // The operations take effect together and in order, unless a watched key has changed. The keys
+    // may be in any partitions. The reply has one answer per operation, of the kind that its action
+    // has; or none if a watched key changed.
     virtual world::Task<base::Result<model::Reply>> run(model::Context context,
                                                         std::vector<model::Op> ops,
                                                         std::vector<model::Watched> watched) = 0;

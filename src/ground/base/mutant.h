@@ -110,6 +110,13 @@
     X(coordinator_forgets_attempts, "what an earlier attempt may have done counts as not done")    \
     X(coordinator_admits_lost_sessions, "a request that waits through a failover is not told")     \
     X(coordinator_answers_the_neighbour, "operations of one entry get each other's numbers")       \
+    X(partition_reads_past_locks, "a strong read does not wait for a transaction's lock")          \
+    X(partition_writes_past_intents, "a plain write does not wait for an intent")                  \
+    X(partition_trusts_a_lost_lock, "an owner prepares although its lock was taken")               \
+    X(txn_skips_the_standbys, "a step goes on before the standbys have the one before")            \
+    X(txn_forgets_decisions, "a new leader does not finish what the last one decided")             \
+    X(txn_convoy_ignores_watch, "a WATCH misses what an earlier request of the convoy wrote")      \
+    X(txn_commit_ignores_reads, "a serializable COMMIT does not check what it has read")           \
     X(resp_trusts_a_length, "a bulk is as long as its header says, whatever is allowed")           \
     X(resp_forgets_a_length, "a bulk whose bytes are not all there loses its header")              \
     X(http_takes_both_lengths, "a body may have a length and be chunked, and chunks win")          \

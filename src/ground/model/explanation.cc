@@ -25,6 +25,12 @@ std::string to_string(const Step& step) {
         return fmt::format("partition: node {}, group {}: {} ({})", step.node, step.group, what,
                            took);
     };
+    const auto by_driver = [&](std::string_view what) {
+        return fmt::format("transaction: node {}, group {}: {} ({})", step.node, step.group, what,
+                           took);
+    };
+    const std::string partitions =
+        fmt::format("{} partition{}", step.count, step.count == 1 ? "" : "s");
     switch (step.kind) {
         case StepKind::kAsked:
             return fmt::format("coordinator: node {} asked node {} for group {}{}{} ({})",
@@ -57,6 +63,18 @@ std::string to_string(const Step& step) {
             return by_replica("waited for the standby to acknowledge the value");
         case StepKind::kYielded:
             return by_replica("yielded to other requests");
+        case StepKind::kAwaitedLock:
+            return by_replica("waited for the lock of a transaction");
+        case StepKind::kQueued:
+            return by_driver(fmt::format("began an attempt, in a convoy of {}", step.count));
+        case StepKind::kFetched:
+            return by_driver(fmt::format("locked and fetched keys of {}", partitions));
+        case StepKind::kPrepared:
+            return by_driver(fmt::format("prepared {}", partitions));
+        case StepKind::kDecided:
+            return by_driver("committed the decision");
+        case StepKind::kAborted:
+            return by_driver("aborted the attempt: " + step.error);
     }
     std::unreachable();
 }
@@ -65,10 +83,13 @@ void fields(auto& f, base::Like<std::vector<Step>> auto& steps) {
     constexpr std::size_t kErrorBytesMax = 1024;
     f.version(1);
     f.list(steps, Explanation::kStepsMax, "step", [](auto& f, auto& step) {
-        f.choice(step.kind, StepKind::kYielded, "kind of step");
+        f.choice(step.kind, StepKind::kAborted, "kind of step");
         f(step.node, step.group, step.asked);
         f.clipped(step.error, kErrorBytesMax, "error");
         f(step.index, step.term, step.took_us, step.at);
+        if (step.kind >= StepKind::kQueued) {
+            f(step.count);
+        }
     });
 }
 

@@ -30,6 +30,12 @@ enum class StepKind : std::uint8_t {
     kAwaitedClock,
     kAwaitedStandby,
     kYielded,
+    kAwaitedLock,
+    kQueued,  // These five are the steps of a transaction's driver.
+    kFetched,
+    kPrepared,
+    kDecided,
+    kAborted,
 };
 
 struct Step {
@@ -37,9 +43,10 @@ struct Step {
     base::NodeId node = {};    // Where the step was taken.
     base::GroupId group = {};  // 0 for kFoundInMemory and kFoundInStore.
     base::NodeId asked = {};   // For kAsked: where the attempt went,
-    std::string error = {};    // and why it failed; empty if it did not.
+    std::string error = {};    // and why it failed; empty if it did not. Also for kAborted.
     std::uint64_t index = 0;   // For kCommitted: the entry,
     std::uint64_t term = 0;    // and its term.
+    std::uint64_t count = 0;   // For a driver's step: how many requests or partitions.
     std::uint64_t took_us = 0;
     time::Hlc at = {};  // When it took effect; 0: it has no stamp.
 

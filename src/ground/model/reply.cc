@@ -60,13 +60,18 @@ void fields(auto& f, Like<Reply> auto& reply) {
     f.version(1);
     bool has_age = reply.age_us.has_value();
     bool has_regions = reply.replicated_to != 0;
-    f.bits(reply.watched_changed, has_age, has_regions);
+    bool is_transacted = reply.transacted != time::Hlc{};
+    f.bits(reply.watched_changed, has_age, has_regions, is_transacted);
     if (has_age) {
         f.field(f.present(reply.age_us), "age");
     }
     if (has_regions) {
         f.field(reply.replicated_to, "replicated to");
         f.check(reply.replicated_to != 0, "regions are announced, and there is none");
+    }
+    if (is_transacted) {
+        f(reply.transacted);
+        f.check(reply.transacted != time::Hlc{}, "a stamp is announced, and it is zero");
     }
     f(reply.at);
     f.list(reply.answers, limits::kCommandElementsMax, "answer");

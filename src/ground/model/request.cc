@@ -7,6 +7,7 @@
 #include "base/fields.h"
 #include "base/format.h"
 #include "base/limits.h"
+#include "model/slot.h"
 
 namespace distkv::model {
 
@@ -59,6 +60,10 @@ constexpr std::size_t kRequestHeadBytesMax = 128;
 constexpr std::size_t kPartHeadBytesMax = 64;
 
 }  // namespace
+
+std::optional<SlotId> Request::slot() const {
+    return clears || (ops.empty() && watched.empty()) ? clears : slot_of(first_key());
+}
 
 bool Request::writes() const {
     return clears ||

@@ -1,5 +1,5 @@
-// A coordinator's request to one partition, and the reply. The operations of one request take
-// effect atomically and in order; each sees what those before it did.
+// A coordinator's request to the partition of its first key, and the reply. The operations of one
+// request take effect atomically and in order; each sees what those before it did.
 //
 // Both travel in frames between nodes. Decoding enforces the limits on any sender. The maker of a
 // request calls check() first, because only there can a violation be reported to the client.
@@ -16,11 +16,6 @@
 #include "model/op.h"
 
 namespace distkv::model {
-
-// The text of the kInvalid that refuses keys of several partitions. It begins as Redis Cluster's.
-inline constexpr base::ByteView kCrossSlot =
-    "CROSSSLOT Keys in request don't hash to the same slot. Give them the same {hash tag}, or use "
-    "a keyspace of one partition, such as SELECT 1";
 
 // The text of the kInvalid that refuses a reply above Context::reply_bytes_max.
 std::string reply_too_large(std::size_t bytes_max);
@@ -48,6 +43,12 @@ struct Request {
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
+    // Watched keys come first: they are those that clients contend for. There must be a key.
+    [[nodiscard]] base::ByteView first_key() const {
+        return watched.empty() ? ops.front().key : watched.front().key;
+    }
+    // The slot whose partition gets the request; nullopt if it names none.
+    [[nodiscard]] std::optional<SlotId> slot() const;
 };
 
 // The outcome of one operation, among several that are answered independently.
@@ -55,6 +56,7 @@ struct Done {
     OpReply reply;
     time::Hlc at;                         // When it happened, or as of when it was read.
     std::optional<std::uint64_t> age_us;  // See Reply::age_us.
+    time::Hlc transacted = {};            // See Reply::transacted.
     bool operator==(const Done&) const = default;
 };
 
@@ -66,6 +68,9 @@ struct Reply {
     std::optional<std::uint64_t> age_us;
     // For a write: bit n is set if region n, not the home, had it when it was acknowledged.
     std::uint64_t replicated_to = 0;
+    // For a read: a session that has seen this stamp sees all of each transaction that wrote these
+    // keys. Their versions do not say so: a transaction's rows are stamped before its entries.
+    time::Hlc transacted = {};
     bool operator==(const Reply&) const = default;
 };
 
@@ -126,9 +131,10 @@ base::Bytes encode(const Request& request);
 base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanation = nullptr);
 
 //     byte    version, 1
-//     byte    1 a watched key changed + 2 has an age + 4 names regions
+//     byte    1 a watched key changed + 2 has an age + 4 names regions + 8 is transacted
 //     varint  age in microseconds, if it has one
 //     varint  replicated to, if it names regions
+//     8 bytes transacted, if it is
 //     8 bytes at
 //     varint  answers, at most kCommandElementsMax, none if a watched key changed; then of each:
 //         byte kind, then

@@ -36,6 +36,11 @@ namespace distkv::world {
     X(kReplicaLost, kGroups, "a replica did not start, because it may have forgotten a promise") \
     X(kPersistRefused, kGroups, "the log refused a write of a group")                            \
     X(kEntryShared, kPartitions, "two requests shared a log entry")                              \
+    X(kLockTaken, kPartitions, "an older transaction took the locks of a younger one")           \
+    X(kLockLapsed, kPartitions, "the locks of a silent driver lapsed")                           \
+    X(kConvoy, kPartitions, "several requests shared one transaction")                           \
+    X(kIntentAborted, kPartitions, "an owner learned from the primary that an attempt aborted")  \
+    X(kDecisionResumed, kPartitions, "a leader finished a decision that it had found")           \
     X(kWritesTakenBack, kRegions, "a branch rolled back its latest writes")                      \
     X(kCutGivenUp, kRegions, "a successor could not roll back the writes above its cut")
 

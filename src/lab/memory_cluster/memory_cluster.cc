@@ -60,12 +60,8 @@ void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
 // Keeps only the newest version of each cell.
 Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<const Op> ops) {
     Keys& keys = keyspaces_[keyspace];
-    commands::WholeKeys source([&](base::ByteView key) -> Result<const crdt::KeyState*> {
-        if (branch_of(keyspace, Bytes(key)) != branch_of(keyspace, ops.front().key)) {
-            return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));
-        }
-        return &keys[Bytes(key)];
-    });
+    commands::WholeKeys source(
+        [&](base::ByteView key) -> Result<const crdt::KeyState*> { return &keys[Bytes(key)]; });
     commands::Workspace workspace(source);
     const bool writes =
         std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
@@ -122,9 +118,6 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
     }
     for (const model::Watched& each : watched) {
         partitions.insert(branch_of(keyspace, each.key));
-    }
-    if (partitions.size() > 1) {
-        return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));
     }
     if (std::ranges::any_of(partitions, [&](auto each) { return broken.contains(each); })) {
         return base::fail(Errc::kRetry, "no leader");

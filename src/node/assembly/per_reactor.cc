@@ -100,6 +100,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                    .clock = storage.clock,
                    .directory = directory_in(storage.bulletin),
                    .distance_share = options.distance_share}),
+      driver({storage.world, storage.clock, *storage.partitions, coordinator}),
       served(storage.world, storage.clock, coordinator, plane.directory, plane.probes,
              Databases(storage.world, storage.clock, plane.directory, plane.probes)),
       service(storage.world, served) {}
@@ -108,6 +109,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("replicator", replicator.run());
     actors.spawn("auditor", auditor.run());
     actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
+    actors.spawn("transactions", driver.recover());
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());

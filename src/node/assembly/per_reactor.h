@@ -36,6 +36,7 @@ struct ReactorServices {
     control::Reconciler reconciler;
     control::Auditor auditor;
     coordinator::Coordinator coordinator;
+    txn::Driver driver;
     ServedCluster served;
     resp::RespService service;
 };

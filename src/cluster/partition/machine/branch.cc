@@ -159,7 +159,9 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.reigns = std::move(record.reigns);
     staged.remembered = std::move(record.remembered);
     staged.retries = std::move(record.retries);
+    staged.transactions = std::move(record.transactions);
     staged.done.clear();
+    staged.steps.clear();
     staged.past_from = copied.past_from;
     if (copied.past_from != time::Hlc{}) {
         put_past_from(copied.past_from, *staged.state, staged.batch);

@@ -51,6 +51,7 @@ Task<Result<Mark>> StoreMachine::open() {
         now_ = CO_TRY(decode_record(record));
         recorded_ = now_.mark;
         written_ = LastWrites(now_.seen.newest());
+        transacted_ = LastWrites(now_.transactions.last_commit());
     }
     CO_TRY(co_await open_past());
     has_rows_ = !record.empty();
@@ -120,7 +121,13 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
         }
         staged.sets.push_back({entry.header.hlc, std::move(outcome.set),
                                is_home ? std::nullopt : std::optional(entry.header.epoch),
-                               std::move(outcome.client.name)});
+                               std::move(outcome.client.name), outcome.commits()});
+        if (!outcome.steps.empty()) {
+            outcome.raise_by_finish(staged.seen);
+            for (TxnStep& step : outcome.steps) {
+                staged.steps.emplace_back(entry.header.hlc, std::move(step));
+            }
+        }
         for (model::Event& message : outcome.messages) {
             staged.messages.emplace_back(entry.header.hlc, std::move(message));
         }
@@ -178,6 +185,12 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
     if (staged.retries) {
         record.retries = *staged.retries;
+    }
+    if (staged.transactions) {
+        record.transactions = *staged.transactions;
+    }
+    for (const auto& [at, step] : staged.steps) {
+        record.transactions.apply(step, at);
     }
     const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
     for (Staged::Done& done : staged.done) {
@@ -247,6 +260,25 @@ void StoreMachine::note_keys(const Staged& staged) {
     }
 }
 
+// Notes the keys of transactions, and wakes the requests that wait for them.
+void StoreMachine::note_steps(const Staged& staged) {
+    for (const Staged::Set& set : staged.sets) {
+        for (const storage::KeyChange& change : set.changes.keys) {
+            if (set.is_transacted) {
+                transacted_.add(change.name.key, set.at);
+                store_.key_waits().wake(group_, change.name.key);
+            }
+        }
+    }
+    for (const auto& [at, step] : staged.steps) {
+        if (const auto* const intent = std::get_if<Intent>(&step.what); intent && step.removes) {
+            for (const WrittenKeys::Key& key : intent->keys.all) {
+                store_.key_waits().wake(group_, key.name);
+            }
+        }
+    }
+}
+
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
     CHECK(entries.empty() || entries.front().index > now_.mark.at.index,
           "an entry is applied once");
@@ -288,6 +320,12 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     } else {
         note_past(staged, past_);
         settle(staged, after, now_);
+    }
+    if (staged.clears) {
+        transacted_ = LastWrites(now_.transactions.last_commit());
+    }
+    if (!staged.steps.empty()) {
+        note_steps(staged);
     }
     store_.applied().wake_all();
     // The audit is the last entry (ends_batch()). An inexact replica reports that (audit.cc).
@@ -335,7 +373,7 @@ void StoreMachine::reset() {
     store_.tier().forget(now_.state.slots);
     life_ = store_.next_life();
     now_ = Record();
-    written_ = LastWrites();
+    written_ = transacted_ = LastWrites();
     rows_until_ = {};
     recorded_.reset();
     past_.forget();

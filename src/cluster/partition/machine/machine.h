@@ -66,6 +66,13 @@ public:
         return written_.last_written(key);
     }
 
+    // Returns a stamp no earlier than the entry of the last transaction that wrote that key.
+    [[nodiscard]] time::Hlc last_transacted(base::ByteView key) const {
+        return now_.transactions.last_commit() == time::Hlc{}
+                   ? time::Hlc{}
+                   : std::min(transacted_.last_written(key), now_.seen.newest());
+    }
+
     // The past can be read from this stamp on; 0 means not at all.
     [[nodiscard]] time::Hlc past_kept_from() const { return past_kept_from_; }
     // Checks that the state as of that moment is still kept. kInvalid says from when on it is.
@@ -124,6 +131,7 @@ private:
     world::Task<base::Result<void>> open_past();
     void reset();
     void note_keys(const Staged& staged);
+    void note_steps(const Staged& staged);
     void note_events(Staged& staged);
     static void settle(Staged& staged, const multiraft::Mark& after, Record& record);
     static void note_past(const Staged& staged, Past& past);
@@ -154,6 +162,7 @@ private:
     raft::Position rows_until_;  // The rows contain no entry beyond it.
     std::optional<std::pair<std::uint64_t, time::MonoTime>> asked_;  // To save that index, since.
     LastWrites written_;  // Tells keys apart only where the keyspace has standbys.
+    LastWrites transacted_;
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.
     base::Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.

@@ -186,6 +186,7 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
     CO_TRY(co_await open_past());
     now_ = std::move(record);
     written_ = LastWrites(now_.seen.newest());
+    transacted_ = LastWrites(now_.transactions.last_commit());
     co_return co_await store_.flush();
 }
 

@@ -16,6 +16,7 @@ struct StoreMachine::Staged {
         storage::ChangeSet changes;
         std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
         base::Bytes writer = {};
+        bool is_transacted = false;
     };
     std::vector<Set> sets;
     std::vector<std::pair<time::Hlc, model::Event>> messages;
@@ -27,6 +28,7 @@ struct StoreMachine::Staged {
         bool is_taken_back = false;
     };
     std::vector<Done> done;
+    std::vector<std::pair<time::Hlc, TxnStep>> steps;
     model::VersionVector seen;  // As it will be after the run.
     Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the memory tier has is outdated.
@@ -35,9 +37,10 @@ struct StoreMachine::Staged {
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;
     bool needs_record = false;  // It goes in the same batch, so a crash leaves no unowned rows.
-    std::optional<Remembered> remembered;  // From a copy; replaces the current one.
-    std::optional<Retries> retries;        // From a copy; replaces the current one.
-    KeyCounts counts;                      // As they will be after the run.
+    std::optional<Remembered> remembered;      // From a copy; replaces the current one.
+    std::optional<Retries> retries;            // From a copy; replaces the current one.
+    std::optional<Transactions> transactions;  // From a copy; replaces the current ones.
+    KeyCounts counts;                          // As they will be after the run.
     bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;

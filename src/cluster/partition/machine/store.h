@@ -20,6 +20,7 @@
 #include "base/result.h"
 #include "lua/interpreter.h"
 #include "partition/machine/recent_events.h"
+#include "partition/txn/key_waits.h"
 #include "storage/key_load.h"
 #include "storage/memory_tier.h"
 #include "storage/version_key.h"
@@ -54,6 +55,7 @@ public:
 
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
+    [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
 
     [[nodiscard]] std::map<storage::GroupId, GroupEvents>& events() { return events_; }
     [[nodiscard]] GroupEvents& events_of(storage::GroupId group) {
@@ -89,6 +91,7 @@ private:
     bool flushing_ = false;
     world::Signal flushed_;
     world::Signal applied_;
+    KeyWaits key_waits_{world_.scheduler()};
 };
 
 }  // namespace distkv::partition

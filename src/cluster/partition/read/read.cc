@@ -80,6 +80,13 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
          replica->machine.last_written(key) > StandbyGate::acknowledged(**leading, record))) {
         return std::nullopt;
     }
+    // The long way waits for a transaction, and tells the session of one that it has not seen.
+    if ((leading && !(*leading)->locks.empty() && (*leading)->locks.holder_of(key) != nullptr &&
+         !MUTANT(partition_reads_past_locks)) ||
+        record.transactions.intent_on(key) != nullptr ||
+        replica->machine.last_transacted(key) > context.seen) {
+        return std::nullopt;
+    }
     const auto value = store_.tier().find_lone_value(state.space(), slot, key);
     if (value && leading) {
         ++(*leading)->requests;
@@ -99,7 +106,8 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
     if (strong && !host_.lease_index(id)) {
         return std::nullopt;
     }
-    Result<Attempt> attempt = try_read(id, *replica, request, strong, next_seed_);
+    Progress progress{next_seed_};
+    Result<Attempt> attempt = try_read(id, *replica, request, strong, progress);
     if (!attempt) {
         return std::unexpected(std::move(attempt).error());
     }
@@ -118,7 +126,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         co_return co_await read_closed(id, request);
     }
     CHECK(!request.writes());
-    const std::uint64_t seed = next_seed_++;
+    Progress progress{next_seed_++};
     for (int n = 0; n < kAttemptsMax; ++n) {
         const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request.context);
         const time::MonoTime began = world_.mono_now();
@@ -130,7 +138,12 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
             CO_TRY(co_await await_session(id, request.context));
             replicas_.explain(id, request.context, began, {.kind = model::StepKind::kCaughtUp});
         }
-        Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, seed));
+        Attempt attempt =
+            CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, progress));
+        if (progress.waits.needs_driver(attempt)) {
+            CO_TRY(check_takes_writes(store_.find(id)->now().state));
+            co_return co_await replicas_.drive(id, request);
+        }
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             replicas_.explain(id, request.context, began,
                               {.kind = model::StepKind::kRead, .at = answered->reply.at});
@@ -244,10 +257,39 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 }  // namespace
 
-// Keys expire by time, and the clocks of replicas differ. So in a strong read only the leader
-// reports a key as expired, and only if every later leader will agree.
+// A strong read waits for every lock on its keys. A weaker one waits for the intents that were there
+// when it began, or that its session has seen: later ones may follow each other without a gap.
+std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
+                                        const model::Context& context, bool strong,
+                                        Evaluation& evaluation, Progress& progress) {
+    const Record& record = here.machine.now();
+    const auto& keys = evaluation.workspace().keys();
+    progress.began_at = progress.began_at.value_or(record.seen.newest());
+    const time::Hlc until = context.level == model::Level::kSession   ? context.seen
+                            : context.level == model::Level::kBounded ? *progress.began_at
+                                                                      : time::Hlc{};
+    for (const auto& [name, key] : keys) {
+        if (strong && !MUTANT(partition_reads_past_locks)) {
+            // A later holder locked the key while the read waited. The key has not changed since,
+            // so a read of this key alone comes before that transaction. But a WATCH of a missing
+            // key goes by stamps, and the transaction's may be below that of the read.
+            const auto holder = replicas_.holder_of(id, *replicas_.last_led(id), record, name);
+            if (holder && (keys.size() > 1 || key.is_gone() || key.header.expires_ms ||
+                           !progress.waits.has_met_another(*holder))) {
+                return Attempt{AwaitLock{name, *holder}};
+            }
+        } else if (const Intent* const intent = record.transactions.intent_on(name);
+                   intent != nullptr && intent->at <= until) {
+            return Attempt{AwaitLock{name}};
+        }
+    }
+    return std::nullopt;
+}
+
+// Only the leader answers a strong read, because only it knows the locks. It reports a key as
+// expired only if every later leader will agree.
 Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
-                                bool strong, std::uint64_t seed) {
+                                bool strong, Progress& progress) {
     TRY(check_route(here.machine.now().state, request));
     TRY(check_reign(here.machine.now().reigns, request.epoch));
     if (strong) {
@@ -256,8 +298,8 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     const Result<Leading*> leading = replicas_.lead(id, here);
     if (leading) {
         ++(*leading)->requests;
-    } else if (!strong) {
-        TRY(check_non_leader_read(here));
+    } else {
+        TRY(strong ? std::unexpected(leading.error()) : check_non_leader_read(here));
     }
     if (misses_epoch(here.machine.now().state, request.context, request.epoch, strong)) {
         return base::fail(Errc::kRedirect, "this region has not learned of the failover yet");
@@ -281,19 +323,19 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
     evaluation.workspace().begin(now);
-    evaluation.workspace().set_seed(seed);
+    evaluation.workspace().set_seed(progress.seed);
     if (!TRY(evaluation.open_keys(request)) ||
         !TRY(evaluation.run(request, leading ? (*leading)->writes.gone() : none, reply))) {
-        return Attempt{NeedsRows{evaluation.missing()}};
+        return evaluation.needs();
+    }
+    if (auto waits = find_lock(id, here, request.context, strong, evaluation, progress)) {
+        return *std::move(waits);
     }
     for (const auto& [name, key] : evaluation.workspace().keys()) {
-        if (strong && key.header.expires_ms && !leading) {
-            return std::unexpected(leading.error());
-        }
+        reply.transacted = std::max(reply.transacted, here.machine.last_transacted(name));
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     const time::Hlc gone = evaluation.gone_since();
-    CHECK(!strong || gone == time::Hlc{} || leading.has_value());
     if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
         !replicas_.ceiling_covers(id, here, **leading, gone)) {
         return Attempt{AwaitCeiling{gone}};

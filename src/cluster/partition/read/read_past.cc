@@ -58,11 +58,28 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_read_past(id, request));
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
+            // A transaction's entry is later than its rows, and a failover might still lose it.
+            if (const time::Hlc at = answered->reply.transacted; at > answered->reply.at) {
+                CO_TRY(co_await standbys_.await_standbys(id, at));
+            }
             co_return std::move(answered->reply);
         }
         CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
     co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
+}
+
+// A transaction may yet put rows into the closed past, if it locked their key before it was closed.
+std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, base::ByteView key,
+                                              time::Hlc as_of) {
+    const Intent* const intent = record.transactions.intent_on(key);
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    const Locks::Holder* const holder = leading && replicas_.holder_of(id, **leading, record, key)
+                                            ? (*leading)->locks.holder_of(key)
+                                            : nullptr;
+    const bool waits =
+        holder != nullptr ? holder->floor < as_of : intent != nullptr && intent->first <= as_of;
+    return waits ? std::optional(Attempt{AwaitLock{base::Bytes(key)}}) : std::nullopt;
 }
 
 Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
@@ -73,6 +90,7 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
     TRY(check_route(record.state, request));
     TRY(check_reign(record.reigns, request.epoch));
     TRY(replica.machine.check_past(as_of));
+    static_cast<void>(TRY(replicas_.lead(id, replica)));  // Only the leader knows the locks.
     model::VersionVector seen;
     for (const auto& [origin, stamp] : record.seen.entries()) {
         seen.raise({as_of, origin});
@@ -86,7 +104,9 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
         }
         const model::KeyName name{record.state.space(), model::slot_of(key), base::Bytes(key)};
         if (!record.state.holds(name.slot)) {
-            return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
+            return base::fail(Errc::kInvalid,
+                              "a read of the past takes keys of one partition; "
+                              "read them one by one, as of the same moment");
         }
         storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen, cells_left));
         if (!load.state) {
@@ -106,6 +126,12 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
             return Attempt{NeedsRows{std::move(missing)}};
         }
         TRY(add_answer(TRY(std::move(answer)), bytes, reply));
+    }
+    for (const auto& [key, state] : loaded) {
+        if (auto waits = find_lock_as_of(id, record, key, as_of)) {
+            return *std::move(waits);
+        }
+        reply.transacted = std::max(reply.transacted, replica.machine.last_transacted(key));
     }
     CHECK(reply.answers.size() == request.ops.size());
     return Attempt{Answered{std::move(reply)}};

@@ -45,9 +45,19 @@ public:
     void forget_old_events();
 
 private:
+    // What the attempts of one read share.
+    struct Progress {
+        std::uint64_t seed = 0;
+        std::optional<time::Hlc> began_at = {};  // The newest write at its first attempt.
+        LockWaits waits = {};
+    };
+
     // read.cc
     base::Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
-                                   const model::Request& request, bool strong, std::uint64_t seed);
+                                   const model::Request& request, bool strong, Progress& progress);
+    std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here,
+                                     const model::Context& context, bool strong,
+                                     Evaluation& evaluation, Progress& progress);
     // A home with permission answers every level but the eventual one strongly: that costs no more.
     [[nodiscard]] bool is_strong(base::GroupId id, const LocalReplica& here,
                                  const model::Context& context);
@@ -65,6 +75,8 @@ private:
     world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
     world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
                                                         const model::Request& request);
+    [[nodiscard]] std::optional<Attempt> find_lock_as_of(base::GroupId id, const Record& record,
+                                                         base::ByteView key, time::Hlc as_of);
     base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request);
 
     // versions.cc
@@ -76,6 +88,7 @@ private:
     world::Task<base::Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
 
     // scan.cc
+    world::Task<base::Result<void>> await_intents(base::GroupId id, time::Hlc until);
     base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, bool strong,
                                    ScanWalk& walk);
 

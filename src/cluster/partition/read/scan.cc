@@ -1,4 +1,5 @@
 // Pages of keys. They obey the level as reads do (read.cc).
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -18,6 +19,20 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 
 }  // namespace
 
+// An acknowledged transaction may still have intents, and a scan would miss its keys.
+Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
+    for (;;) {
+        const auto& intents = CO_TRY(replicas_.here(id)).machine.now().transactions.intents();
+        const auto found =
+            std::ranges::find_if(intents, [&](const auto& one) { return one.second.at <= until; });
+        if (found == intents.end()) {
+            co_return Result<void>();
+        }
+        Attempt lock{AwaitLock{found->second.first_key()}};
+        CO_TRY(co_await replicas_.wait(id, lock, {}));
+    }
+}
+
 // Once the state is recent enough for the level, it only gets newer. In a strong scan only a leader
 // may report a key as expired.
 Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
@@ -26,6 +41,11 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
         static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
     } else if (scan.context.level == model::Level::kSession) {
         CO_TRY(co_await await_session(id, scan.context));
+    }
+    if (scan.context.level != model::Level::kEventual) {
+        const bool is_session = !strong && scan.context.level == model::Level::kSession;
+        const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+        CO_TRY(co_await await_intents(id, is_session ? scan.context.seen : newest));
     }
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {

@@ -40,6 +40,17 @@ Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
     return {};
 }
 
+// Returns the step that restores what this one of the outcome has changed.
+TxnStep inverse_of(TxnStep step, const Outcome& outcome) {
+    if (auto* const intent = std::get_if<Intent>(&step.what); intent && step.commits()) {
+        Outcome changes = outcome;
+        changes.steps.clear();
+        intent->changes = encode(changes);
+    }
+    step.removes = !step.removes;
+    return step;
+}
+
 }  // namespace
 
 time::Hlc Cuts::firm_at(time::Hlc closed) const {
@@ -79,6 +90,9 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
             TRY(undo(outcome, staged.batch));
             staged.counts -= outcome.adds;
             staged.done.push_back({.id = outcome.request, .is_taken_back = true});
+            for (const TxnStep& step : std::views::reverse(outcome.steps)) {
+                staged.steps.emplace_back(time::Hlc{}, inverse_of(step, outcome));
+            }
         }
         staged.seen = header.dependencies;
         staged.cuts.made[header.epoch] = staged.seen.newest();

@@ -89,6 +89,11 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
         if (leading.writes.overlay_.find(write.request) || write.reign > record.state.epoch) {
             co_return base::fail(Errc::kRetry, "the home is still applying its log");
         }
+        for (const auto& [attempt, intent] : record.transactions.intents()) {
+            if (intent.request == write.request) {  // The write may be its finish, once more.
+                co_return base::fail(Errc::kRetry, "the home is still finishing a transaction");
+            }
+        }
         fates.push_back(fate_of(write, record));
         const auto answer = record.remembered.find(write.request);
         if (write.request.sequence > 0 && answer && !*answer) {

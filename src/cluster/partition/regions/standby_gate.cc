@@ -170,6 +170,7 @@ Result<Attempt> StandbyGate::finish_read(GroupId id, const LocalReplica& here,
             reply.at = std::max(reply.at, here.machine.last_written(watched.key));
         }
     }
+    reply.transacted = std::min(reply.transacted, reply.at);
     return reply.at <= safe ? Attempt{Answered{std::move(reply)}}
                             : Attempt{HeldBack{std::move(reply)}};
 }

@@ -44,7 +44,7 @@ constexpr auto kFailureFields = [](auto& f, auto& error) {
 
 bool has_hints(const Changes& changes) {
     return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
-        return outcome.hints != Hints() || !outcome.messages.empty();
+        return outcome.hints != Hints() || !outcome.messages.empty() || !outcome.steps.empty();
     });
 }
 
@@ -79,7 +79,8 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
 
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     bool has_messages = !outcome.messages.empty();
-    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages);
+    bool has_steps = !outcome.steps.empty();
+    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps);
     f.list(outcome.hints.increments, kUnbounded, "increment",
            [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
     f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {
@@ -89,6 +90,17 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
         f.embedded(outcome.messages, model::decode_events);
         f.check(!outcome.messages.empty(), "a request has messages, but none follow");
     }
+    if (has_steps) {
+        f.list(outcome.steps, kUnbounded, "step");
+        f.check(!outcome.steps.empty(), "a request has steps, but none follow");
+    }
+}
+
+constexpr auto whole_outcome_fields(model::SpaceId space) {
+    return [space](auto& f, auto& outcome) {
+        fields(f, outcome, space);
+        hint_fields(f, outcome);
+    };
 }
 
 void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
@@ -171,6 +183,20 @@ void Joined::encode(base::Encoder& out) const {
 
 Result<Joined> Joined::decode(base::Decoder& in) {
     return base::read_fields<Joined>(in);
+}
+
+void Outcome::raise_by_finish(model::VersionVector& seen) const {
+    if (const Intent* const finished = commits() ? std::get_if<Intent>(&steps[0].what) : nullptr) {
+        seen.raise(finished->last);
+    }
+}
+
+base::Bytes encode(const Outcome& outcome) {
+    return base::to_bytes(outcome, whole_outcome_fields({}));
+}
+
+Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space) {
+    return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(space));
 }
 
 bool Entry::is_firm() const {
@@ -265,6 +291,16 @@ Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
 
 base::Bytes encode_answer(const Result<model::Reply>& answer) {
     return answer ? model::encode(*answer) : base::to_bytes(answer.error(), kFailureFields);
+}
+
+// A longer answer would be in the log beside the value that it repeats.
+base::Bytes answer_to_keep(const model::Reply& reply) {
+    constexpr std::size_t kAnswerBytesMax = 4096;
+    base::Bytes answer = model::encode(reply);
+    if (answer.size() > kAnswerBytesMax) {
+        answer.clear();
+    }
+    return answer;
 }
 
 Result<model::Reply> decode_answer(base::ByteView bytes) {

@@ -23,10 +23,10 @@
 //             none: too long to be remembered
 //         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
-//       then, if any request has hints or messages, of each: byte 1 skips the standbys + 2 is
-//         strong + 4 has messages; varint number of increments, of each: varint place, signed
-//         varint amount, sum; varint number of summaries, bytes of each; the messages
-//         (model/event.h)
+//       then, if any request has hints, messages or steps, of each: byte 1 skips the standbys + 2
+//         is strong + 4 has messages + 8 has steps; varint number of increments, of each: varint
+//         place, signed varint amount, sum; varint number of summaries, bytes of each; the messages
+//         (model/event.h); the steps (transactions.h)
 #pragma once
 
 #include <cstdint>
@@ -44,6 +44,7 @@
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
 #include "partition/state/reigns.h"
+#include "partition/state/transactions.h"
 #include "raft/entry.h"
 #include "storage/change_set.h"
 
@@ -82,9 +83,19 @@ struct Outcome {
     storage::ChangeSet set;
     Hints hints = {};
     std::vector<model::Event> messages = {};
+    std::vector<TxnStep> steps = {};
+
+    // Whether its changes are a transaction's. Their stamps are then below that of the entry.
+    [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
+    // The rows of a finish have the origin of their primary, which may be new here.
+    void raise_by_finish(model::VersionVector& seen) const;
 
     bool operator==(const Outcome&) const = default;
 };
+
+// For Intent::changes. The decoded keys get `space`.
+base::Bytes encode(const Outcome& outcome);
+base::Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space);
 
 // One or more requests, each evaluated on top of those before it. They take effect together.
 struct Changes {
@@ -212,6 +223,8 @@ bool is_steering(base::ByteView bytes);
 // Encodes the field `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);
 base::Result<model::Reply> decode_answer(base::ByteView bytes);
+// Returns the encoded reply, or nothing if it is too long to be remembered.
+base::Bytes answer_to_keep(const model::Reply& reply);
 bool is_failure(base::ByteView answer);
 
 }  // namespace distkv::partition

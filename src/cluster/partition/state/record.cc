@@ -21,6 +21,10 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f(copying.as_of.source, copying.as_of.index, copying.attempt, copying.next_piece);
     f(record.reigns, record.retries, record.cuts);
     f(record.rows_until.index, record.rows_until.term);
+    if (f.goes_on(record.transactions != Transactions())) {
+        f(record.transactions);
+        f.check(record.transactions != Transactions(), "a record ends with no transactions");
+    }
 }
 
 base::Bytes encode(const Record& record) {

@@ -10,6 +10,7 @@
 //     varint  of the copy: group, position, attempt, next piece
 //     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
 //     varint  index, term of rows_until
+//     ...     intents and decisions (transactions.h), unless there never were any
 #pragma once
 
 #include "model/version_vector.h"
@@ -20,6 +21,7 @@
 #include "partition/state/reigns.h"
 #include "partition/state/remembered.h"
 #include "partition/state/retries.h"
+#include "partition/state/transactions.h"
 
 namespace distkv::partition {
 
@@ -57,6 +59,7 @@ struct Record {
     Cuts cuts;
     // The state was loaded with rows of later entries, up to this one (machine.h, is_exact).
     raft::Position rows_until;
+    Transactions transactions = {};
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

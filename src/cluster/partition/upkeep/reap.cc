@@ -63,7 +63,10 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
             store_.engine(), rows, replicas_.expiry_time(*leading), kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
-            if (key.expired || key.has_debris) {
+            const bool is_due = key.expired || key.has_debris;
+            if (is_due && replicas_.holder_of(id, *leading, store_.find(id)->now(), key.name.key)) {
+                next_expiry_ms = 0;
+            } else if (is_due) {
                 gone.push_back(std::move(key.name.key));
             }
             if (!key.expired) {

@@ -7,7 +7,6 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "model/slot.h"
-#include "partition/attempt.h"
 #include "storage/packed_state.h"
 
 namespace distkv::partition {
@@ -55,7 +54,8 @@ Result<KeyState> Evaluation::core(model::KeyName& name) {
     name.space = state_.space();
     name.slot = model::slot_of(name.key);
     if (!state_.holds(name.slot)) {
-        return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
+        meets_others_ = true;
+        return base::fail(Errc::kRetry, "in another partition");
     }
     if (overlay_ == nullptr) {
         return take(TRY(store_.load(name)));
@@ -116,10 +116,10 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
     for (const model::Op& op : request.ops) {
         static_cast<void>(keys_.open(op.key));
     }
-    if (missing_.empty()) {
+    if (is_complete()) {
         TRY(keys_.check_unspoiled());
     }
-    return missing_.empty();
+    return is_complete();
 }
 
 // Continues after an operation that misses rows, so that all rows are brought in together.
@@ -134,11 +134,14 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
         Result<model::OpReply> answer = keys_.run(op);
-        if (missing_.empty()) {
+        if (meets_others_) {
+            break;
+        }
+        if (is_complete()) {
             TRY(add_answer(TRY(std::move(answer)), bytes, reply));
         }
     }
-    return missing_.empty();
+    return is_complete();
 }
 
 time::Hlc Evaluation::gone_since() {

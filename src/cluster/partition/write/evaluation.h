@@ -5,6 +5,7 @@
 
 #include "commands/workspace.h"
 #include "model/request.h"
+#include "partition/attempt.h"
 #include "partition/machine/store.h"
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
@@ -21,10 +22,14 @@ public:
 
     [[nodiscard]] commands::Workspace& workspace() { return keys_; }
 
-    // Both return false if missing() must be brought into memory first.
+    // Both return is_complete(). If that is false, needs() says what must come first.
     base::Result<bool> open_keys(const model::Request& request);
     base::Result<bool> run(const model::Request& request, const LastWrites& gone,
                            model::Reply& reply);
+    [[nodiscard]] bool is_complete() const { return missing_.empty() && !meets_others_; }
+    [[nodiscard]] Attempt needs() {
+        return meets_others_ ? Attempt{NeedsDriver{}} : Attempt{NeedsRows{missing()}};
+    }
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
 
     // Removes a key that exists, and counts it as evicted.
@@ -57,6 +62,7 @@ private:
     std::int64_t evicted_ = 0;
     std::size_t loaded_bytes_ = 0;
     bool rests_on_overlay_ = false;
+    bool meets_others_ = false;  // It has met a key of another partition.
 };
 
 }  // namespace distkv::partition

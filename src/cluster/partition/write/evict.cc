@@ -41,10 +41,10 @@ bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::Memory
 
 }  // namespace
 
-// Returns nullopt if there is room, else what to wait for.
+// Returns nullopt if there is room, else what to wait for. `shrinks`: no write is waiting.
 Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
                                                  const LocalReplica& here, const GroupState& state,
-                                                 const model::Request& request) {
+                                                 bool shrinks) {
     const model::MemoryLimit& limit = state.limit;
     CHECK(limit.is_set());
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
@@ -56,12 +56,12 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
         return out_of_memory();
     }
     const auto has_room = [&](std::uint64_t size) {
-        return size <= (request.ops.empty() ? limit.bytes : leading.cache.allowed());
+        return size <= (shrinks ? limit.bytes : leading.cache.allowed());
     };
     if (has_room(counts.size())) {
         return std::nullopt;
     }
-    if (auto waits = TRY(sample(leading, state))) {
+    if (auto waits = TRY(sample(id, leading, state))) {
         return waits;
     }
     CHECK(leading.cache.has_candidates());
@@ -79,7 +79,8 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
 
 // Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
 // nullopt if there are candidates.
-Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState& state) {
+Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
+                                              const GroupState& state) {
     Cache& cache = leading.cache;
     CHECK(state.is_home(), "only the home evicts");
     for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
@@ -94,7 +95,8 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
-                !leading.writes.overlay_.find(storage::key_prefix(key.name))) {
+                !leading.writes.is_pending(key.name) &&
+                !replicas_.holder_of(id, leading, store_.find(id)->now(), key.name.key)) {
                 cache.add_sample(std::move(key), world_.rng());
             }
         }
@@ -137,6 +139,9 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     keys.set_notified(options_.notified());
     for (const Cache::Candidate& each : chosen) {
         const base::Bytes& key = each.key.name.key;
+        if (replicas_.holder_of(id, leading, here.machine.now(), key)) {
+            continue;
+        }
         const bool goes = TRY(keys.type_of(key)) != crdt::Type::kNone &&
                           may_go(*TRY(keys.open(key)), each.key.written, state.limit);
         const Result<model::OpReply> done =

@@ -48,7 +48,7 @@ bool PlainSets::take(const model::Request& request, const GroupState& state, con
         const auto pending = overlay.find(prefix_of(name));
         const auto old = pending ? storage::lone_value(*pending)
                                  : tier.find_lone_value(name.space, name.slot, name.key);
-        if (!old || old->version.origin != state.origin ||
+        if (!old || old->version.origin != state.origin || !state.holds(name.slot) ||
             std::ranges::count(ops.first(i), name.key, &model::Op::key) > 0) {
             return false;
         }

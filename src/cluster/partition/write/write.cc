@@ -22,9 +22,6 @@ using world::Task;
 
 namespace {
 
-// A longer answer is not remembered: it would be in the log beside the value that it repeats.
-constexpr std::size_t kAnswerBytesMax = 4096;
-
 // A request joins a bundle only up to this size, so that messages and parcels keep their bounds.
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
@@ -46,12 +43,6 @@ std::size_t stamps_for(const Request& request) {
     return count;
 }
 
-// Returns the stamp above which the leader's next write will be.
-time::Hlc stamped_until(const Leading& leading, const LocalReplica& here) {
-    return std::max(
-        {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
-}
-
 Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
     return {PendingWrite{.reply = std::move(reply),
                          .at = {index, leading.tenure.term},
@@ -66,10 +57,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.request = request.id;
     outcome.needs_from = request.needs_from;
     outcome.client = request.context.client;
-    outcome.answer = encode_answer(reply);
-    if (outcome.answer.size() > kAnswerBytesMax) {
-        outcome.answer.clear();
-    }
+    outcome.answer = answer_to_keep(reply);
     outcome.adds = adds;
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
@@ -88,9 +76,19 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
 }  // namespace
 
 Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
-    PendingWrite pending = CO_TRY(co_await begin_write(id, request));
-    CO_TRY(co_await await_write(id, request.context, pending));
-    co_return std::move(pending.reply);
+    LockWaits waits;
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Attempt attempt = CO_TRY(try_write(id, request));
+        if (auto* pending = std::get_if<PendingWrite>(&attempt.result)) {
+            CO_TRY(co_await await_write(id, request.context, *pending));
+            co_return std::move(pending->reply);
+        }
+        if (!request.clears && waits.needs_driver(attempt)) {
+            co_return co_await replicas_.drive(id, request);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
+    }
+    co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
 }
 
 Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& request) {
@@ -137,6 +135,26 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
         CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
     }
     co_return Result<void>();
+}
+
+// Returns the stamp above which the leader's next write will be.
+time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here) {
+    return std::max(
+        {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
+}
+
+Result<void> Writes::check_standby(const GroupState& state) {
+    if (state.needs_standby && !state.has_standbys) {
+        return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
+    }
+    return {};
+}
+
+Result<void> Writes::check_disks(GroupId id) const {
+    if (!has_room_(id)) {
+        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
+    }
+    return {};
 }
 
 // A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
@@ -188,9 +206,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
     }
     TRY(standbys_.check_permission(id, replica));
-    if (state.needs_standby && !state.has_standbys) {
-        return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
-    }
+    TRY(check_standby(state));
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches) {
         return base::fail(Errc::kInvalid,
                           "a strong write waits for a second region, and this keyspace has none; "
@@ -207,14 +223,14 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         return pending(*leading, 0, TRY(decode_answer(*answer)));
     }
     TRY(check_request_id(*leading, request));
-    if (!has_room_(id) && needs_room(request)) {
-        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
+    if (needs_room(request)) {
+        TRY(check_disks(id));
     }
     if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
         return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
     }
     if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
-        if (auto waits = TRY(make_room(id, *leading, replica, state, request))) {
+        if (auto waits = TRY(make_room(id, *leading, replica, state, request.ops.empty()))) {
             return *std::move(waits);
         }
     }
@@ -223,12 +239,37 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
                           : evaluate(id, *leading, replica, request);
 }
 
+// A Clear would pull the keys from under a transaction. So it takes the loose locks, bars new ones,
+// and waits for the others.
+std::optional<Attempt> Writes::make_way_for_clear(GroupId id, Leading& leading,
+                                                  const Record& record) {
+    constexpr time::Duration kBarredFor = std::chrono::milliseconds(250);
+    std::optional<Attempt> waits;
+    const auto& holders = leading.locks.holders();
+    for (auto next = holders.begin(); next != holders.end();) {
+        const Locks::Holder& holder = (next++)->second;
+        if (!holder.is_firm) {
+            replicas_.unlock(id, leading, holder.attempt);
+        } else {
+            waits = Attempt{AwaitLock{holder.keys.empty() ? "" : holder.keys.front()}};
+        }
+    }
+    if (const auto& intents = record.transactions.intents(); !intents.empty()) {
+        waits = Attempt{AwaitLock{intents.begin()->second.first_key()}};
+    }
+    leading.locks.barred_until = waits ? world_.mono_now() + kBarredFor : time::MonoTime{};
+    return waits;
+}
+
 // All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
 // leader need not know which keys will exist by then.
 Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
                               const Request& request) {
     CHECK(request.clears.has_value());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
+    if (auto waits = make_way_for_clear(id, leading, here.machine.now())) {
+        return *std::move(waits);
+    }
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);
@@ -242,7 +283,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
     if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
         leading.writes.gone_.add_all(leading.writes.newest());
     }
-    leading.writes.clear_index_ = TRY(append(id, leading, entry, request));
+    leading.writes.clear_index_ = TRY(append(id, leading, entry, request.id));
     return pending(leading, leading.writes.clear_index_, std::move(reply));
 }
 
@@ -262,7 +303,7 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
 // Returns the index of the entry, which the request shares with the others of this pass. From now
 // on the request counts as pending.
 Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& entry,
-                                     const Request& request) {
+                                     const model::ProposalId& request) {
     CHECK(entry.header.hlc > leading.writes.newest() || MUTANT(partition_stamps_go_back),
           "stamps ascend along the log");
     CHECK(entry.header.epoch == leading.tenure.epoch);
@@ -286,7 +327,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
     CHECK(at.term == leading.tenure.term);
 
     leading.writes.seen_.raise({entry.header.hlc, entry.header.origin});
-    leading.writes.overlay_.put(at.index, request.id);
+    leading.writes.overlay_.put(at.index, request);
     leading.proposals.note_data(at.index);
     return at.index;
 }
@@ -323,13 +364,21 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         leading.proposals.state() ? *leading.proposals.state() : here.machine.now().state;
     CHECK(state.is_home());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index);
+    const Record& record = here.machine.now();
+    const bool has_locks = LocalReplicas::has_locks(leading, record);
+    const auto lock_on = [&](base::ByteView key) -> std::optional<AttemptId> {
+        const bool passes = MUTANT(partition_writes_past_intents) && !leading.locks.holder_of(key);
+        return passes ? std::nullopt : replicas_.holder_of(id, leading, record, key);
+    };
+    const auto is_locked = [&](const model::Op& op) { return lock_on(op.key).has_value(); };
     if (!state.limit.is_set() && options_.notified().empty() &&
+        (!has_locks || std::ranges::none_of(request.ops, is_locked)) &&
         plain_sets_.take(request, state, leading.writes.overlay_, store_.tier())) {
         return append_plain_sets(id, leading, here, state, request);
     }
     Evaluation evaluation(store_, state, &leading.writes.overlay_);
     if (!TRY(evaluation.open_keys(request))) {
-        return Attempt{NeedsRows{evaluation.missing()}};
+        return evaluation.needs();
     }
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
@@ -340,7 +389,13 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
                                  leading.writes.seen_);
     evaluation.workspace().set_notified(options_.notified());
     if (!TRY(evaluation.run(request, leading.writes.gone_, reply))) {
-        return Attempt{NeedsRows{evaluation.missing()}};
+        return evaluation.needs();
+    }
+    // Only now are all keys known: a script may use some that it has not named.
+    for (const auto& [name, key] : evaluation.workspace().keys()) {
+        if (const auto holder = has_locks ? lock_on(name) : std::nullopt) {
+            return Attempt{AwaitLock{name, *holder}};
+        }
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
@@ -360,7 +415,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     // The entry borrows the changes, so that the next request finds their buffers again.
     storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
     std::swap(borrowed, plain_sets_.changes());
-    const Result<std::uint64_t> index = append(id, leading, entry, request);
+    const Result<std::uint64_t> index = append(id, leading, entry, request.id);
     std::swap(borrowed, plain_sets_.changes());
     plain_sets_.note_pending(TRY(index), leading.writes.overlay_);
     return pending(leading, *index, std::move(reply));
@@ -388,7 +443,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
     }
     const Entry entry = entry_of(std::move(header), record.state, request, reply,
                                  std::move(written), evaluation.adds());
-    const std::uint64_t index = TRY(append(id, leading, entry, request));
+    const std::uint64_t index = TRY(append(id, leading, entry, request.id));
     if (evaluation.state().limit.is_set()) {
         note_written(leading, record, evaluation);
     }
@@ -401,10 +456,8 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
         if (!key.changed) {
             continue;
         }
-        const std::uint64_t due_ms =
-            crdt::has_debris(key.core) ? 0 : key.header.expires_ms.value_or(UINT64_MAX);
-        leading.reaping.note_expiry(due_ms);
-        if (crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
+        leading.reaping.note_expiry(key.reap_at_ms());
+        if (key.is_gone()) {
             leading.writes.gone_.add(name, key.written);
         }
         leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);

@@ -25,7 +25,7 @@ public:
 
     // The steps of write(), so that one task can have many writes under way. try_write() never
     // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until
-    // then.
+    // then; the request must have keys of this partition only.
     base::Result<Attempt> try_write(base::GroupId id, const model::Request& request);
     world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
                                                         const model::Request& request);
@@ -50,8 +50,28 @@ public:
     world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId id,
                                                        std::vector<LostWrite> writes);
 
+    // ---- For the steps of transactions (steps.cc). Those with an Attempt return what to wait for.
+
+    // Returns a stamp above all that was stamped or promised here.
+    [[nodiscard]] time::Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
+    // Makes the checks of a client's write: for a standby, and for room.
+    base::Result<std::optional<Attempt>> admit_step(base::GroupId id, Leading& leading,
+                                                    const LocalReplica& here, bool needs_room);
+    base::Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here,
+                                                    time::Hlc above, time::Hlc& at);
+    // `written` are the keys that the outcomes change.
+    base::Result<PendingWrite> append_step(base::GroupId id, Leading& leading,
+                                           const AttemptId& attempt, time::Hlc at,
+                                           std::vector<Outcome> outcomes,
+                                           const WrittenKeys& written = {});
+
 private:
     // write.cc
+    [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
+    [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
+    [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
+    std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
+                                              const Record& record);
     [[nodiscard]] base::Result<void> check_request_id(const Leading& leading,
                                                       const model::Request& request) const;
     base::Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
@@ -65,7 +85,7 @@ private:
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
-                                       const model::Request& request);
+                                       const model::ProposalId& request);
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
                                                      std::size_t count, time::Hlc& first);
     static void note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation);
@@ -76,9 +96,9 @@ private:
     // evict.cc
     base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
                                                    const LocalReplica& here,
-                                                   const GroupState& state,
-                                                   const model::Request& request);
-    base::Result<std::optional<Attempt>> sample(Leading& leading, const GroupState& state);
+                                                   const GroupState& state, bool shrinks);
+    base::Result<std::optional<Attempt>> sample(base::GroupId id, Leading& leading,
+                                                const GroupState& state);
     base::Result<Attempt> evict(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const GroupState& state, std::uint64_t bytes);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);

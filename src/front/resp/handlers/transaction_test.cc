@@ -61,7 +61,7 @@ TEST(Transaction, Errors) {
         {"MULTI", "OK"},
         {"SET a 1", "QUEUED"},
         {"SET b 1", "QUEUED"},
-        {"EXEC", "(error) " + std::string(model::kCrossSlot)},
+        {"EXEC", "OK"},
         {"GET a", "\"words\""},
         {"EXEC", "(error) ERR EXEC without MULTI"},
     });
@@ -131,7 +131,7 @@ TEST(Transaction, WatchEndsWithIt) {
              {"WATCH a b c", "OK"},
              {"UNWATCH", "OK"},
              {"SELECT 0", "OK"}});
-        co_await speak(first, {{"WATCH a b c", "(error) " + std::string(model::kCrossSlot)}});
+        co_await speak(first, {{"WATCH a b c", "OK"}});
     });
 }
 

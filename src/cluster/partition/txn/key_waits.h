@@ -1,0 +1,34 @@
+// The requests of this reactor that wait for a locked key. Those of one key wake oldest first.
+#pragma once
+
+#include <map>
+#include <tuple>
+
+#include "base/bytes.h"
+#include "base/id.h"
+#include "base/result.h"
+#include "time/hlc.h"
+#include "world/signal.h"
+#include "world/task.h"
+
+namespace distkv::partition {
+
+class KeyWaits {
+public:
+    // The age is 0 for a request that takes no lock: it is done before the next one wakes.
+    using Place = std::tuple<base::GroupId, base::Bytes, time::Hlc>;  // With the key and the age.
+
+    explicit KeyWaits(world::Scheduler& scheduler) : scheduler_(scheduler) {}
+
+    // Returns when the key may be free. It never fails, and has no deadline.
+    world::Task<base::Result<void>> wait(Place place);
+    void wake(base::GroupId group, base::ByteView key);
+
+    [[nodiscard]] const std::multimap<Place, world::Signal*>& all() const { return waiters_; }
+
+private:
+    world::Scheduler& scheduler_;
+    std::multimap<Place, world::Signal*> waiters_;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,85 @@
+// The locks of transactions on the keys of one partition. They are exclusive, and live in the
+// memory of its leader: a new tenure has none. Intents (state/transactions.h) take over from them.
+//
+//     loose ── step 3 begins ──► firm ── its entry is appended ──► logged ── applied ──► gone
+//
+// An older transaction takes the keys of a loose holder, and so does anyone after kLockLapse. A
+// holder that is not loose waits for no lock, so nothing deadlocks.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <map>
+#include <vector>
+
+#include "partition/state/transactions.h"
+
+namespace distkv::partition {
+
+// Loose locks lapse this long after their holder's last fetch.
+inline constexpr time::Duration kLockLapse = std::chrono::seconds(2);
+
+class Locks {
+public:
+    // The locks of one attempt. It has all of them, or has lost all.
+    struct Holder {
+        AttemptId attempt;
+        std::uint64_t number = 0;  // Unique in the tenure, so that a new lock is not the lost one.
+        time::Hlc age;             // The stamp of its oldest request.
+        time::Hlc floor;           // Its commit stamp will be above this.
+        time::MonoTime lapses_at{};
+        bool is_firm = false;
+        std::vector<base::Bytes> keys;
+
+        [[nodiscard]] bool has_lapsed(time::MonoTime now) const {
+            return !is_firm && now >= lapses_at;
+        }
+        // A request's new attempt also takes what its last one has left.
+        [[nodiscard]] bool yields_to(const Holder& other) const {
+            return !is_firm && std::tie(other.age, attempt) < std::tie(age, other.attempt);
+        }
+    };
+
+    [[nodiscard]] bool empty() const { return holders_.empty(); }
+    [[nodiscard]] const std::map<AttemptId, Holder>& holders() const { return holders_; }
+
+    // Both return null if there is none.
+    [[nodiscard]] Holder* find(const AttemptId& attempt);
+    [[nodiscard]] Holder* holder_of(base::ByteView key);
+
+    Holder& add(const AttemptId& attempt, time::Hlc age);
+    // The key must be free.
+    void lock(Holder& holder, base::ByteView key);
+
+    // Both return the keys that are free now.
+    std::vector<base::Bytes> remove(const AttemptId& attempt);
+    // The holder keeps `written` until that entry is applied. The entry adds `bytes` to the record.
+    std::vector<base::Bytes> note_logged(Holder& holder, const WrittenKeys& written,
+                                         std::uint64_t index, std::size_t bytes);
+
+    void note_applied(std::uint64_t index) {
+        while (!logged_.empty() && logged_.front().index <= index) {
+            drop_first_logged();
+        }
+    }
+    [[nodiscard]] std::size_t logged_bytes() const { return logged_bytes_; }
+
+    // No attempt gets its first lock here before this: a Clear is waiting.
+    time::MonoTime barred_until{};
+
+private:
+    struct Logged {
+        std::uint64_t index = 0;
+        AttemptId attempt;
+        std::size_t bytes = 0;
+    };
+    void drop_first_logged();
+
+    std::map<AttemptId, Holder> holders_;
+    std::map<base::Bytes, AttemptId, std::less<>> keys_;  // Invariant: those of all holders.
+    std::deque<Logged> logged_;                           // Indexes ascend.
+    std::size_t logged_bytes_ = 0;
+    std::uint64_t last_number_ = 0;
+};
+
+}  // namespace distkv::partition

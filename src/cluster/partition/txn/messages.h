@@ -1,0 +1,127 @@
+// What the nodes of a transaction ask of its partitions, and the replies. A call names a slot and
+// not a group, because the home may move between two steps. Every call may be repeated.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "crdt/key_state.h"
+#include "model/level.h"
+#include "model/op.h"
+#include "partition/state/transactions.h"
+
+namespace distkv::partition {
+
+// Names the locks that an attempt has at one partition. Number 0: it has none yet.
+struct Hold {
+    std::uint64_t term = 0;
+    std::uint64_t epoch = 0;
+    std::uint64_t number = 0;
+
+    bool operator==(const Hold&) const = default;
+};
+
+using ElementName = std::pair<crdt::Tag, base::Bytes>;
+
+// What a driver lacks of one key.
+struct Wanted {
+    bool has_core = false;
+    std::vector<ElementName> elements;
+    std::uint64_t whole_up_to = 0;  // A collection of at most this many elements is sent whole.
+    // The commands that missed the elements. The owner runs them on trial, and adds what they
+    // touch. That takes one round, however deep the index is.
+    std::vector<model::Op> trials;
+
+    bool operator==(const Wanted&) const = default;
+};
+
+// Step 1: locks the keys, and reads them.
+struct Fetch {
+    time::Hlc age;
+    Hold hold;
+    std::map<base::Bytes, Wanted> keys;
+
+    bool operator==(const Fetch&) const = default;
+};
+
+// Step 3: checks the locks, and logs the intent. Without one, it only *confirms* what was read.
+struct Prepare {
+    Hold hold;
+    time::Hlc committed_until;  // The last stamp of the transaction's rows; 0 if it writes none.
+    time::Hlc expired_until;    // It has found keys of this partition expired up to then.
+    bool needs_room = false;
+    std::optional<Intent> intent;
+
+    bool operator==(const Prepare&) const = default;
+};
+
+// Step 5: turns the intent into changes.
+struct Finish {
+    time::Hlc decided_at;
+
+    bool operator==(const Finish&) const = default;
+};
+
+// Frees the locks, and removes the intent.
+struct Abort {
+    bool operator==(const Abort&) const = default;
+};
+
+// Asks the primary whether the attempt may commit, or has.
+struct Inquire {
+    bool operator==(const Inquire&) const = default;
+};
+
+struct TxnCall {
+    model::KeyspaceId keyspace;
+    std::uint64_t policy_version = 0;
+    model::SlotId slot;
+    AttemptId attempt;
+    bool is_strong = false;  // The step waits for a second region, besides the standbys.
+    std::variant<Fetch, Prepare, Finish, Abort, Inquire> step;
+
+    bool operator==(const TxnCall&) const = default;
+};
+
+// Cells of a key, as they stand under the lock.
+struct FetchedKey {
+    std::optional<crdt::KeyState> core;
+    std::map<ElementName, crdt::KeyState> elements;
+    bool is_whole = false;  // Other elements do not exist. (Other nodes of the index may.)
+    time::Hlc last_gone;    // If it is missing, it was not written after this.
+
+    bool operator==(const FetchedKey&) const = default;
+};
+
+struct Fetched {
+    Hold hold;
+    time::Hlc floor;  // The commit stamp must be above this.
+    time::Hlc now;    // The time by which keys expire there.
+    model::VersionVector seen;
+    // Only as many as fit in a reply. All keys are locked, and the driver asks again for the rest.
+    std::map<base::Bytes, FetchedKey> keys;
+
+    bool operator==(const Fetched&) const = default;
+};
+
+struct TxnReply {
+    enum class Status : std::uint8_t {
+        kDone = 0,  // To Inquire: the attempt is running, or has committed.
+        kBusy = 1,  // A fetch is still waiting for a lock. It has a hold, and must ask again.
+        kLost = 2,  // The attempt cannot commit: it has lost its locks.
+    };
+    Status status = Status::kDone;
+    time::Hlc at;  // The next step must be stamped above this.
+    Fetched fetched = {};
+
+    bool operator==(const TxnReply&) const = default;
+};
+
+base::Bytes encode(const TxnCall& call);
+base::Result<TxnCall> decode_txn_call(base::ByteView bytes);
+base::Bytes encode(const TxnReply& reply);
+base::Result<TxnReply> decode_txn_reply(base::ByteView bytes);
+
+}  // namespace distkv::partition

@@ -1,0 +1,351 @@
+// Steps 3 to 5 of a transaction, and the ways to end one that has failed.
+#include "partition/txn/participant.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "partition/route.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+using Status = TxnReply::Status;
+
+namespace {
+
+// A fetch that has waited this long for locks says so, or its driver would take it for silence.
+constexpr time::Duration kBusyAfter = std::chrono::milliseconds(250);
+constexpr time::Duration kLapsedKeptFor = std::chrono::seconds(6);
+
+Attempt ending(TxnReply& reply, Status status) {
+    reply.status = status;
+    return {Answered{}};
+}
+
+// The step needs no entry. It is answered when the standbys have the writes up to `at`.
+Attempt resting_on(const Leading& leading, time::Hlc at) {
+    return {PendingWrite{
+        .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
+}
+
+Outcome outcome_of(const TxnCall& call, std::vector<TxnStep> steps) {
+    return {.hints = {.is_strong = call.is_strong}, .steps = std::move(steps)};
+}
+
+}  // namespace
+
+Locks::Holder* Participant::Home::holder(const AttemptId& attempt, const Hold& hold) const {
+    Locks::Holder* const found = leading.locks.find(attempt);
+    const bool is_same =
+        found != nullptr && hold == Hold{leading.tenure.term, leading.tenure.epoch, found->number};
+    return is_same ? found : nullptr;
+}
+
+Result<Participant::Home> Participant::home_for(GroupId id, const TxnCall& call) {
+    const LocalReplica here = TRY(replicas_.here(id));
+    Leading& leading = *TRY(replicas_.lead(id, here));
+    const GroupState& state = here.machine.now().state;
+    TRY(check_route(state, call.keyspace, call.policy_version));
+    TRY(check_slot(state, call.slot));
+    TRY(standbys_.check_permission(id, here));
+    return Home{id, here, leading};
+}
+
+// So a step sees the applied state only: its own earlier steps, and the group's state.
+std::optional<Attempt> Participant::earlier_entry(const Home& home, const AttemptId& attempt) {
+    if (home.leading.proposals.state()) {
+        return home.await(home.leading.proposals.state_index());
+    }
+    const auto index = home.leading.writes.index_of(attempt);
+    return index ? std::optional(home.await(*index)) : std::nullopt;
+}
+
+Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
+    const time::MonoTime began = world_.mono_now();
+    const model::Context context{.write_level = call.is_strong ? model::WriteLevel::kStrong
+                                                               : model::WriteLevel::kKeyspace};
+    const bool is_abort = std::holds_alternative<Abort>(call.step);
+    TxnReply reply;
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        // The other steps may be answered without an entry, and are strong reads then.
+        if (!is_abort && !std::holds_alternative<Fetch>(call.step)) {
+            static_cast<void>(
+                CO_TRY(co_await replicas_.host().read(id, multiraft::ReadKind::kLease)));
+        }
+        const Home home = CO_TRY(home_for(id, call));
+        const auto step = [&](const auto& each) { return try_step(home, call, each, reply); };
+        std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
+        if (!attempt) {
+            attempt = CO_TRY(std::visit(step, call.step));
+        }
+        if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
+            const model::Context alone{.write_level = model::WriteLevel::kQuorum};
+            CO_TRY(co_await writes_.await_write(
+                id, is_abort || MUTANT(txn_skips_the_standbys) ? alone : context, *pending));
+            reply.at = pending->reply.at;
+            co_return reply;
+        }
+        if (std::holds_alternative<AwaitLock>(attempt->result) &&
+            world_.mono_now() - began >= kBusyAfter) {
+            attempt = ending(reply, Status::kBusy);
+        }
+        if (std::holds_alternative<Answered>(attempt->result)) {
+            co_return reply;
+        }
+        CO_TRY(co_await replicas_.wait(id, *attempt, {}));
+    }
+    co_return base::fail(Errc::kRetry, "a step of the transaction could not start");
+}
+
+// ---- Step 3
+
+// A finish is never refused, so all that it needs is checked here.
+Result<std::optional<Attempt>> Participant::check_room(const Home& home, bool needs_room,
+                                                       std::size_t record_bytes) {
+    if (home.record().transactions.bytes() + home.leading.locks.logged_bytes() + record_bytes >
+        kTransactionsBytesMax) {
+        return base::fail(Errc::kRetry, "the partition has too many unfinished transactions");
+    }
+    return writes_.admit_step(home.id, home.leading, home.here, needs_room);
+}
+
+void Participant::note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
+                              const PendingWrite& pending, std::size_t record_bytes) {
+    replicas_.wake(home.id,
+                   home.leading.locks.note_logged(holder, keys, pending.at.index, record_bytes));
+}
+
+Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
+                                      TxnReply& reply) {
+    if (const Intent* const prepared = home.record().transactions.intent_of(call.attempt)) {
+        return resting_on(home.leading, prepared->at);
+    }
+    Locks::Holder* holder = home.holder(call.attempt, prepare.hold);
+    if (holder == nullptr && MUTANT(partition_trusts_a_lost_lock)) {
+        replicas_.unlock(home.id, home.leading, call.attempt);
+        holder = &home.leading.locks.add(call.attempt, {});
+    }
+    if (holder == nullptr) {
+        return ending(reply, Status::kLost);
+    }
+    home.leading.promises.raise_expired_until(prepare.expired_until);
+    if (!prepare.intent) {
+        return confirm(home, call, prepare);
+    }
+    const std::size_t bytes = prepare.intent->bytes();
+    if (auto waits = TRY(check_room(home, prepare.needs_room, bytes))) {
+        return *std::move(waits);
+    }
+    Intent intent = *prepare.intent;
+    if (auto waits =
+            TRY(writes_.stamp_step(home.leading, home.here, prepare.committed_until, intent.at))) {
+        return *std::move(waits);
+    }
+    const time::Hlc at = intent.at;
+    PendingWrite pending =
+        TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
+                                {outcome_of(call, {{.what = std::move(intent)}})}));
+    note_logged(home, *holder, prepare.intent->keys, pending, bytes);
+    return Attempt{std::move(pending)};
+}
+
+// The keys were only read. Whoever writes them next must stamp above the transaction, and find the
+// same keys expired. The ceiling promises that for later leaders; where it is too low, an entry.
+Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
+                                     const Prepare& prepare) {
+    const time::Hlc promised = std::max(prepare.committed_until, prepare.expired_until);
+    const time::Hlc ceiling = home.here.group.core.ceiling();
+    if (promised != time::Hlc{}) {
+        home.leading.promises.raise_floor(promised);
+        replicas_.renew_ceiling(home.id, home.leading, ceiling, promised);
+    }
+    time::Hlc at;
+    if (promised <= std::max(ceiling, home.record().seen.newest()) && !call.is_strong) {
+        at = promised > ceiling ? home.record().seen.newest()
+                                : StandbyGate::acknowledged(home.leading, home.record());
+        for (const base::Bytes& key : home.leading.locks.find(call.attempt)->keys) {
+            at = std::max(at, home.here.machine.last_written(key));
+        }
+        replicas_.unlock(home.id, home.leading, call.attempt);
+        return resting_on(home.leading, at);
+    }
+    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, promised, at))) {
+        return *std::move(waits);
+    }
+    PendingWrite pending =
+        TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome_of(call, {})}));
+    replicas_.unlock(home.id, home.leading, call.attempt);
+    return Attempt{std::move(pending)};
+}
+
+// ---- Step 4
+
+bool Participant::hold_firm(GroupId id, const AttemptId& attempt, const Hold& hold) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    Locks::Holder* const holder =
+        leading ? Home{id, *replicas_.here(id), **leading}.holder(attempt, hold) : nullptr;
+    if (holder != nullptr) {
+        holder->is_firm = true;
+    }
+    return holder != nullptr;
+}
+
+void Participant::release(GroupId id, const AttemptId& attempt) {
+    if (Leading* const leading = replicas_.last_led(id)) {
+        replicas_.unlock(id, *leading, attempt);
+    }
+}
+
+bool Participant::has_run(GroupId id, const model::ProposalId& request) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    if (!leading) {
+        return false;  // Then nothing is decided here either.
+    }
+    const auto answer = replicas_.store().find(id)->now().remembered.find(request);
+    return !answer || *answer || (*leading)->writes.index_of(request);
+}
+
+Task<Result<PendingWrite>> Participant::decide(GroupId id, const TxnCall& call, const Hold& hold,
+                                               Decide& decide) {
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        const Home home = CO_TRY(home_for(id, call));
+        std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
+        if (!attempt) {
+            attempt = CO_TRY(try_decide(home, hold, decide));
+        }
+        if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
+            co_return std::move(*pending);
+        }
+        CO_TRY(co_await replicas_.wait(id, *attempt, {}));
+    }
+    co_return base::fail(Errc::kRetry, "the decision could not start");
+}
+
+Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Decide& decide) {
+    Decision& decision = decide.decision;
+    Locks::Holder* const holder = home.holder(decision.attempt, hold);
+    if (holder == nullptr) {
+        return base::fail(Errc::kRetry, "the leader of the primary has changed");
+    }
+    for (const Decide::Answer& answer : decide.answers) {
+        if (has_run(home.id, answer.request->id)) {
+            return base::fail(Errc::kRetry, "a retry of the request has run meanwhile");
+        }
+    }
+    if (auto waits = TRY(check_room(home, decide.needs_room, decision.bytes()))) {
+        return *std::move(waits);
+    }
+    home.leading.promises.raise_expired_until(decide.expired_until);
+    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, decide.above, decision.at))) {
+        return *std::move(waits);
+    }
+    std::vector<Outcome> outcomes(1);
+    outcomes[0] = std::move(decide.changes);
+    outcomes[0].steps = {{.what = decision}};
+    for (const auto& [request, reply] : decide.answers) {
+        reply->at = decision.at;
+        Outcome& own = request->id == outcomes[0].request ? outcomes[0] : outcomes.emplace_back();
+        own.request = request->id;
+        own.needs_from = request->needs_from;
+        own.answer = answer_to_keep(*reply);
+    }
+    PendingWrite pending = TRY(writes_.append_step(home.id, home.leading, decision.attempt,
+                                                   decision.at, std::move(outcomes), decide.keys));
+    note_logged(home, *holder, decide.keys, pending, decision.bytes());
+    return Attempt{std::move(pending)};
+}
+
+// ---- Step 5
+
+Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Finish& finish,
+                                      TxnReply& /*reply*/) {
+    const Intent* const intent = home.record().transactions.intent_of(call.attempt);
+    if (intent == nullptr) {  // It is finished, but perhaps not at the standbys.
+        return resting_on(home.leading, home.record().seen.newest());
+    }
+    time::Hlc at;
+    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, finish.decided_at, at))) {
+        return *std::move(waits);
+    }
+    std::vector<Outcome> outcomes(1);
+    outcomes[0] = TRY(decode_outcome(intent->changes, home.record().state.space()));
+    outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
+    return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
+                                           std::move(outcomes), intent->keys))};
+}
+
+Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts,
+                                 time::Hlc finished_at) {
+    const LocalReplica here = TRY(replicas_.here(id));
+    Leading& leading = *TRY(replicas_.lead(id, here));
+    TRY(standbys_.check_permission(id, here));
+    const auto& decisions = here.machine.now().transactions.decisions();
+    std::vector<Outcome> outcomes(1);
+    for (const AttemptId& attempt : attempts) {
+        if (const auto found = decisions.find(attempt); found != decisions.end()) {
+            outcomes[0].steps.push_back({.removes = true, .what = found->second});
+        }
+    }
+    // One entry at a time: if a cut took back only the second of two, the decision would return.
+    constexpr AttemptId kForgetting{.sequence = 1};
+    time::Hlc at;
+    if (leading.proposals.state() || leading.writes.index_of(kForgetting) ||
+        TRY(writes_.stamp_step(leading, here, finished_at, at))) {
+        return base::fail(Errc::kRetry, "the partition is busy");
+    }
+    if (!outcomes[0].steps.empty()) {
+        static_cast<void>(
+            TRY(writes_.append_step(id, leading, kForgetting, at, std::move(outcomes))));
+    }
+    return {};
+}
+
+// ---- Attempts that fail
+
+Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Abort& /*abort*/,
+                                      TxnReply& reply) {
+    replicas_.unlock(home.id, home.leading, call.attempt);
+    const Intent* const intent = home.record().transactions.intent_of(call.attempt);
+    if (intent == nullptr) {
+        return ending(reply, Status::kDone);
+    }
+    time::Hlc at;
+    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, {}, at))) {
+        return *std::move(waits);
+    }
+    const Outcome outcome{.steps = {{.removes = true, .what = *intent}}};
+    return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome}))};
+}
+
+// Only an attempt with locks here can decide, and it keeps them until its decision is applied.
+Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call,
+                                      const Inquire& /*inquire*/, TxnReply& reply) {
+    const bool lives = home.leading.locks.find(call.attempt) != nullptr ||
+                       home.record().transactions.decisions().contains(call.attempt);
+    reply.status = lives ? Status::kDone : Status::kLost;
+    return resting_on(home.leading, home.record().seen.newest());
+}
+
+void Participant::drop_lapsed(GroupId id) {
+    Leading* const leading = replicas_.last_led(id);
+    if (leading == nullptr) {
+        return;
+    }
+    std::vector<AttemptId> lapsed;
+    for (const auto& [attempt, holder] : leading->locks.holders()) {
+        if (holder.has_lapsed(world_.mono_now() - kLapsedKeptFor)) {
+            lapsed.push_back(attempt);
+        }
+    }
+    for (const AttemptId& attempt : lapsed) {
+        world_.mark(world::Mark::kLockLapsed);
+        replicas_.unlock(id, *leading, attempt);
+    }
+}
+
+}  // namespace distkv::partition

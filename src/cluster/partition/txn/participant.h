@@ -1,0 +1,105 @@
+// A partition's part in transactions (decision 36): the steps that its leader takes as an owner of
+// keys, and as the primary. The driver (module `txn`) says which step comes next.
+//
+// Only the leader of the home takes part. A step is answered when the standbys have it, and all
+// that it rests on; only a fetch and an abort do not wait for them.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "partition/txn/messages.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+// Step 4. One entry has the primary's changes, the answers, and the decision.
+struct Decide {
+    struct Answer {
+        const model::Request* request;
+        model::Reply* reply;  // Gets the stamp of the entry.
+    };
+    std::vector<Answer> answers;
+    Decision decision;  // Gets the stamp of the entry.
+    time::Hlc above;    // The last stamp of the rows, and those of the intents' entries.
+    time::Hlc expired_until;
+    bool needs_room = false;
+    Outcome changes;
+    WrittenKeys keys;
+};
+
+class Participant {
+public:
+    Participant(LocalReplicas& replicas, StandbyGate& standbys, Writes& writes)
+        : replicas_(replicas), standbys_(standbys), writes_(writes) {}
+
+    // The call must stay alive and in place until it is answered.
+    world::Task<base::Result<TxnReply>> serve(base::GroupId id, const TxnCall& call);
+
+    // ---- For the driver, which runs on the primary's leader. Its attempt counts as running for as
+    // long as it has locks here.
+
+    // Makes the locks firm, before step 3 begins anywhere. Returns false if they are lost.
+    [[nodiscard]] bool hold_firm(base::GroupId id, const AttemptId& attempt, const Hold& hold);
+    // Frees the locks of an attempt that has appended no decision. Now it never will.
+    void release(base::GroupId id, const AttemptId& attempt);
+
+    // Whether the request has an entry here. It may have run outside of a transaction.
+    [[nodiscard]] bool has_run(base::GroupId id, const model::ProposalId& request);
+
+    // Appends the decision. An error means that it was not appended. `call` names the attempt.
+    world::Task<base::Result<PendingWrite>> decide(base::GroupId id, const TxnCall& call,
+                                                   const Hold& hold, Decide& decide);
+    // Removes decisions whose owners have all finished, by an entry stamped above `finished_at`.
+    base::Result<void> forget(base::GroupId id, std::span<const AttemptId> attempts,
+                              time::Hlc finished_at);
+
+    // Frees the locks that have lapsed long ago. Until then, a slow driver may still use them.
+    void drop_lapsed(base::GroupId id);
+
+private:
+    // The home, for as long as the caller does not wait.
+    struct Home {
+        base::GroupId id;
+        LocalReplica here;
+        Leading& leading;
+
+        [[nodiscard]] const Record& record() const { return here.machine.now(); }
+        // Returns null if the attempt has lost those locks.
+        [[nodiscard]] Locks::Holder* holder(const AttemptId& attempt, const Hold& hold) const;
+        [[nodiscard]] Attempt await(std::uint64_t index) const {
+            return {AwaitApplied{{index, leading.tenure.term}}};
+        }
+    };
+    base::Result<Home> home_for(base::GroupId id, const TxnCall& call);
+    // Returns the entry that must be applied before the attempt's next step, if there is one.
+    static std::optional<Attempt> earlier_entry(const Home& home, const AttemptId& attempt);
+
+    // Each returns Answered or PendingWrite if the reply is complete, else what to wait for.
+    // fetch.cc
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
+                                   TxnReply& reply);
+    std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
+    // participant.cc
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
+                                   TxnReply& reply);
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
+                                   TxnReply& reply);
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Abort& abort,
+                                   TxnReply& reply);
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
+                                   TxnReply& reply);
+    base::Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
+    base::Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
+    base::Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
+                                                    std::size_t record_bytes);
+    void note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
+                     const PendingWrite& pending, std::size_t record_bytes);
+
+    LocalReplicas& replicas_;
+    StandbyGate& standbys_;
+    Writes& writes_;
+    world::World& world_ = replicas_.world();
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,67 @@
+// The entries of a transaction's steps. txn/participant.h says when each is written.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+
+time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& here) {
+    // A sleeping group is closed up to the clock, and its leader does not note that.
+    return std::max(
+        {stamped_until(leading, here), leading.promises.expired_until(), clock_.last()});
+}
+
+Result<std::optional<Attempt>> Writes::admit_step(GroupId id, Leading& leading,
+                                                  const LocalReplica& here, bool needs_room) {
+    const GroupState& state = here.machine.now().state;
+    TRY(check_standby(state));
+    if (needs_room) {
+        TRY(check_disks(id));
+    }
+    return needs_room && state.limit.is_set() ? make_room(id, leading, here, state, false)
+                                              : std::nullopt;
+}
+
+// A session may move stamps only a little. A step must be above the one before it at any price:
+// else a cut could keep it, and drop the other.
+Result<std::optional<Attempt>> Writes::stamp_step(Leading& leading, const LocalReplica& here,
+                                                  time::Hlc above, time::Hlc& at) {
+    leading.promises.raise_floor(above);
+    return take_stamps(leading, here, 1, at);
+}
+
+// The overlay gets no keys: they stay locked until the entry is applied.
+Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const AttemptId& attempt,
+                                         time::Hlc at, std::vector<Outcome> outcomes,
+                                         const WrittenKeys& written) {
+    CHECK(!leading.proposals.state(), "a step goes by the applied state of the group");
+    const Record& record = store_.find(id)->now();
+    const Entry entry{.header = header_of(leading, record.state, at),
+                      .what = Changes{std::move(outcomes)}};
+    const std::uint64_t index = TRY(append(id, leading, entry, attempt));
+    for (const Outcome& outcome : std::get<Changes>(entry.what).outcomes) {
+        leading.writes.overlay_.put(index, outcome.request);
+        outcome.raise_by_finish(leading.writes.seen_);
+        if (record.state.limit.is_set()) {
+            leading.cache.note_applied(record.mark.at.index);
+            leading.cache.note_appended(index, outcome.adds);
+        }
+    }
+    leading.reaping.note_expiry(written.reap_at_ms);
+    for (const WrittenKeys::Key& key : written.all) {
+        if (key.is_gone) {
+            leading.writes.gone_.add(key.name, at);
+        }
+    }
+    return PendingWrite{.reply = {.at = at},
+                        .at = {index, leading.tenure.term},
+                        .life = leading.tenure.life,
+                        .epoch = leading.tenure.epoch};
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,1 @@
+distkv_module(txn PUBLIC driver.h)

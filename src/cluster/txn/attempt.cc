@@ -1,0 +1,339 @@
+// Steps 3 and 4 of an attempt, and its calls to owners.
+#include "txn/attempt.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "base/mutant.h"
+#include "world/deadline.h"
+#include "world/scope.h"
+
+namespace distkv::txn {
+
+using base::Errc;
+using base::Result;
+using model::SlotId;
+using partition::TxnReply;
+using world::Task;
+
+namespace {
+
+// An owner that has not answered by then counts as silent. A prepare waits for the standbys too.
+constexpr time::Duration kFetchTimeout = std::chrono::milliseconds(1500);
+constexpr time::Duration kPrepareTimeout = std::chrono::seconds(4);
+
+bool is_refusal(Errc code) {
+    return code == Errc::kInvalid || code == Errc::kFull || code == Errc::kNotFound;
+}
+
+}  // namespace
+
+Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
+    : parts_(parts),
+      counts_(counts),
+      options_(std::move(options)),
+      group_(convoy().front()->primary),
+      keyspace_(convoy().front()->request.context.keyspace),
+      policy_version_(convoy().front()->request.policy_version),
+      age_{convoy().front()->request.id.sequence},
+      primary_(partition_of(*convoy().front()->request.slot())),
+      fetched_(parts.partitions.replicas.store().interpreter()) {
+    for (Member* const member : convoy()) {
+        if (const model::Context& context = member->request.context; member->request.writes()) {
+            floor_ = std::max(floor_, context.seen);
+            is_strong_ = is_strong_ || context.write_level == model::WriteLevel::kStrong;
+        }
+        if (member->how) {
+            member->how->add({.kind = model::StepKind::kQueued,
+                              .node = parts_.world.node(),
+                              .group = group_,
+                              .count = convoy().size(),
+                              .took_us = model::micros_since(member->queued_at, began_)});
+        }
+    }
+}
+
+Task<std::optional<Failure>> Attempt::decide() {
+    co_await evaluate();
+    const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
+    if (!failure_ && !needs_entry()) {
+        co_await confirm(run_->reads(partition));
+    } else if (!failure_) {
+        if (auto shares = run_->split(partition, primary_)) {
+            co_await commit(*std::move(shares));
+        } else {
+            fail_here(std::move(shares).error());
+        }
+    }
+    if (failure_) {
+        explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error.detail});
+    }
+    co_return failure_;
+}
+
+// A retry must leave its answer in the log, because an earlier call may still arrive. A strong
+// write makes the state that it has found firm, and that takes an entry too.
+bool Attempt::needs_entry() const {
+    const auto here = parts_.partitions.replicas.here(group_);
+    const auto may_be_retry = [&](const Member* member) {
+        const model::Request& request = member->request;
+        return request.writes() &&
+               (request.is_repeated || !here ||
+                partition::Retries::began_before(request.id, here->machine.now().reigns.last()));
+    };
+    return replies_.front() &&
+           (run_->has_changes() || is_strong_ || std::ranges::any_of(convoy(), may_be_retry));
+}
+
+bool Attempt::needs_room() const {
+    return std::ranges::any_of(convoy(), [](const Member* member) {
+        return std::ranges::any_of(member->request.ops, model::needs_room, &model::Op::action);
+    });
+}
+
+// Even an error is confirmed: it may come from a state that never existed.
+Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
+    std::vector<Owner*> asked;
+    for (auto& [slot, owner] : owners_) {
+        owner.call.step =
+            partition::Prepare{.hold = owner.hold, .expired_until = shares[slot].expired_until};
+        asked.push_back(&owner);
+    }
+    co_await ask_all(asked, model::StepKind::kPrepared);
+    time::Hlc at;
+    for (const Owner* const owner : asked) {
+        at = std::max(at, owner->reply.at);
+    }
+    for (Result<model::Reply>& reply : replies_) {
+        if (reply) {
+            reply->at = reply->transacted = at;
+        }
+    }
+}
+
+// A failover lists lost changes under their request. Those of a convoy go under the attempt.
+void Attempt::describe(partition::Outcome& changes) const {
+    changes.request = options_.id;
+    changes.hints.is_strong = is_strong_;
+    if (const model::Request& request = convoy().front()->request; convoy().size() == 1) {
+        changes.request = request.id;
+        changes.needs_from = request.needs_from;
+        changes.client = request.context.client;
+    }
+}
+
+Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner) {
+    partition::Prepare prepare{.hold = owner.hold,
+                               .committed_until = run_->last().hlc,
+                               .expired_until = share.expired_until};
+    if (share.keys.all.empty()) {
+        return prepare;
+    }
+    describe(share.changes);
+    prepare.needs_room = needs_room();
+    prepare.intent = {.attempt = options_.id,
+                      .request = share.changes.request,
+                      .primary = primary_,
+                      .first = start_.first.hlc,
+                      .last = run_->last(),
+                      .keys = std::move(share.keys),
+                      .changes = encode(share.changes)};
+    if (prepare.intent->bytes() > partition::kIntentBytesMax) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("the transaction is too large: it writes {} bytes to a partition other "
+                        "than that of its first key, and at most {} are allowed; split it, or give "
+                        "its keys the same {{hash tag}}",
+                        prepare.intent->bytes(), partition::kIntentBytesMax));
+    }
+    return prepare;
+}
+
+Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
+    partition::Participant& participant = parts_.partitions.participant;
+    Share& own = shares[primary_];
+    describe(own.changes);
+    partition::Decide decide{.decision = {.attempt = options_.id, .is_strong = is_strong_},
+                             .above = run_->last().hlc,
+                             .expired_until = own.expired_until,
+                             .needs_room = needs_room() && !own.keys.all.empty(),
+                             .changes = std::move(own.changes),
+                             .keys = std::move(own.keys)};
+    std::vector<Owner*> others;
+    for (auto& [slot, owner] : owners_) {
+        if (slot == primary_) {
+            continue;
+        }
+        Result<partition::Prepare> prepare = prepare_for(shares[slot], owner);
+        if (!prepare) {
+            co_return fail_here(std::move(prepare).error());
+        }
+        if (prepare->intent) {
+            decide.decision.owners.push_back(slot);
+        }
+        owner.call.step = *std::move(prepare);
+        others.push_back(&owner);
+    }
+    const Owner& primary = owner_at(primary_);
+    if (!participant.hold_firm(group_, options_.id, primary.hold)) {
+        co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "it has lost its first lock"}});
+    }
+    co_await ask_all(others, model::StepKind::kPrepared);
+    if (failure_) {
+        co_return;
+    }
+    for (const Owner* const owner : others) {
+        decide.above = std::max(decide.above, owner->reply.at);
+    }
+    for (std::size_t i = 0; i < convoy().size(); ++i) {
+        if (convoy()[i]->request.writes()) {
+            decide.answers.push_back({&convoy()[i]->request, &*replies_[i]});
+        }
+    }
+    // Nothing waits between the append and the return, so the deadline cannot hide a decision.
+    Result<partition::PendingWrite> pending = co_await world::with_deadline(
+        parts_.world.scheduler(), parts_.world.mono_now() + kPrepareTimeout,
+        participant.decide(group_, primary.call, primary.hold, decide));
+    if (!pending) {
+        co_return fail_here(std::move(pending).error());
+    }
+    pending_ = *std::move(pending);
+    decision_ = std::move(decide.decision);
+}
+
+Task<Result<void>> Attempt::await_decision() {
+    CHECK(decision_.has_value());
+    using model::WriteLevel;
+    const time::MonoTime began = parts_.world.mono_now();
+    const model::Context context{.write_level = MUTANT(txn_skips_the_standbys) ? WriteLevel::kQuorum
+                                                : is_strong_                   ? WriteLevel::kStrong
+                                                             : WriteLevel::kKeyspace};
+    const Result<void> decided = co_await world::with_deadline(
+        parts_.world.scheduler(), began + kPrepareTimeout,
+        parts_.partitions.writes.await_write(group_, context, pending_));
+    if (!decided) {
+        co_return base::fail(Errc::kUnknown, decided.error().detail);
+    }
+    explain(began, {.kind = model::StepKind::kDecided, .at = decision_->at});
+    for (Result<model::Reply>& reply : replies_) {
+        reply->at = reply->transacted = decision_->at;  // Also for the members that only read.
+    }
+    co_return Result<void>();
+}
+
+std::vector<partition::TxnCall> Attempt::abort() {
+    CHECK(!decision_, "an appended decision may commit");
+    parts_.partitions.participant.release(group_, options_.id);
+    std::vector<partition::TxnCall> calls;
+    for (auto& [slot, owner] : owners_) {
+        if (slot != primary_) {
+            owner.call.step = partition::Abort();
+            calls.push_back(owner.call);
+        }
+    }
+    return calls;
+}
+
+// ---- Calls
+
+SlotId Attempt::partition_of(SlotId slot) const {
+    return std::prev(
+               std::ranges::upper_bound(options_.partitions, slot, {}, &model::SlotRange::from))
+        ->from;
+}
+
+Attempt::Owner& Attempt::owner_at(SlotId partition) {
+    const partition::TxnCall call{.keyspace = keyspace_,
+                                  .policy_version = policy_version_,
+                                  .slot = partition,
+                                  .attempt = options_.id,
+                                  .is_strong = is_strong_};
+    return owners_.try_emplace(partition, call).first->second;
+}
+
+// The first failure ends all calls, so that the locks are freed at once.
+Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
+    const time::MonoTime began = parts_.world.mono_now();
+    if (owners.size() == 1) {
+        co_await ask(*owners.front());
+    } else {
+        world::Scope calls(parts_.world.scheduler());
+        const auto ask_or_end = [&](Owner& owner) -> Task<void> {
+            co_await ask(owner);
+            if (failure_) {
+                calls.cancel();
+            }
+        };
+        for (Owner* const owner : owners) {
+            calls.spawn("ask_owner", ask_or_end(*owner));
+        }
+        co_await calls.join();
+    }
+    if (!owners.empty() && !failure_) {
+        explain(began, {.kind = kind, .count = owners.size()});
+    }
+}
+
+Task<void> Attempt::ask(Owner& owner) {
+    auto* const fetch = std::get_if<partition::Fetch>(&owner.call.step);
+    const bool is_primary = owner.call.slot == primary_;
+    do {
+        const time::MonoTime now = parts_.world.mono_now();
+        const auto is_given_up = [now](const Member* member) { return member->is_given_up(now); };
+        if (fetch != nullptr && std::ranges::all_of(convoy(), is_given_up)) {
+            co_return fail_here({Errc::kRetry, "its client has gone"});
+        }
+        const auto budget = time::Budget::starting(now, fetch ? kFetchTimeout : kPrepareTimeout);
+        Result<TxnReply> reply =
+            is_primary ? co_await world::with_deadline(
+                             parts_.world.scheduler(), budget.deadline(),
+                             parts_.partitions.participant.serve(group_, owner.call))
+                       : co_await parts_.coordinator.ask_partition(owner.call, budget);
+        if (!reply && (is_primary || is_refusal(reply.error().code))) {
+            co_return fail_here(std::move(reply).error());
+        }
+        if (!reply) {
+            co_return fail({Failure::Kind::kSilence, std::move(reply).error(), owner.call.slot});
+        }
+        owner.reply = *std::move(reply);
+        if (fetch != nullptr && owner.reply.fetched.hold != partition::Hold()) {
+            fetch->hold = owner.hold = owner.reply.fetched.hold;
+        }
+    } while (owner.reply.status == TxnReply::Status::kBusy);
+    if (owner.reply.status == TxnReply::Status::kLost) {
+        fail({Failure::Kind::kConflict,
+              {Errc::kRetry,
+               fmt::format("it has lost its locks in the partition of slot {}", owner.call.slot)}});
+    }
+}
+
+void Attempt::fail(Failure failure) {
+    if (!failure_) {
+        failure_ = std::move(failure);
+    }
+}
+
+// No decision is appended, so the outcome is known, whatever became of the call that failed.
+void Attempt::fail_here(base::Error error) {
+    if (is_refusal(error.code)) {
+        fail({Failure::Kind::kRefusal, std::move(error)});
+    } else {
+        error.code = error.code == Errc::kUnknown ? Errc::kRetry : error.code;
+        fail({Failure::Kind::kPrimary, std::move(error)});
+    }
+}
+
+void Attempt::explain(time::MonoTime began, model::Step step) {
+    step.node = parts_.world.node();
+    step.group = group_;
+    step.took_us = model::micros_since(began, parts_.world.mono_now());
+    for (Member* const member : convoy()) {
+        if (member->how) {
+            member->how->add(step);
+        }
+    }
+}
+
+}  // namespace distkv::txn

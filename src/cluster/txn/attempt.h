@@ -1,0 +1,119 @@
+// One attempt at a transaction, for a convoy of requests with the same first key:
+//
+//     1. lock      fetch keys from their owners          ┐ again, until a run
+//     2. evaluate  run the requests on them (run.h)      ┘ misses nothing
+//     3. prepare   each owner logs its intent, or confirms what was read
+//     4. decide    the primary logs its changes, the answers and the decision
+//     5. finish    the owners apply their intents (finisher.h)
+//
+// An attempt that changes nothing ends after step 3, which the primary takes too.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "txn/member.h"
+#include "txn/parts.h"
+#include "txn/run.h"
+
+namespace distkv::txn {
+
+// Why an attempt has failed. Nothing has happened.
+struct Failure {
+    enum class Kind : std::uint8_t {
+        kConflict,  // It has lost a lock.
+        kSilence,   // The owner of `slot` does not answer.
+        kRefusal,   // A request is at fault: it is too large, or there is no room for it.
+        kPrimary,   // This node cannot go on with it.
+    };
+    Kind kind = Kind::kPrimary;
+    base::Error error;
+    model::SlotId slot = {};
+};
+
+class Attempt {
+public:
+    struct Options {
+        partition::AttemptId id;
+        std::vector<Member*> convoy;               // Oldest first.
+        std::vector<model::SlotRange> partitions;  // Of the keyspace, ascending.
+        std::vector<model::SlotId> silent;         // The first slots of some of them.
+        // Takes a member that has left the convoy, with the error to answer if it cannot wait.
+        std::function<void(Member&, std::optional<base::Error>)> leave;
+    };
+    Attempt(const Parts& parts, Counts& counts, Options options);
+
+    // Takes steps 1 to 4, until the decision is appended. After that the attempt cannot be aborted.
+    world::Task<std::optional<Failure>> decide();
+    // Waits until the decision is committed, and the standbys have it. Errors are kUnknown.
+    world::Task<base::Result<void>> await_decision();
+
+    // Frees the locks here, and returns the calls that tell the other owners.
+    std::vector<partition::TxnCall> abort();
+
+    [[nodiscard]] const std::vector<Member*>& convoy() const { return options_.convoy; }
+    // One for each member of the convoy.
+    [[nodiscard]] std::vector<base::Result<model::Reply>>& replies() { return replies_; }
+    // nullopt: the attempt needed no entry.
+    [[nodiscard]] const std::optional<partition::Decision>& decision() const { return decision_; }
+    [[nodiscard]] WantedKeys known() const { return fetched_.known(); }
+
+private:
+    struct Owner {
+        partition::TxnCall call;
+        partition::Hold hold = {};
+        partition::TxnReply reply = {};
+    };
+
+    // evaluate.cc
+    world::Task<void> evaluate();
+    bool run_convoy();
+    [[nodiscard]] std::optional<model::SlotId> silent_among_missing() const;
+    void cut_convoy(std::size_t size);
+    world::Task<void> fetch(WantedKeys wanted);
+    base::Result<void> take(Owner& owner);
+
+    // attempt.cc
+    world::Task<void> confirm(std::map<model::SlotId, Share> shares);
+    world::Task<void> commit(std::map<model::SlotId, Share> shares);
+    base::Result<partition::Prepare> prepare_for(Share& share, const Owner& owner);
+    void describe(partition::Outcome& changes) const;
+    [[nodiscard]] bool needs_entry() const;
+    [[nodiscard]] bool needs_room() const;
+
+    [[nodiscard]] model::SlotId partition_of(model::SlotId slot) const;
+    Owner& owner_at(model::SlotId partition);
+    world::Task<void> ask_all(std::vector<Owner*> owners, model::StepKind kind);
+    world::Task<void> ask(Owner& owner);
+    void fail(Failure failure);
+    void fail_here(base::Error error);
+    void explain(time::MonoTime began, model::Step step);
+
+    const Parts& parts_;
+    Counts& counts_;
+    Options options_;
+    time::MonoTime began_ = parts_.world.mono_now();
+    // These five are those of the oldest request, even if it leaves.
+    base::GroupId group_;
+    model::KeyspaceId keyspace_;
+    std::uint64_t policy_version_;
+    time::Hlc age_;
+    model::SlotId primary_;  // The first slot of the primary's partition.
+    bool is_strong_ = false;
+
+    std::map<model::SlotId, Owner> owners_;  // All that were asked, the primary too.
+    FetchedKeys fetched_;
+    std::uint64_t rounds_ = 0;
+    time::Hlc floor_;   // The highest of the owners and the sessions.
+    Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
+    std::optional<Run> run_;
+    std::vector<base::Result<model::Reply>> replies_;
+
+    std::optional<Failure> failure_;  // The first one.
+    std::optional<partition::Decision> decision_;
+    partition::PendingWrite pending_;  // The decision's entry.
+};
+
+}  // namespace distkv::txn

@@ -1,0 +1,264 @@
+#include "txn/driver.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+
+namespace distkv::txn {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using model::Reply;
+using model::Request;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kConvoyMax = 256;
+constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
+constexpr time::Duration kProbeTimeout = std::chrono::seconds(1);
+
+std::size_t bytes_of(const Request& request) {
+    std::size_t bytes = 0;
+    for (const model::Op& op : request.ops) {
+        bytes += model::bytes_of(op);
+    }
+    return bytes;
+}
+
+}  // namespace
+
+// A call that waits for a member. The last one to leave a member that is done removes it.
+class Driver::Caller {
+public:
+    Caller(Driver& driver, Member& member) : driver_(driver), member_(member) { ++member.callers; }
+    ~Caller() {
+        member_.left_at = driver_.parts_.world.mono_now();
+        if (--member_.callers == 0 && member_.result) {
+            driver_.members_.erase(model::ProposalId(member_.request.id));
+        }
+    }
+    Caller(const Caller&) = delete;
+    Caller& operator=(const Caller&) = delete;
+
+private:
+    Driver& driver_;
+    Member& member_;
+};
+
+Driver::Driver(Parts parts) : parts_(parts) {
+    parts_.partitions.replicas.set_driver(
+        [this](GroupId primary, const Request& request) { return drive(primary, request); });
+}
+
+Driver::~Driver() {
+    parts_.partitions.replicas.set_driver({});
+}
+
+// ---- Members
+
+Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request) {
+    Member& member = *CO_TRY(join(primary, request));
+    const Caller caller(*this, member);
+    while (!member.result) {
+        co_await member.answered.wait();
+    }
+    if (request.context.explanation != nullptr && member.how) {
+        request.context.explanation->add(*member.how);
+    }
+    co_return member.callers == 1 ? std::move(*member.result) : *member.result;
+}
+
+Result<model::ProposalId> Driver::new_id() {
+    return model::ProposalId{.coordinator = parts_.world.node().value,
+                             .incarnation = parts_.clock.incarnation(),
+                             .sequence = TRY(parts_.clock.stamp_now()).word};
+}
+
+Result<Member*> Driver::join(GroupId primary, const Request& request) {
+    const model::ProposalId id = request.id.sequence != 0 ? request.id : TRY(new_id());
+    if (const auto found = members_.find(id); found != members_.end()) {
+        Member& member = *found->second;
+        if (member.result || member.primary != primary) {
+            return base::fail(Errc::kUnknown, "an earlier call of the request is ending");
+        }
+        member.request.is_repeated = true;
+        return &member;
+    }
+    ++counts_.requests;
+    Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary, request));
+    member.request.id = id;
+    model::Context& context = member.request.context;
+    if (std::exchange(context.explanation, nullptr) != nullptr) {
+        member.how.emplace();
+    }
+    context.certificate = nullptr;
+    context.session = nullptr;
+    enqueue(member);
+    return &member;
+}
+
+void Driver::enqueue(Member& member) {
+    const model::ProposalId& id = member.request.id;
+    const auto [line, is_new] =
+        lines_.try_emplace({member.primary, base::Bytes(member.request.first_key())});
+    line->second.emplace(std::pair(id.sequence, id), &member);
+    member.queued_at = parts_.world.mono_now();
+    if (is_new) {
+        tasks_.spawn("line", serve(line->first));
+    }
+}
+
+void Driver::settle(Member& member, Result<Reply> result) {
+    CHECK(!member.result);
+    member.result = std::move(result);
+    member.answered.wake_all();
+    if (member.callers == 0) {
+        members_.erase(model::ProposalId(member.request.id));
+    }
+}
+
+// ---- Lines
+
+// The next convoy begins while the last one still waits for its standbys.
+Task<void> Driver::serve(LineName name) {
+    for (Line& line = lines_.at(name); !line.empty();) {
+        const std::vector<Member*> convoy = take_convoy(line);
+        if (convoy.empty()) {
+            break;
+        }
+        Result<std::unique_ptr<Attempt>> attempt = begin_attempt(convoy);
+        if (!attempt) {
+            for (Member* const member : convoy) {
+                settle(*member, std::unexpected(attempt.error()));
+            }
+        } else if (const std::optional<Failure> failure = co_await (*attempt)->decide()) {
+            after_failure(**attempt, *failure);
+        } else {
+            tasks_.spawn("answer", answer(*std::move(attempt)));
+        }
+        if (!line.empty()) {
+            co_await parts_.world.yield();  // Those that wait for the freed keys go first.
+        }
+    }
+    lines_.erase(name);
+}
+
+std::vector<Member*> Driver::take_convoy(Line& line) {
+    std::vector<Member*> convoy;
+    for (std::size_t bytes = 0; !line.empty() && convoy.size() < kConvoyMax;) {
+        Member& member = *line.begin()->second;
+        bytes += bytes_of(member.request);
+        if (!convoy.empty() &&
+            (bytes > kConvoyBytesMax || member.runs_alone || convoy.front()->runs_alone)) {
+            break;
+        }
+        line.erase(line.begin());
+        if (member.is_given_up(parts_.world.mono_now())) {
+            settle(member, base::fail(Errc::kRetry, "its client has gone"));
+        } else if (member.request.writes() &&
+                   parts_.partitions.participant.has_run(member.primary, member.request.id)) {
+            settle(member, base::fail(Errc::kUnknown, "another call of the request has run"));
+        } else {
+            convoy.push_back(&member);
+        }
+    }
+    return convoy;
+}
+
+Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& convoy) {
+    const model::KeyspaceId keyspace = convoy.front()->request.context.keyspace;
+    Attempt::Options options{.id = TRY(new_id()),
+                             .convoy = convoy,
+                             .partitions = TRY(parts_.coordinator.partitions_of(keyspace))};
+    for (const auto& [its_keyspace, slot] : silent_) {
+        if (its_keyspace == keyspace) {
+            options.silent.push_back(slot);
+        }
+    }
+    options.leave = [this](Member& member, std::optional<base::Error> error) {
+        error ? settle(member, std::unexpected(*std::move(error))) : enqueue(member);
+    };
+    ++counts_.attempts;
+    if (convoy.size() > 1) {
+        parts_.world.mark(world::Mark::kConvoy);
+    }
+    return std::make_unique<Attempt>(parts_, counts_, std::move(options));
+}
+
+// ---- The end of an attempt
+
+// If the fate of the decision is unknown, the finisher of the primary's leader finds it out.
+Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
+    const std::vector<Member*>& convoy = attempt->convoy();
+    const std::optional<partition::Decision>& decision = attempt->decision();
+    const Result<void> decided = decision ? co_await attempt->await_decision() : Result<void>();
+    if (decided) {
+        ++counts_.commits;
+        retries_.succeeded();
+    }
+    if (decided && decision) {
+        finisher_.finish(convoy[0]->primary, convoy[0]->request.context.keyspace, *decision);
+    }
+    for (std::size_t i = 0; i < convoy.size(); ++i) {
+        Member& member = *convoy[i];
+        Result<Reply>& reply = attempt->replies()[i];
+        if (!decided) {
+            settle(member, std::unexpected(decided.error()));
+        } else if (!decision && reply && member.request.is_repeated) {
+            enqueue(member);  // A retry has joined too late for its answer to be logged.
+        } else {
+            settle(member, std::move(reply));
+        }
+    }
+}
+
+void Driver::after_failure(Attempt& attempt, const Failure& failure) {
+    using enum Failure::Kind;
+    finisher_.abort(attempt.abort());
+    const std::vector<Member*>& convoy = attempt.convoy();
+    if (failure.kind == kConflict) {
+        ++counts_.conflicts;
+        convoy.front()->known = attempt.known();
+        tasks_.spawn("pause", enqueue_later(convoy));
+        return;
+    }
+    if (failure.kind == kSilence) {
+        const model::Request& request = convoy.front()->request;
+        if (const Partition owner{request.context.keyspace, failure.slot};
+            silent_.insert(owner).second) {
+            tasks_.spawn("probe", probe(owner, request.id));
+        }
+    }
+    for (Member* const member : convoy) {
+        if (failure.kind == kPrimary || (failure.kind == kRefusal && convoy.size() == 1)) {
+            settle(*member, std::unexpected(failure.error));
+        } else {
+            member->runs_alone = member->runs_alone || failure.kind == kRefusal;
+            enqueue(*member);
+        }
+    }
+}
+
+Task<void> Driver::enqueue_later(std::vector<Member*> members) {
+    co_await parts_.world.sleep_for(members.front()->backoff.next(retries_));
+    for (Member* const member : members) {
+        enqueue(*member);
+    }
+}
+
+// A fetch of no keys locks nothing.
+Task<void> Driver::probe(Partition silent, partition::AttemptId id) {
+    for (;;) {
+        const Result<partition::TxnReply> reply = co_await parts_.coordinator.ask_partition(
+            {.keyspace = silent.first, .slot = silent.second, .attempt = id},
+            time::Budget::starting(parts_.world.mono_now(), kProbeTimeout));
+        if (reply || reply.error().code != Errc::kRetry) {
+            break;
+        }
+    }
+    silent_.erase(silent);
+}
+
+}  // namespace distkv::txn

@@ -1,0 +1,64 @@
+// Runs requests as transactions over several partitions, by two-phase commit (decision 36). The
+// partition of a request's first key is its *primary*, and that partition's leader drives it.
+//
+// Requests with the same first key wait in one *line*. The oldest of them form a *convoy*, and share
+// one attempt (attempt.h). So a hot key is locked once for many requests.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "txn/attempt.h"
+#include "txn/finisher.h"
+
+namespace distkv::txn {
+
+class Driver {
+public:
+    // From now on, the partitions hand it the requests that they cannot run alone.
+    explicit Driver(Parts parts);
+    ~Driver();
+    Driver(const Driver&) = delete;
+    Driver& operator=(const Driver&) = delete;
+
+    // Runs until cancelled. It ends the transactions that other drivers have left.
+    world::Task<void> recover() { return finisher_.run(); }
+
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+
+private:
+    class Caller;
+    using LineName = std::pair<base::GroupId, base::Bytes>;
+    using Line = std::map<std::pair<std::uint64_t, model::ProposalId>, Member*>;  // By age.
+    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
+
+    world::Task<base::Result<model::Reply>> drive(base::GroupId primary,
+                                                  const model::Request& request);
+    base::Result<Member*> join(base::GroupId primary, const model::Request& request);
+    base::Result<model::ProposalId> new_id();
+    void enqueue(Member& member);
+    void settle(Member& member, base::Result<model::Reply> result);
+
+    world::Task<void> serve(LineName name);
+    std::vector<Member*> take_convoy(Line& line);
+    base::Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& convoy);
+    world::Task<void> answer(std::unique_ptr<Attempt> attempt);
+    void after_failure(Attempt& attempt, const Failure& failure);
+    world::Task<void> enqueue_later(std::vector<Member*> members);
+    world::Task<void> probe(Partition silent, partition::AttemptId id);
+
+    Parts parts_;
+    Counts counts_;
+    Finisher finisher_{parts_, counts_};
+    coordinator::RetryBudget retries_;
+    // Invariant: a member without a result is in one line, in one attempt, or in a pause.
+    std::map<model::ProposalId, std::unique_ptr<Member>> members_;
+    std::map<LineName, Line> lines_;  // Each has a task, serve().
+    // A request that needs one of these is refused before it locks hot keys. Each has a probe().
+    std::set<Partition> silent_;
+    world::Scope tasks_{parts_.world.scheduler()};  // Last, so its tasks end first.
+};
+
+}  // namespace distkv::txn

@@ -1,0 +1,158 @@
+// Steps 1 and 2 of an attempt.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "model/slot.h"
+#include "partition/write/gone_keys.h"
+#include "time/skew_guard.h"
+#include "txn/attempt.h"
+
+namespace distkv::txn {
+
+using base::Errc;
+using base::Result;
+using model::SlotId;
+using world::Task;
+
+namespace {
+
+// Each round runs the whole convoy again. After this many, those that still miss cells leave it.
+constexpr std::uint64_t kConvoyRoundsMax = 16;
+constexpr std::uint64_t kRoundsMax = 2000;
+
+}  // namespace
+
+Task<void> Attempt::evaluate() {
+    WantedKeys known = std::exchange(convoy().front()->known, {});
+    while (!failure_) {
+        const bool is_whole = run_convoy();
+        WantedKeys missing = fetched_.take_missing();
+        if (convoy().empty()) {
+            fail_here({Errc::kRetry, "all requests have left"});
+        } else if (is_whole && missing.empty()) {
+            co_return;
+        } else if (is_whole) {
+            if (owners_.contains(primary_) && options_.silent.empty()) {
+                missing.merge(std::exchange(known, {}));
+            }
+            co_await fetch(std::move(missing));
+        }
+    }
+}
+
+// Returns false if members have left, and the others must run again without them.
+bool Attempt::run_convoy() {
+    start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
+    start_.notified = parts_.partitions.replicas.options().notified();
+    run_.emplace(fetched_, start_);
+    replies_.clear();
+    for (std::size_t i = 0; i < convoy().size(); ++i) {
+        const bool was_complete = fetched_.missing().empty();
+        replies_.push_back(run_->add(convoy()[i]->request));
+        if (const std::optional<SlotId> slot = silent_among_missing()) {
+            Member& member = *convoy()[i];
+            std::erase(options_.convoy, &member);
+            options_.leave(
+                member, base::Error{Errc::kRetry,
+                                    fmt::format("the transaction needs the partition of slot {}, "
+                                                "which does not answer",
+                                                *slot)});
+            return false;
+        }
+        // The limits of a workspace count for all members together. And a snapshot is as of the end
+        // of a microsecond, so it shows the convoy whole only if its stamps stay in one.
+        const bool is_complete = fetched_.missing().empty();
+        const bool is_too_much =
+            is_complete ? !replies_.back() || run_->last().hlc > start_.first.hlc.end_of_micro()
+                        : was_complete && rounds_ > kConvoyRoundsMax;
+        if (is_too_much) {
+            cut_convoy(std::max<std::size_t>(i, 1));
+            return i == 0;
+        }
+    }
+    return true;
+}
+
+std::optional<SlotId> Attempt::silent_among_missing() const {
+    for (auto key = fetched_.missing().begin();
+         !options_.silent.empty() && key != fetched_.missing().end(); ++key) {
+        const SlotId slot = model::slot_of(key->first);
+        if (partition_of(slot) != primary_ &&
+            std::ranges::count(options_.silent, partition_of(slot)) > 0) {
+            return slot;
+        }
+    }
+    return std::nullopt;
+}
+
+void Attempt::cut_convoy(std::size_t size) {
+    for (; convoy().size() > size; options_.convoy.pop_back()) {
+        options_.leave(*convoy().back(), std::nullopt);
+    }
+}
+
+// The primary's keys are locked first. So an attempt that waits for its first key holds no others.
+Task<void> Attempt::fetch(WantedKeys wanted) {
+    ++counts_.fetches;
+    if (++rounds_ > kRoundsMax) {
+        fail_here(
+            {Errc::kInvalid,
+             fmt::format("the transaction needs more than {} round trips to other partitions; "
+                         "split it, or give its keys the same {{hash tag}}",
+                         kRoundsMax)});
+        co_return;
+    }
+    const bool is_first = !owners_.contains(primary_);
+    std::map<SlotId, WantedKeys> by_owner;
+    while (!wanted.empty()) {
+        auto key = wanted.extract(wanted.begin());
+        if (const SlotId owner = partition_of(model::slot_of(key.key()));
+            owner == primary_ || !is_first) {
+            by_owner[owner].insert(std::move(key));
+        }
+    }
+    std::vector<Owner*> asked;
+    for (auto& [slot, keys] : by_owner) {
+        Owner& owner = *asked.emplace_back(&owner_at(slot));
+        owner.call.step = partition::Fetch{age_, owner.hold, std::move(keys)};
+    }
+    co_await ask_all(asked, model::StepKind::kFetched);
+    if (is_first && !failure_) {
+        start_.now = owner_at(primary_).reply.fetched.now;
+        const Result<partition::LocalReplica> here = parts_.partitions.replicas.here(group_);
+        start_.first.origin = here ? here->machine.now().state.origin : model::Origin();
+    }
+    for (auto owner = asked.begin(); owner != asked.end() && !failure_; ++owner) {
+        if (Result<void> taken = take(**owner); !taken) {
+            fail_here(std::move(taken).error());
+        }
+    }
+}
+
+Result<void> Attempt::take(Owner& owner) {
+    partition::Fetched& fetched = owner.reply.fetched;
+    const time::Hlc now = time::Hlc::at(parts_.clock.stamping_wall());
+    if (fetched.floor > now.ahead_by(time::SkewLimits{}.refusal)) {
+        return base::fail(Errc::kRetry,
+                          fmt::format("the partition of slot {} has stamps up to {}, but the clock "
+                                      "of node {} shows {}; wait until then",
+                                      owner.call.slot, to_string(fetched.floor.physical()),
+                                      parts_.world.node(), to_string(now.physical())));
+    }
+    if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.
+        start_.seen.join(fetched.seen);
+    }
+    floor_ = std::max(floor_, fetched.floor);
+    // The clocks of the owners differ. A key that has expired at its owner must not come back.
+    for (const auto& [name, key] : fetched.keys) {
+        if (key.core) {
+            start_.now = std::max(start_.now,
+                                  partition::gone_since(crdt::header_of(*key.core), fetched.now));
+        }
+    }
+    return fetched_.add(std::move(fetched.keys));
+}
+
+}  // namespace distkv::txn

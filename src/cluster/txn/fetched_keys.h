@@ -1,0 +1,60 @@
+// The cells that one attempt has fetched, as the source of its runs. It notes what a run misses.
+//
+// A run goes on past a key that is not fetched yet, as if that were missing, so that one round
+// fetches many. Such a run counts for nothing: only one that misses nothing is used.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "commands/workspace.h"
+#include "partition/txn/messages.h"
+
+namespace distkv::txn {
+
+using WantedKeys = std::map<base::Bytes, partition::Wanted>;
+
+class FetchedKeys final : public commands::Source {
+public:
+    explicit FetchedKeys(lua::Interpreter& interpreter) : interpreter_(interpreter) {}
+
+    // Returns null, and notes the key as missing, if it is not fetched.
+    const partition::FetchedKey* want(base::ByteView key);
+    // The key must be fetched.
+    [[nodiscard]] const partition::FetchedKey& at(base::ByteView key) const;
+
+    // If elements were missed since the last call, their owners get this operation as a trial.
+    void note_trial(const model::Op& op);
+
+    [[nodiscard]] const WantedKeys& missing() const { return missing_; }
+    WantedKeys take_missing();
+
+    // kInvalid: the attempt has fetched too much.
+    base::Result<void> add(std::map<base::Bytes, partition::FetchedKey> keys);
+
+    // Returns what a new attempt must ask for to have all this in one round.
+    [[nodiscard]] WantedKeys known() const;
+
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+    void note_spoiled(wire::RespArguments words) override;
+    lua::Interpreter& interpreter() override { return interpreter_; }
+
+private:
+    struct Key {
+        partition::FetchedKey cells;  // Invariant: it has a core.
+        std::uint64_t rounds = 0;     // Those that have brought something of it.
+    };
+    // Whether the next fetch has room for that many more bytes. If so, they are counted.
+    bool has_room(std::size_t bytes);
+
+    lua::Interpreter& interpreter_;
+    std::map<base::Bytes, Key, std::less<>> keys_;
+    std::size_t bytes_ = 0;  // Of keys_.
+    WantedKeys missing_;
+    std::size_t missing_bytes_ = 0;
+    std::set<base::Bytes> untried_;  // Keys with missing elements that no trial covers yet.
+};
+
+}  // namespace distkv::txn

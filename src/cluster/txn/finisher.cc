@@ -1,0 +1,170 @@
+#include "txn/finisher.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "world/deadline.h"
+
+namespace distkv::txn {
+
+using base::GroupId;
+using base::Result;
+using partition::Decision;
+using partition::TxnCall;
+using partition::TxnReply;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kRoundEvery = std::chrono::milliseconds(500);
+constexpr time::Duration kFinishTimeout = std::chrono::seconds(3);  // A later round tries again.
+
+}  // namespace
+
+Task<void> Finisher::run() {
+    for (;;) {
+        co_await parts_.world.sleep_for(kRoundEvery);
+        ++round_;
+        for (const GroupId group : parts_.partitions.replicas.host().groups()) {
+            parts_.partitions.participant.drop_lapsed(group);
+            look_at(group);
+        }
+        std::erase_if(known_, [this](const auto& each) {
+            return !each.second.is_busy && each.second.seen_in != round_;
+        });
+    }
+}
+
+bool Finisher::is_due(const Name& name) {
+    const auto [place, is_new] = known_.try_emplace(name);
+    Known& known = place->second;
+    known.seen_in = round_;
+    const bool is_due = !is_new && !known.is_busy && known.finished_at == time::Hlc{};
+    known.is_busy = known.is_busy || is_due;
+    return is_due;
+}
+
+void Finisher::look_at(GroupId group) {
+    partition::LocalReplicas& replicas = parts_.partitions.replicas;
+    const partition::StoreMachine* const machine = replicas.store().find(group);
+    if (machine == nullptr || machine->now().transactions.bytes() == 0 ||
+        !machine->now().state.is_home() || !replicas.lead_now(group)) {
+        return;
+    }
+    const partition::Record& record = machine->now();
+    TxnCall here{.keyspace = record.state.keyspace,
+                 .policy_version = record.state.policy_version,
+                 .slot = record.state.slots.from};
+    for (const auto& [attempt, intent] : record.transactions.intents()) {
+        here.attempt = attempt;
+        if (is_due({group, attempt})) {
+            tasks_.spawn("inquire", inquire(group, here, intent.primary));
+        }
+    }
+    std::vector<partition::AttemptId> finished;
+    time::Hlc finished_at;
+    for (const auto& [attempt, decision] : record.transactions.decisions()) {
+        here.attempt = attempt;
+        if (is_due({group, attempt})) {
+            tasks_.spawn("resume", resume(group, here, decision));
+        } else if (const Known& known = known_[{group, attempt}]; known.finished_at.word > 0) {
+            finished.push_back(attempt);
+            finished_at = std::max(finished_at, known.finished_at);
+        }
+    }
+    if (!finished.empty()) {
+        static_cast<void>(parts_.partitions.participant.forget(group, finished, finished_at));
+    }
+}
+
+Task<Result<TxnReply>> Finisher::ask(TxnCall call) {
+    return parts_.coordinator.ask_partition(
+        std::move(call), time::Budget::starting(parts_.world.mono_now(), kFinishTimeout));
+}
+
+// ---- As a primary
+
+void Finisher::finish(GroupId primary, model::KeyspaceId keyspace, Decision decision) {
+    if (decision.owners.empty()) {
+        return;
+    }
+    // A round may have taken it up already, if the standbys were slow.
+    if (!std::exchange(known_[{primary, decision.attempt}].is_busy, true)) {
+        tasks_.spawn("finish", finish_owners(primary, keyspace, std::move(decision)));
+    }
+}
+
+// The answer to an inquiry waits until the standbys have the decision.
+Task<void> Finisher::resume(GroupId primary, TxnCall call, Decision decision) {
+    call.is_strong = decision.is_strong;
+    call.step = partition::Inquire();
+    const Result<TxnReply> reply = co_await world::with_deadline(
+        parts_.world.scheduler(), parts_.world.mono_now() + kFinishTimeout,
+        parts_.partitions.participant.serve(primary, call));
+    if (!reply || reply->status != TxnReply::Status::kDone) {
+        known_.at({primary, call.attempt}).is_busy = false;
+        co_return;
+    }
+    ++counts_.resumed;
+    parts_.world.mark(world::Mark::kDecisionResumed);
+    if (MUTANT(txn_forgets_decisions)) {
+        decision.owners.clear();
+    }
+    co_await finish_owners(primary, call.keyspace, std::move(decision));
+}
+
+Task<void> Finisher::finish_owners(GroupId primary, model::KeyspaceId keyspace, Decision decision) {
+    std::size_t left = decision.owners.size();
+    time::Hlc finished_at = decision.at;
+    const auto finish_at = [&](model::SlotId owner) -> Task<void> {
+        const Result<TxnReply> reply = co_await ask({.keyspace = keyspace,
+                                                     .slot = owner,
+                                                     .attempt = decision.attempt,
+                                                     .is_strong = decision.is_strong,
+                                                     .step = partition::Finish{decision.at}});
+        if (reply) {
+            --left;
+            finished_at = std::max(finished_at, reply->at);
+        }
+    };
+    world::Scope calls(parts_.world.scheduler());
+    for (const model::SlotId owner : decision.owners) {
+        calls.spawn("finish_owner", finish_at(owner));
+    }
+    co_await calls.join();
+    Known& known = known_.at({primary, decision.attempt});
+    known.is_busy = false;
+    known.finished_at = left == 0 ? finished_at : time::Hlc{};
+}
+
+// ---- Attempts that have failed
+
+void Finisher::abort(std::vector<TxnCall> calls) {
+    constexpr auto kTell = [](Finisher& finisher, TxnCall call) -> Task<void> {
+        static_cast<void>(co_await finisher.ask(std::move(call)));
+    };
+    for (TxnCall& call : calls) {
+        tasks_.spawn("abort", kTell(*this, std::move(call)));
+    }
+}
+
+// If the attempt has committed, its primary sends the finish.
+Task<void> Finisher::inquire(GroupId owner, TxnCall here, model::SlotId primary) {
+    const Result<TxnReply> reply = co_await ask({.keyspace = here.keyspace,
+                                                 .slot = primary,
+                                                 .attempt = here.attempt,
+                                                 .step = partition::Inquire()});
+    const partition::StoreMachine* const machine = parts_.partitions.replicas.store().find(owner);
+    if (reply && reply->status == TxnReply::Status::kLost && machine != nullptr &&
+        machine->now().transactions.intent_of(here.attempt) != nullptr) {
+        ++counts_.abandoned;
+        parts_.world.mark(world::Mark::kIntentAborted);
+        here.step = partition::Abort();
+        static_cast<void>(co_await world::with_deadline(
+            parts_.world.scheduler(), parts_.world.mono_now() + kFinishTimeout,
+            parts_.partitions.participant.serve(owner, here)));
+    }
+    known_.at({owner, here.attempt}).is_busy = false;
+}
+
+}  // namespace distkv::txn

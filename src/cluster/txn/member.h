@@ -1,0 +1,44 @@
+// A request, for as long as the driver has it. It outlives the call that brought it, so that a long
+// request ends even if its coordinator asks again. The retry then joins it.
+#pragma once
+
+#include <optional>
+#include <utility>
+
+#include "coordinator/backoff.h"
+#include "model/request.h"
+#include "txn/fetched_keys.h"
+#include "world/signal.h"
+#include "world/world.h"
+
+namespace distkv::txn {
+
+struct Member {
+    Member(world::World& world, base::GroupId group, model::Request asked)
+        : primary(group),
+          request(std::move(asked)),
+          backoff(world.rng()),
+          answered(world.scheduler()) {}
+
+    base::GroupId primary;
+    // Its id is its age, and a read gets one too. Its context points to nothing of the caller's.
+    model::Request request;
+    coordinator::Backoff backoff;
+    world::Signal answered;
+
+    std::optional<model::Explanation> how;  // If the client asked for one.
+    time::MonoTime queued_at{};
+    bool runs_alone = false;  // A convoy with it has failed, and it may be the reason.
+    WantedKeys known;         // What its last attempt had fetched.
+
+    int callers = 0;
+    time::MonoTime left_at{};  // When the last caller left.
+    std::optional<base::Result<model::Reply>> result;
+
+    // A coordinator that still wants the answer is back within its longest pause.
+    [[nodiscard]] bool is_given_up(time::MonoTime now) const {
+        return callers == 0 && now - left_at > std::chrono::seconds(1);
+    }
+};
+
+}  // namespace distkv::txn

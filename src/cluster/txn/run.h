@@ -1,0 +1,51 @@
+// Step 2: one run of a convoy's requests on what is fetched, in one workspace. Nothing here waits.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "model/request.h"
+#include "partition/state/entry.h"
+#include "txn/fetched_keys.h"
+
+namespace distkv::txn {
+
+// What a run has done in one partition.
+struct Share {
+    partition::Outcome changes;
+    partition::WrittenKeys keys;
+    time::Hlc expired_until;  // It has found keys expired up to then.
+};
+
+class Run {
+public:
+    struct Start {
+        time::Hlc now;  // Keys expire by this time.
+        model::Dot first;
+        model::VersionVector seen;
+        base::ByteView notified;
+    };
+    Run(FetchedKeys& fetched, Start start);
+
+    // Runs a request after those before it. The result counts only if nothing is missing
+    // afterwards. An error spoils the run.
+    base::Result<model::Reply> add(const model::Request& request);
+
+    [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
+    // The last stamp of the rows so far.
+    [[nodiscard]] model::Dot last() const { return keys_.writer().dot; }
+
+    // Both return shares by the first slot of their partition. split() ends the run.
+    using PartitionOf = std::function<model::SlotId(model::SlotId)>;
+    std::map<model::SlotId, Share> reads(const PartitionOf& partition_of);
+    base::Result<std::map<model::SlotId, Share>> split(const PartitionOf& partition_of,
+                                                       model::SlotId primary);
+
+private:
+    bool want_named_keys(const model::Request& request);
+
+    FetchedKeys& fetched_;
+    commands::Workspace keys_{fetched_};
+};
+
+}  // namespace distkv::txn
