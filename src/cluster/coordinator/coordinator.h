@@ -61,7 +61,7 @@ public:
 
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
-    // If an operation may touch other keys than its own, all go in one request, to keep their order.
+    // If an operation may touch keys beside its own, all go in one request, to keep their order.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);
 

@@ -257,8 +257,8 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 }  // namespace
 
-// A strong read waits for every lock on its keys. A weaker one waits for the intents that were there
-// when it began, or that its session has seen: later ones may follow each other without a gap.
+// A strong read waits for every lock on its keys. A weaker one waits only for the intents that it
+// found at first, or that its session has seen: later ones may follow each other without a gap.
 std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
                                         const model::Context& context, bool strong,
                                         Evaluation& evaluation, Progress& progress) {
