@@ -61,11 +61,13 @@ class WritesInFlight {
 public:
     WritesInFlight() = default;
     explicit WritesInFlight(const model::VersionVector& applied)
-        : seen_(applied), gone_(applied.newest()) {}
+        : seen_(applied), gone_(applied.newest()), removed_(applied.newest()) {}
 
-    // These two cover the applied writes and the pending ones.
+    // These three cover the applied writes and the pending ones.
     [[nodiscard]] time::Hlc newest() const { return seen_.newest(); }
     [[nodiscard]] const LastWrites& gone() const { return gone_; }
+    // Like gone(), but reaping and a Clear count as writes too.
+    [[nodiscard]] const LastWrites& removed() const { return removed_; }
 
     // These three tell of entries that are not applied yet.
     [[nodiscard]] bool is_pending(const model::KeyName& key) const {
@@ -90,6 +92,7 @@ private:
     Overlay overlay_;  // Has every key and request of a pending entry.
     model::VersionVector seen_;
     LastWrites gone_;
+    LastWrites removed_;
     Bundle bundle_;                  // The last entry of requests. More may join it.
     std::uint64_t clear_index_ = 0;  // The last Clear. Nothing is evaluated before it is applied.
 };

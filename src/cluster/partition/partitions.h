@@ -24,7 +24,7 @@ struct Partitions {
     Follower follower{replicas, standbys};
     Reads reads{replicas, standbys, follower};
     Writes writes{replicas, standbys};
-    Participant participant{replicas, standbys, writes};
+    Participant participant{replicas, standbys, reads, writes};
     Upkeep upkeep{replicas, follower, reads, writes};
 };
 

@@ -1,1 +1,1 @@
-distkv_module(txn PUBLIC driver.h)
+distkv_module(txn PUBLIC driver.h snapshot.h)

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "base/limits.h"
 #include "base/mutant.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -39,7 +40,7 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
       policy_version_(convoy().front()->request.policy_version),
       age_{convoy().front()->request.id.sequence},
       primary_(partition_of(*convoy().front()->request.slot())),
-      fetched_(parts.partitions.replicas.store().interpreter()) {
+      fetched_(parts.partitions.replicas.store().interpreter(), base::limits::kBytesReadMax) {
     for (Member* const member : convoy()) {
         if (const model::Context& context = member->request.context; member->request.writes()) {
             floor_ = std::max(floor_, context.seen);
@@ -239,9 +240,7 @@ std::vector<partition::TxnCall> Attempt::abort() {
 // ---- Calls
 
 SlotId Attempt::partition_of(SlotId slot) const {
-    return std::prev(
-               std::ranges::upper_bound(options_.partitions, slot, {}, &model::SlotRange::from))
-        ->from;
+    return first_slot_of(options_.partitions, slot);
 }
 
 Attempt::Owner& Attempt::owner_at(SlotId partition) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "txn/snapshot.h"
 
 namespace distkv::txn {
 
@@ -49,11 +50,18 @@ private:
 
 Driver::Driver(Parts parts) : parts_(parts) {
     parts_.partitions.replicas.set_driver(
-        [this](GroupId primary, const Request& request) { return drive(primary, request); });
+        [this](GroupId primary, const Request& request) { return request.context.as_of ? read_past(request) : drive(primary, request); });
 }
 
 Driver::~Driver() {
     parts_.partitions.replicas.set_driver({});
+}
+
+// The past does not change, so it needs no locks.
+Task<Result<Reply>> Driver::read_past(const Request& request) {
+    Snapshot snapshot(parts_, request.context.keyspace, *request.context.as_of);
+    co_return co_await snapshot.run(
+        request.ops, time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
 }
 
 // ---- Members

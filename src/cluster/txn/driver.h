@@ -27,6 +27,7 @@ public:
     world::Task<void> recover() { return finisher_.run(); }
 
     [[nodiscard]] const Counts& counts() const { return counts_; }
+    [[nodiscard]] const Parts& parts() const { return parts_; }
 
 private:
     class Caller;
@@ -36,6 +37,7 @@ private:
 
     world::Task<base::Result<model::Reply>> drive(base::GroupId primary,
                                                   const model::Request& request);
+    world::Task<base::Result<model::Reply>> read_past(const model::Request& request);
     base::Result<Member*> join(base::GroupId primary, const model::Request& request);
     base::Result<model::ProposalId> new_id();
     void enqueue(Member& member);

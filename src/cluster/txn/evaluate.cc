@@ -105,24 +105,18 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
         co_return;
     }
     const bool is_first = !owners_.contains(primary_);
-    std::map<SlotId, WantedKeys> by_owner;
-    while (!wanted.empty()) {
-        auto key = wanted.extract(wanted.begin());
-        if (const SlotId owner = partition_of(model::slot_of(key.key()));
-            owner == primary_ || !is_first) {
-            by_owner[owner].insert(std::move(key));
-        }
-    }
     std::vector<Owner*> asked;
-    for (auto& [slot, keys] : by_owner) {
+    for (auto& [slot, keys] : by_partition(options_.partitions, std::move(wanted))) {
+        if (is_first && slot != primary_) {
+            continue;
+        }
         Owner& owner = *asked.emplace_back(&owner_at(slot));
         owner.call.step = partition::Fetch{age_, owner.hold, std::move(keys)};
     }
     co_await ask_all(asked, model::StepKind::kFetched);
     if (is_first && !failure_) {
         start_.now = owner_at(primary_).reply.fetched.now;
-        const Result<partition::LocalReplica> here = parts_.partitions.replicas.here(group_);
-        start_.first.origin = here ? here->machine.now().state.origin : model::Origin();
+        start_.first.origin = owner_at(primary_).reply.fetched.origin;
     }
     for (auto owner = asked.begin(); owner != asked.end() && !failure_; ++owner) {
         if (Result<void> taken = take(**owner); !taken) {

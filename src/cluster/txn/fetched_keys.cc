@@ -1,5 +1,6 @@
 #include "txn/fetched_keys.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -41,6 +42,20 @@ std::unexpected<base::Error> not_fetched() {
 
 }  // namespace
 
+model::SlotId first_slot_of(std::span<const model::SlotRange> partitions, model::SlotId slot) {
+    return std::prev(std::ranges::upper_bound(partitions, slot, {}, &model::SlotRange::from))->from;
+}
+
+std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
+                                                 WantedKeys wanted) {
+    std::map<model::SlotId, WantedKeys> split;
+    while (!wanted.empty()) {
+        auto key = wanted.extract(wanted.begin());
+        split[first_slot_of(partitions, model::slot_of(key.key()))].insert(std::move(key));
+    }
+    return split;
+}
+
 bool FetchedKeys::has_room(std::size_t bytes) {
     bytes = std::max(bytes, kAskedBytesOfName);
     if (missing_bytes_ + bytes > kAskedBytesMax) {
@@ -59,6 +74,21 @@ const FetchedKey* FetchedKeys::want(base::ByteView key) {
         missing_[std::move(name)].whole_up_to = whole_up_to(0);
     }
     return nullptr;
+}
+
+bool FetchedKeys::want_named_keys(const model::Request& request) {
+    bool has_all = true;
+    const auto check = [&](base::ByteView key) {
+        has_all = (key.size() > base::limits::kKeyBytesMax || want(key) != nullptr) && has_all;
+    };
+    check(request.first_key());
+    for (const model::Watched& watched : request.watched) {
+        check(watched.key);
+    }
+    for (const model::Op& op : request.ops) {
+        std::ranges::for_each(commands::keys_named_by(op), check);
+    }
+    return has_all;
 }
 
 const FetchedKey& FetchedKeys::at(base::ByteView key) const {
@@ -137,12 +167,20 @@ Result<void> FetchedKeys::add(std::map<base::Bytes, FetchedKey> keys) {
         }
         key.cells.is_whole = key.cells.is_whole || sent.is_whole;
     }
-    if (bytes_ > base::limits::kBytesReadMax) {
+    if (bytes_ > bytes_max_) {
         return base::fail(Errc::kInvalid,
                           fmt::format("the transaction reads more than {} bytes; split it",
-                                      base::limits::kBytesReadMax));
+                                      bytes_max_));
     }
     return {};
+}
+
+std::vector<base::Bytes> FetchedKeys::names() const {
+    std::vector<base::Bytes> all;
+    for (const auto& [name, key] : keys_) {
+        all.push_back(name);
+    }
+    return all;
 }
 
 WantedKeys FetchedKeys::known() const {

@@ -6,20 +6,27 @@
 
 #include <map>
 #include <set>
+#include <span>
 
 #include "commands/workspace.h"
+#include "model/request.h"
 #include "partition/txn/messages.h"
 
 namespace distkv::txn {
 
-using WantedKeys = std::map<base::Bytes, partition::Wanted>;
+using partition::WantedKeys;
+
+// Both take the slots of a keyspace's partitions, and name a partition by its first slot.
+model::SlotId first_slot_of(std::span<const model::SlotRange> partitions, model::SlotId slot);
+std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
+                                                 WantedKeys wanted);
 
 class FetchedKeys final : public commands::Source {
 public:
-    explicit FetchedKeys(lua::Interpreter& interpreter) : interpreter_(interpreter) {}
+    FetchedKeys(lua::Interpreter& interpreter, std::size_t bytes_max) : interpreter_(interpreter), bytes_max_(bytes_max) {}
 
-    // Returns null, and notes the key as missing, if it is not fetched.
-    const partition::FetchedKey* want(base::ByteView key);
+    // Returns whether all keys that the request names are fetched. The others count as missing.
+    bool want_named_keys(const model::Request& request);
     // The key must be fetched.
     [[nodiscard]] const partition::FetchedKey& at(base::ByteView key) const;
 
@@ -34,6 +41,7 @@ public:
 
     // Returns what a new attempt must ask for to have all this in one round.
     [[nodiscard]] WantedKeys known() const;
+    [[nodiscard]] std::vector<base::Bytes> names() const;
 
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
@@ -46,10 +54,13 @@ private:
         partition::FetchedKey cells;  // Invariant: it has a core.
         std::uint64_t rounds = 0;     // Those that have brought something of it.
     };
+    // Returns null, and notes the key as missing, if it is not fetched.
+    const partition::FetchedKey* want(base::ByteView key);
     // Whether the next fetch has room for that many more bytes. If so, they are counted.
     bool has_room(std::size_t bytes);
 
     lua::Interpreter& interpreter_;
+    std::size_t bytes_max_;
     std::map<base::Bytes, Key, std::less<>> keys_;
     std::size_t bytes_ = 0;  // Of keys_.
     WantedKeys missing_;

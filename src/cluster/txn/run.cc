@@ -2,8 +2,9 @@
 
 #include <utility>
 
-#include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/evaluate.h"
+#include "model/scan.h"
 #include "model/slot.h"
 #include "partition/attempt.h"
 #include "partition/write/gone_keys.h"
@@ -13,46 +14,66 @@ namespace distkv::txn {
 using base::Result;
 using model::SlotId;
 
+// The versions differ from run to run, and are left out.
+std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t before) {
+    for (const model::OpReply& each : answers) {
+        const model::Reply alone{
+            .answers = {{.answer = each.answer, .did_nothing = each.did_nothing}},
+            .at = time::Hlc{before}};
+        before = model::scan_hash(model::encode(alone));
+    }
+    return before;
+}
+
 Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     keys_.begin(start.now, start.first, std::move(start.seen));
     keys_.set_notified(start.notified);
 }
 
-// Returns whether all are fetched.
-bool Run::want_named_keys(const model::Request& request) {
-    bool has_all = true;
-    const auto want = [&](base::ByteView key) {
-        has_all = (key.size() > base::limits::kKeyBytesMax || fetched_.want(key)) && has_all;
-    };
-    want(request.first_key());
+// An earlier request of the convoy may have changed it too.
+Result<bool> Run::is_unchanged(const model::Watched& watched, bool is_replay) {
+    if (TRY(keys_.open(watched.key))->changed && !MUTANT(txn_convoy_ignores_watch)) {
+        return false;
+    }
+    const partition::FetchedKey& key = fetched_.at(watched.key);
+    if (is_replay && !model::is_absence(watched.version)) {
+        const model::Version version = commands::version_of(*key.core, keys_.now());
+        return version != model::Version() && version.hlc <= watched.version.hlc;
+    }
+    return partition::is_as_it_was(watched, *key.core, keys_.now(),
+                                   partition::LastWrites(key.last_gone));
+}
+
+Result<model::Reply> Run::add(const model::Request& request) {
+    if (!fetched_.want_named_keys(request)) {
+        return model::Reply();
+    }
     for (const model::Watched& watched : request.watched) {
-        want(watched.key);
+        if (!TRY(is_unchanged(watched, request.replay.has_value()))) {
+            return model::Reply{.watched_changed = true};
+        }
     }
-    for (const model::Op& op : request.ops) {
-        std::ranges::for_each(commands::keys_named_by(op), want);
+    if (!request.replay) {
+        return add(request.ops, request.id.sequence);
     }
-    return has_all;
+    // All its keys are watched, so none of them has expired since that time.
+    const time::Hlc now = keys_.now();
+    keys_.set_now(request.replay->as_of);
+    Result<model::Reply> reply = add(request.ops, request.replay->seed);
+    keys_.set_now(now);
+    if (reply && fetched_.missing().empty() &&
+        digest_of(reply->answers, 0) != request.replay->digest) {
+        return model::conflict("a command would now give another reply than it did");
+    }
+    return reply;
 }
 
 // Goes on after an operation that misses cells, so that one round fetches for all of them.
-Result<model::Reply> Run::add(const model::Request& request) {
+Result<model::Reply> Run::add(std::span<const model::Op> ops, std::uint64_t seed) {
     model::Reply reply;
-    if (!want_named_keys(request)) {
-        return reply;
-    }
-    for (const model::Watched& watched : request.watched) {
-        const commands::OpenKey& key = *TRY(keys_.open(watched.key));
-        const partition::FetchedKey& before = fetched_.at(watched.key);
-        if ((key.changed && !MUTANT(txn_convoy_ignores_watch)) ||
-            !partition::is_as_it_was(watched, *before.core, keys_.now(),
-                                     partition::LastWrites(before.last_gone))) {
-            reply.watched_changed = true;
-            return reply;
-        }
-    }
-    keys_.set_seed(request.id.sequence);
     std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
+    for (const model::Op& op : ops) {
+        keys_.set_seed(seed++);
         Result<model::OpReply> answer = keys_.run(op);
         fetched_.note_trial(op);
         if (fetched_.missing().empty()) {
@@ -60,6 +81,14 @@ Result<model::Reply> Run::add(const model::Request& request) {
         }
     }
     return reply;
+}
+
+std::vector<base::Bytes> Run::opened() {
+    std::vector<base::Bytes> names;
+    for (const auto& [name, key] : keys_.keys()) {
+        names.push_back(name);
+    }
+    return names;
 }
 
 std::map<SlotId, Share> Run::reads(const PartitionOf& partition_of) {

@@ -17,6 +17,9 @@ struct Share {
     time::Hlc expired_until;  // It has found keys expired up to then.
 };
 
+// Continues Replay::digest with more answers.
+std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t before);
+
 class Run {
 public:
     struct Start {
@@ -24,13 +27,18 @@ public:
         model::Dot first;
         model::VersionVector seen;
         base::ByteView notified;
+
+        bool operator==(const Start&) const = default;
     };
     Run(FetchedKeys& fetched, Start start);
 
     // Runs a request after those before it. The result counts only if nothing is missing
     // afterwards. An error spoils the run.
     base::Result<model::Reply> add(const model::Request& request);
+    // The operations alone. Each draws its random choices from a seed of its own, from this one on.
+    base::Result<model::Reply> add(std::span<const model::Op> ops, std::uint64_t seed);
 
+    [[nodiscard]] std::vector<base::Bytes> opened();
     [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
     // The last stamp of the rows so far.
     [[nodiscard]] model::Dot last() const { return keys_.writer().dot; }
@@ -42,7 +50,7 @@ public:
                                                        model::SlotId primary);
 
 private:
-    bool want_named_keys(const model::Request& request);
+    base::Result<bool> is_unchanged(const model::Watched& watched, bool is_replay);
 
     FetchedKeys& fetched_;
     commands::Workspace keys_{fetched_};

@@ -34,6 +34,10 @@ public:
     virtual lua::Interpreter& interpreter() = 0;
 };
 
+// Adds to the summary of a core how many elements its index has, and of which type. It is for a
+// core of the past, whose summary is not stored. The size in bytes stays unknown.
+base::Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core);
+
 // A source of keys that are in memory with all their cells.
 class WholeKeys final : public Source {
 public:

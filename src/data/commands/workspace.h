@@ -64,6 +64,7 @@ public:
     // Expiry is judged as of `now`. Writes are stamped from `first` upwards, which must be above
     // all of `seen`. Without `first` the workspace only reads.
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
+    void set_now(time::Hlc now) { now_ = now; }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(base::ByteView kinds) { notified_ = kinds; }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@
 #include "commands/plan.h"
 #include "resp/own_writes.h"
 #include "service/consistency.h"
+#include "service/snapshot.h"
 #include "service/users.h"
 #include "time/instant.h"
 #include "wire/resp.h"
@@ -40,6 +42,20 @@ struct Transaction {
     std::size_t ops = 0;
     std::size_t bytes = 0;
     bool refused = false;  // A command could not be queued: EXEC does nothing.
+};
+
+// From BEGIN to COMMIT or ROLLBACK.
+struct OpenSnapshot {
+    std::unique_ptr<service::Snapshot> snapshot;
+    service::Isolation isolation = service::Isolation::kSerializable;
+    bool only_reads = false;
+    std::optional<std::string> failure;  // Its first error. After that it can only be rolled back.
+
+    void fail(base::ByteView why) {
+        if (!failure) {
+            failure = why;
+        }
+    }
 };
 
 // Whether a client wants to hear that this node is leaving (departure.h), and where to go then.
@@ -116,6 +132,7 @@ struct Connection {
     // No loss up to this one concerns the connection while it stays in this keyspace.
     std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
 
+    std::optional<OpenSnapshot> open;
     std::optional<Transaction> transaction;
     std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
     std::size_t watched_bytes = 0;  // Of their names; it counts only while there are some.
@@ -137,6 +154,15 @@ struct Connection {
         }
         pushes += encoded;
         on_push();
+    }
+
+    // Whatever transaction it is in will not commit.
+    void fail_transaction(base::ByteView why) {
+        if (transaction) {
+            transaction->refused = true;
+        } else if (open) {
+            open->fail(why);
+        }
     }
 
     [[nodiscard]] base::ByteView keyspace_name() const {
@@ -176,6 +202,7 @@ struct Connection {
         keyspace.reset();
         consistency = {};
         region.reset();
+        open.reset();
         transaction.reset();
         watched.clear();
     }

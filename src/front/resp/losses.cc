@@ -45,6 +45,11 @@ bool tells_loss(Turn& turn) {
         client.transaction.reset();
         client.watched.clear();
     }
+    if (turn.command.name == "commit") {
+        client.open.reset();
+    } else if (client.open) {
+        client.open->fail(lost->detail);
+    }
     turn.out.error(lost->detail);
     return true;
 }

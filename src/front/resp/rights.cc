@@ -42,9 +42,7 @@ bool keeps_subscriptions(Connection& client) {
 // What the client has begun under other rights must be allowed under those that it has now.
 void judge_again(RespService& service, Connection& client) {
     renew_permit(client);
-    if (client.transaction) {
-        client.transaction->refused = true;
-    }
+    client.fail_transaction("The rights of its user have changed");
     const ByteView tracking[] = {"client", "tracking", "on"};
     if (!keeps_subscriptions(client) ||
         (client.tracked &&

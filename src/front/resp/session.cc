@@ -188,9 +188,7 @@ Task<bool> RespSession::answer_all() {
         const std::size_t before = replies_.size();
         ++service_.counters().commands;
         if (!command) {
-            if (client_.transaction) {
-                client_.transaction->refused = true;
-            }
+            client_.fail_transaction(command.error().detail);
             out.error(command.error().detail);
         } else if (Turn turn{service_, client_, **command, words, out};
                    begin(turn) == Begun::kMustWait) {
@@ -231,6 +229,9 @@ RespSession::Begun RespSession::begin(Turn& turn) {
     }
     command_ = &command;
     stopwatch_.count(measured(command));
+    if (client_.open && belongs_in_snapshot(command)) {
+        return tells_loss(turn) ? Begun::kAnswered : Begun::kMustWait;
+    }
     if (const auto* now = std::get_if<AnswerNow>(&command.how)) {
         (*now)(turn);
         return Begun::kAnswered;
@@ -273,7 +274,7 @@ bool RespSession::answers_get(Turn& turn) const {
 }
 
 bool RespSession::can_join_pipeline() const {
-    return is_planned(*command_) && !blocks(*command_) && Pipeline::takes(plan_);
+    return is_planned(*command_) && !blocks(*command_) && !client_.open && Pipeline::takes(plan_);
 }
 
 // Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
@@ -345,7 +346,9 @@ Task<bool> RespSession::answer_pipeline() {
 }
 
 Task<void> RespSession::wait_for(Turn& turn) {
-    if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
+    if (client_.open && belongs_in_snapshot(*command_)) {
+        co_await answer_in_snapshot(turn);
+    } else if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
         co_await (*later)(turn);
     } else if (blocks(*command_)) {
         co_await block(turn);

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -33,6 +34,7 @@
 #include "model/scan.h"
 #include "model/shared_settings.h"
 #include "model/value_view.h"
+#include "service/snapshot.h"
 #include "time/budget.h"
 #include "world/task.h"
 
@@ -132,6 +134,11 @@ public:
     // applies to reads that go with no write. `ops` must stay in place until the task ends.
     virtual world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) = 0;
+
+    // Begins an interactive transaction, as of this node's clock or the session if that is later.
+    virtual world::Task<base::Result<std::unique_ptr<Snapshot>>> begin(model::Context /*context*/) {
+        co_return base::fail(base::Errc::kInvalid, "this cluster keeps no past");
+    }
 
     // The versions that a key has had, up to that stamp (0: up to now), newest first.
     virtual world::Task<base::Result<model::PastPage>> versions(model::Context context,

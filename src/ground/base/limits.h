@@ -78,7 +78,7 @@ inline constexpr std::size_t kCommandElementsMax = 16384;
 inline constexpr std::size_t kElementsWalkedMax = 250'000;
 // Likewise, the bytes of values that the commands of one request may read.
 inline constexpr std::size_t kBytesReadMax = std::size_t{256} << 20;
-// Likewise, the elements in a read of the past, which loads keys whole.
+// Likewise, the cells of the keys that a read of the past loads whole. It reads others by parts.
 inline constexpr std::size_t kPastElementsMax = 25'000;
 
 // A request to a partition, or its reply: the largest value and key, plus overhead. It leaves room

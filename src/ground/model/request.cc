@@ -20,6 +20,7 @@ namespace limits = base::limits;
 
 namespace {
 
+constexpr std::uint8_t kReplayFollows = 1;
 constexpr std::uint8_t kRepeated = 8;  // Among the flags of a request.
 constexpr std::uint8_t kHasEpoch = 16;
 
@@ -60,6 +61,11 @@ constexpr std::size_t kRequestHeadBytesMax = 128;
 constexpr std::size_t kPartHeadBytesMax = 64;
 
 }  // namespace
+
+std::unexpected<base::Error> conflict(std::string_view why) {
+    return base::fail(base::Errc::kInvalid,
+                      fmt::format("CONFLICT nothing happened, begin the transaction again: {}", why));
+}
 
 std::optional<SlotId> Request::slot() const {
     return clears || (ops.empty() && watched.empty()) ? clears : slot_of(first_key());
@@ -265,6 +271,10 @@ void fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     f.list(request.watched, limits::kCommandElementsMax, "watched");
     f.list(request.ops, limits::kCommandElementsMax, "operation");
     f.maybe(request.clears, "clears");
+    if (f.marker(kReplayFollows, request.replay.has_value())) {
+        auto& replay = f.present(request.replay);
+        f(replay.seed, replay.as_of, replay.digest);
+    }
     if (f.is_reading() && request.clears) {
         if (const Result<void> fine = check(request); !fine) {
             f.refuse(fine.error().detail);

@@ -27,6 +27,19 @@ struct Watched {
     bool operator==(const Watched&) const = default;
 };
 
+// Marks the commit of an interactive transaction. Its operations have run on a snapshot, and must
+// do the same again. Its watched keys must be unchanged since the snapshot: each version has that
+// stamp, and an origin if the key existed.
+struct Replay {
+    std::uint64_t seed = 0;
+    time::Hlc as_of;           // The operations run with this time.
+    std::uint64_t digest = 0;  // Of their answers.
+    bool operator==(const Replay&) const = default;
+};
+
+// The kInvalid of an interactive transaction that has changed nothing, and may be tried again.
+std::unexpected<base::Error> conflict(std::string_view why);
+
 struct Request {
     Context context;
     std::uint64_t policy_version = 0;  // The keyspace's policy version, as the asker knows it.
@@ -40,6 +53,7 @@ struct Request {
     // The partition's epoch, as the asker knows it. A replica refuses the request if it has the
     // data of a later home: the asker has not checked what that one lost. 0: any home will do.
     std::uint64_t epoch = 0;
+    std::optional<Replay> replay = {};
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -122,6 +136,7 @@ std::size_t bytes_max_of(const OpReply& answer);
 //                          + 4 has waited; varint words, then bytes of each; if it has audiences:
 //                          varint count, then of each: byte kind, bytes name, varint clients
 //     flag    clears, of 1: varint slot
+//     only of a replay: byte 1, varint seed, 8 bytes as of, varint digest
 //     lifetime: byte kind; of kFor and kUntil: signed varint milliseconds
 //
 // A key has at most kKeyBytesMax bytes and may be empty; value, equals, tail, part and the by of

@@ -101,7 +101,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                    .directory = directory_in(storage.bulletin),
                    .distance_share = options.distance_share}),
       driver({storage.world, storage.clock, *storage.partitions, coordinator}),
-      served(storage.world, storage.clock, coordinator, plane.directory, plane.probes,
+      served(storage.world, storage.clock, driver.parts(), plane.directory, plane.probes,
              Databases(storage.world, storage.clock, plane.directory, plane.probes)),
       service(storage.world, served) {}
 

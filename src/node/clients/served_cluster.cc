@@ -41,6 +41,22 @@ std::uint64_t copies_in(const directory::Branch& branch) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
 }
 
+class ServedSnapshot final : public service::Snapshot {
+public:
+    ServedSnapshot(const txn::Parts& parts, KeyspaceId keyspace, time::Hlc as_of)
+        : snapshot_(parts, keyspace, as_of) {}
+
+    Task<Result<Reply>> run(std::vector<Op> ops, time::Budget budget) override {
+        return snapshot_.run(std::move(ops), budget);
+    }
+    Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override {
+        return snapshot_.commit(std::move(context), isolation == service::Isolation::kSerializable);
+    }
+
+private:
+    txn::Snapshot snapshot_;
+};
+
 }  // namespace
 
 Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
@@ -90,6 +106,12 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context co
     }
     context.keyspace = *keyspace;
     return coordinator_.execute_each(std::move(context), ops);
+}
+
+Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Context context) {
+    const KeyspaceId keyspace =
+        CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
+    co_return std::make_unique<ServedSnapshot>(txn_, keyspace, std::max(now(), context.seen));
 }
 
 Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,

@@ -7,17 +7,18 @@
 #include "node/clients/databases.h"
 #include "node/settings/client_networks.h"
 #include "service/cluster.h"
+#include "txn/snapshot.h"
 
 namespace distkv::node {
 
 class ServedCluster : public service::Cluster {
 public:
     ServedCluster(world::World& world, clock::DurableClock& clock,
-                  coordinator::Coordinator& coordinator, control::DirectoryClient& directory,
+                  const txn::Parts& txn, control::DirectoryClient& directory,
                   const control::Probes& probes, Databases databases)
         : world_(world),
           clock_(clock),
-          coordinator_(coordinator),
+          txn_(txn), coordinator_(txn.coordinator),
           directory_(directory),
           copy_(directory.copy()),
           probes_(probes),
@@ -35,6 +36,7 @@ public:
     world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) override;
 
+    world::Task<base::Result<std::unique_ptr<service::Snapshot>>> begin(model::Context context) override;
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;
@@ -76,6 +78,7 @@ private:
 
     world::World& world_;
     clock::DurableClock& clock_;
+    const txn::Parts& txn_;
     coordinator::Coordinator& coordinator_;
     control::DirectoryClient& directory_;
     const control::DirectoryCopy& copy_;

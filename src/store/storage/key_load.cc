@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/limits.h"
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
 #include "storage/version_walk.h"
@@ -19,16 +18,14 @@ using Place = VersionWalk::Place;
 
 namespace {
 
-// Adds all cells of the range. Returns false if some rows are not in memory.
+// Adds the cells of the range, until there are more than `cells_max`. Returns false if some rows
+// are not in memory.
 Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load,
                        std::size_t cells_max = SIZE_MAX) {
     Place place = TRY(walk.seek(from));
     while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key() < until) {
-        if (load.state->all().size() >= cells_max) {
-            return base::fail(base::Errc::kInvalid,
-                              "a read of the past may load up to " +
-                                  std::to_string(base::limits::kPastElementsMax) +
-                                  " elements; recently removed ones count too");
+        if (load.state->all().size() > cells_max) {
+            return true;
         }
         if (place == Place::kAtSummary) {
             load.state->summary = TRY(crdt::decode_summary(walk.raw_value()));
@@ -183,16 +180,35 @@ Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView
 }
 
 Result<Load> load_key_as_of(Engine& engine, const KeyName& name, const model::VersionVector& as_of,
-                            std::size_t& cells_left) {
+                            std::size_t cells_max) {
     Load load{.state = KeyState{}, .missing = {}};
     if (TRY(load_plain_as_of(engine, name, as_of, load))) {
         return load;
     }
     const Range range = everything_below(key_prefix(name));
     auto walk = TRY(VersionWalk::over(engine, range, nullptr, &as_of));
-    if (TRY(add_range(walk, range.from, range.until, load, cells_left))) {
-        load.state->summary = crdt::summarize(*load.state);
-        cells_left -= load.state->all().size();
+    if (!TRY(add_range(walk, range.from, range.until, load, cells_max))) {
+        return load;
+    }
+    const bool is_whole = load.state->all().size() <= cells_max;
+    if (!is_whole) {
+        load.state = KeyState();
+        if (!TRY(add_range(walk, range.from, end_of_core(name), load))) {
+            return load;
+        }
+    }
+    load.state->summary = crdt::summarize(*load.state);
+    load.state->whole = is_whole;
+    return load;
+}
+
+Result<Load> load_element_as_of(Engine& engine, const KeyName& name, Tag tag, ByteView element,
+                                const model::VersionVector& as_of) {
+    Load load{.state = KeyState{}, .missing = {}};
+    for (std::optional each = tag; each && load.state; each = crdt::amount_tag(*each)) {
+        const Range range = everything_below(element_prefix(name, *each, element));
+        auto walk = TRY(VersionWalk::over(engine, range, nullptr, &as_of));
+        static_cast<void>(TRY(add_range(walk, range.from, range.until, load)));
     }
     return load;
 }

@@ -19,6 +19,7 @@ using world::Task;
 namespace {
 
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
+constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
 
 }  // namespace
 
@@ -110,10 +111,12 @@ Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& stage
 }
 
 Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& staged) const {
-    staged.note_stamp(entry.header);
+    // A snapshot that began shortly before the first write must find the partition empty.
     if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
-        begin_past_at(entry.header.hlc, staged);
+        const time::Hlc before = time::Hlc::at(entry.header.hlc.physical() - kEmptyPast);
+        begin_past_at(staged.seen.empty() ? std::max(before, time::Hlc{1}) : entry.header.hlc, staged);
     }
+    staged.note_stamp(entry.header);
     const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
     for (Outcome& outcome : changes.outcomes) {
         for (const storage::KeyChange& change : outcome.set.keys) {

@@ -4,10 +4,9 @@
 
 #include "base/check.h"
 #include "base/format.h"
-#include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/workspace.h"
-#include "model/slot.h"
+#include "partition/read/past_keys.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 
@@ -20,9 +19,8 @@ using model::Reply;
 using model::Request;
 using world::Task;
 
-// Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps at
-// or below it, and all writes up to it are applied here. Stamps may be ahead of the clock, and
-// their writes exist all the same, so "now" is never before the newest stamp.
+// Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
+// the newest stamp.
 Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
     const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
@@ -64,6 +62,9 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
             }
             co_return std::move(answered->reply);
         }
+        if (std::holds_alternative<NeedsDriver>(attempt.result)) {
+            co_return co_await replicas_.drive(id, request);
+        }
         CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
     co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
@@ -90,44 +91,19 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
     TRY(check_route(record.state, request));
     TRY(check_reign(record.reigns, request.epoch));
     TRY(replica.machine.check_past(as_of));
-    static_cast<void>(TRY(replicas_.lead(id, replica)));  // Only the leader knows the locks.
-    model::VersionVector seen;
-    for (const auto& [origin, stamp] : record.seen.entries()) {
-        seen.raise({as_of, origin});
-    }
-    std::map<base::Bytes, crdt::KeyState, std::less<>> loaded;
-    std::vector<storage::Range> missing;
-    std::size_t cells_left = base::limits::kPastElementsMax;
-    const auto find = [&](base::ByteView key) -> Result<const crdt::KeyState*> {
-        if (const auto found = loaded.find(key); found != loaded.end()) {
-            return &found->second;
-        }
-        const model::KeyName name{record.state.space(), model::slot_of(key), base::Bytes(key)};
-        if (!record.state.holds(name.slot)) {
-            return base::fail(Errc::kInvalid,
-                              "a read of the past takes keys of one partition; "
-                              "read them one by one, as of the same moment");
-        }
-        storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen, cells_left));
-        if (!load.state) {
-            missing.push_back(std::move(load.missing));
-            return base::fail(Errc::kRetry, "not in memory");
-        }
-        return &(loaded[name.key] = *std::move(load.state));
-    };
-    commands::WholeKeys source(find, [this] { return world_.mono_now(); });
+    PastKeys source(store_, replica.machine, *TRY(replicas_.lead(id, replica)), as_of);
     commands::Workspace keys(source);
     keys.begin(as_of);
     Reply reply{.answers = {}, .at = as_of};
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
         Result<model::OpReply> answer = keys.run(op);
-        if (!missing.empty()) {
-            return Attempt{NeedsRows{std::move(missing)}};
+        if (!source.is_complete()) {
+            return source.needs();
         }
         TRY(add_answer(TRY(std::move(answer)), bytes, reply));
     }
-    for (const auto& [key, state] : loaded) {
+    for (const auto& [key, open] : keys.keys()) {
         if (auto waits = find_lock_as_of(id, record, key, as_of)) {
             return *std::move(waits);
         }

@@ -44,6 +44,13 @@ public:
     world::Task<base::Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
     void forget_old_events();
 
+    // Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps
+    // at or below it, and all writes up to it are applied here, but for those of transactions.
+    world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
+    // Returns what to wait for, if a transaction may yet write the key as of that moment.
+    [[nodiscard]] std::optional<Attempt> find_lock_as_of(base::GroupId id, const Record& record,
+                                                         base::ByteView key, time::Hlc as_of);
+
 private:
     // What the attempts of one read share.
     struct Progress {
@@ -72,11 +79,8 @@ private:
                                                          bool strong);
 
     // read_past.cc
-    world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
     world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
                                                         const model::Request& request);
-    [[nodiscard]] std::optional<Attempt> find_lock_as_of(base::GroupId id, const Record& record,
-                                                         base::ByteView key, time::Hlc as_of);
     base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request);
 
     // versions.cc

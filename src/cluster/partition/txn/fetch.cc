@@ -2,115 +2,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "model/slot.h"
+#include "partition/read/past_keys.h"
 #include "partition/route.h"
 #include "partition/txn/participant.h"
+#include "partition/txn/recorder.h"
 #include "partition/write/evaluation.h"
 
 namespace distkv::partition {
 
 using base::Result;
-using crdt::KeyState;
-
-namespace {
-
-// A reply takes no further cells beyond this size. The first ones may be larger.
-constexpr std::size_t kFetchedBytesMax = std::size_t{4} << 20;
-constexpr std::size_t kFetchedCellBytes = 64;  // Beside its element and its value.
-constexpr std::uint64_t kWholeBytesOfElement = 256;
-
-// Reads keys of the store, and puts all that it is asked for into a reply.
-class Recorder final : public commands::Source {
-public:
-    Recorder(commands::Source& store, const Fetch& fetch, Fetched& fetched)
-        : store_(store), fetch_(fetch), fetched_(fetched) {}
-
-    // A trial takes the keys that it does not hold for missing.
-    Result<KeyState> core(model::KeyName& name) override {
-        const auto wanted = fetch_.keys.find(name.key);
-        if (wanted == fetch_.keys.end()) {
-            return KeyState();
-        }
-        KeyState core = TRY(store_.core(name));
-        if (FetchedKey& key = fetched_.keys[name.key]; !wanted->second.has_core && !key.core) {
-            TRY(count(name.key, core));
-            key.core = core;
-        }
-        return core;
-    }
-
-    Result<KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                             base::ByteView element) override {
-        KeyState cells = TRY(store_.element(name, tag, element));
-        auto& elements = fetched_.keys[name.key].elements;
-        if (ElementName named{tag, element}; !elements.contains(named)) {
-            TRY(count(element, cells));
-            elements.emplace(std::move(named), cells);
-        }
-        return cells;
-    }
-
-    lua::Interpreter& interpreter() override { return store_.interpreter(); }
-    [[nodiscard]] bool is_full() const { return is_full_; }
-
-private:
-    Result<void> count(base::ByteView name, const KeyState& cells) {
-        std::size_t bytes = kFetchedCellBytes + name.size();
-        for (const auto& [field, cell] : cells.all()) {
-            bytes += kFetchedCellBytes + field.element.size() + cell.value.size();
-        }
-        is_full_ = is_full_ || (bytes_ > 0 && bytes_ + bytes > kFetchedBytesMax);
-        bytes_ += bytes;
-        return is_full_ ? base::fail(base::Errc::kRetry, "the reply is full") : Result<void>();
-    }
-
-    commands::Source& store_;
-    const Fetch& fetch_;
-    Fetched& fetched_;
-    std::size_t bytes_ = 0;
-    bool is_full_ = false;
-};
-
-// What was asked for by name comes first, so each reply brings the driver further.
-Result<void> record_named(const Fetch& fetch, Recorder& recorder) {
-    commands::Workspace keys(recorder);
-    for (const auto& [name, wanted] : fetch.keys) {
-        const Result<commands::OpenKey*> key = keys.open(name);
-        for (auto each = wanted.elements.begin(); key && each != wanted.elements.end(); ++each) {
-            static_cast<void>(keys.part(**key, each->first, each->second));
-        }
-        if (recorder.is_full()) {
-            return {};
-        }
-    }
-    return keys.check_unspoiled();
-}
-
-// Adds what the driver is likely to need next. Errors do not matter: it would ask again.
-void record_likely(const Fetch& fetch, const model::Origin& origin, Recorder& recorder,
-                   Fetched& fetched) {
-    for (const auto& [name, wanted] : fetch.keys) {
-        if (recorder.is_full()) {
-            return;
-        }
-        if (const auto& core = fetched.keys[name].core; core && core->summary.written.empty()) {
-            continue;  // It has no elements.
-        }
-        commands::Workspace keys(recorder);
-        keys.begin(fetched.now, {time::Hlc{fetched.floor.word + 1}, origin}, fetched.seen);
-        const bool is_whole =
-            keys.load_whole(name, wanted.whole_up_to, wanted.whole_up_to * kWholeBytesOfElement)
-                .value_or(false);
-        fetched.keys[name].is_whole = is_whole;
-        for (auto op = wanted.trials.begin(); !is_whole && op != wanted.trials.end(); ++op) {
-            static_cast<void>(keys.run(*op));
-        }
-    }
-}
-
-}  // namespace
 
 // Keeps the locks that it gets while it waits for others, so the oldest attempt gets all.
 std::optional<Attempt> Participant::lock_all(const Home& home, Locks::Holder& holder,
@@ -180,15 +81,13 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     fetched.floor = holder->floor;
     fetched.now = replicas_.expiry_time(home.leading);
     fetched.seen = home.record().seen;
-    fetched.keys.clear();
+    fetched.origin = state.origin;
     Evaluation store(replicas_.store(), state, nullptr);
-    Recorder recorder(store.workspace().source(), fetch, fetched);
-    const Result<void> named = record_named(fetch, recorder);
-    record_likely(fetch, state.origin, recorder, fetched);
+    const Result<void> recorded = record(fetch.keys, store.workspace().source(), fetched);
     if (!store.is_complete()) {
         return store.needs();
     }
-    TRY(named);
+    TRY(recorded);
     for (auto& [name, key] : fetched.keys) {
         key.last_gone = home.leading.writes.gone().last_written(name);
         if (state.limit.is_set() && key.core && !key.core->empty()) {
@@ -197,6 +96,51 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     }
     ++home.leading.requests;
     return Attempt{Answered{}};
+}
+
+// The clock that chose the moment may be ahead of this one. Then the moment is yet to come.
+world::Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as_of) {
+    constexpr time::Duration kEarlyMax = std::chrono::milliseconds(250);
+    const time::Duration early = as_of.physical() - replicas_.clock().stamping_wall();
+    if (early > time::Duration::zero() && early < kEarlyMax) {
+        co_await world_.sleep_for(early);
+    }
+    const Result<time::Hlc> closed = co_await reads_.close_past(id, as_of);
+    if (closed) {
+        co_return Result<void>();
+    }
+    const auto& [code, detail] = closed.error();
+    co_return base::fail(code == base::Errc::kInvalid ? base::Errc::kRetry : code, detail);
+}
+
+Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
+                                      const FetchPast& fetch, TxnReply& reply) {
+    time::Hlc shown = fetch.as_of;
+    for (const auto& [key, wanted] : fetch.keys) {
+        TRY(check_slot(home.record().state, model::slot_of(key)));
+        if (auto waits = reads_.find_lock_as_of(home.id, home.record(), key, fetch.as_of)) {
+            return *std::move(waits);
+        }
+        shown = std::max(shown, home.here.machine.last_transacted(key));
+    }
+    PastKeys past(replicas_.store(), home.here.machine, home.leading, fetch.as_of);
+    reply.fetched = {.floor = fetch.as_of,
+                     .now = fetch.as_of,
+                     .seen = past.seen(),
+                     .origin = home.record().state.origin};
+    const Result<void> recorded = record(fetch.keys, past, reply.fetched);
+    if (!past.is_complete()) {
+        return past.needs();
+    }
+    if (!recorded && recorded.error().code == base::Errc::kInvalid &&
+        !home.here.machine.check_past(fetch.as_of)) {
+        return model::conflict(
+            "it is too old: a key has changed since it began, and the earlier value is gone. The "
+            "keyspace's setting 'history' keeps values for longer");
+    }
+    TRY(recorded);
+    ++home.leading.requests;
+    return home.rest_on(shown);
 }
 
 }  // namespace distkv::partition

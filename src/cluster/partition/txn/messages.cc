@@ -75,6 +75,11 @@ void fields(auto& f, Like<Fetch> auto& fetch) {
     f.table(fetch.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
 }
 
+void fields(auto& f, Like<FetchPast> auto& fetch) {
+    f(fetch.as_of);
+    f.table(fetch.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
+}
+
 void fields(auto& f, Like<Prepare> auto& prepare) {
     f(prepare.hold, prepare.committed_until, prepare.expired_until, prepare.needs_room);
     f.maybe(prepare.intent, "intent");
@@ -104,6 +109,7 @@ void fields(auto& f, Like<TxnReply> auto& reply) {
     f.choice(reply.status, TxnReply::Status::kLost, "status");
     auto& fetched = reply.fetched;
     f(reply.at, fetched.hold, fetched.floor, fetched.now, fetched.seen);
+    f(fetched.origin.region, fetched.origin.incarnation);
     f.table(fetched.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
 }
 

@@ -37,13 +37,23 @@ struct Wanted {
     bool operator==(const Wanted&) const = default;
 };
 
+using WantedKeys = std::map<base::Bytes, Wanted>;
+
 // Step 1: locks the keys, and reads them.
 struct Fetch {
     time::Hlc age;
     Hold hold;
-    std::map<base::Bytes, Wanted> keys;
+    WantedKeys keys;
 
     bool operator==(const Fetch&) const = default;
+};
+
+// Reads keys as of a moment, and locks nothing. The reply's stamp covers the entries that it shows.
+struct FetchPast {
+    time::Hlc as_of;
+    WantedKeys keys;
+
+    bool operator==(const FetchPast&) const = default;
 };
 
 // Step 3: checks the locks, and logs the intent. Without one, it only *confirms* what was read.
@@ -80,7 +90,7 @@ struct TxnCall {
     model::SlotId slot;
     AttemptId attempt;
     bool is_strong = false;  // The step waits for a second region, besides the standbys.
-    std::variant<Fetch, Prepare, Finish, Abort, Inquire> step;
+    std::variant<Fetch, Prepare, Finish, Abort, Inquire, FetchPast> step;
 
     bool operator==(const TxnCall&) const = default;
 };
@@ -100,6 +110,7 @@ struct Fetched {
     time::Hlc floor;  // The commit stamp must be above this.
     time::Hlc now;    // The time by which keys expire there.
     model::VersionVector seen;
+    model::Origin origin;  // Of the partition's writes.
     // Only as many as fit in a reply. All keys are locked, and the driver asks again for the rest.
     std::map<base::Bytes, FetchedKey> keys;
 

@@ -27,12 +27,6 @@ Attempt ending(TxnReply& reply, Status status) {
     return {Answered{}};
 }
 
-// The step needs no entry. It is answered when the standbys have the writes up to `at`.
-Attempt resting_on(const Leading& leading, time::Hlc at) {
-    return {PendingWrite{
-        .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
-}
-
 Outcome outcome_of(const TxnCall& call, std::vector<TxnStep> steps) {
     return {.hints = {.is_strong = call.is_strong}, .steps = std::move(steps)};
 }
@@ -70,6 +64,9 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
     const model::Context context{.write_level = call.is_strong ? model::WriteLevel::kStrong
                                                                : model::WriteLevel::kKeyspace};
     const bool is_abort = std::holds_alternative<Abort>(call.step);
+    if (const auto* const past = std::get_if<FetchPast>(&call.step)) {
+        CO_TRY(co_await close_past(id, past->as_of));
+    }
     TxnReply reply;
     for (int n = 0; n < kAttemptsMax; ++n) {
         // The other steps may be answered without an entry, and are strong reads then.
@@ -123,7 +120,7 @@ void Participant::note_logged(const Home& home, Locks::Holder& holder, const Wri
 Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
                                       TxnReply& reply) {
     if (const Intent* const prepared = home.record().transactions.intent_of(call.attempt)) {
-        return resting_on(home.leading, prepared->at);
+        return home.rest_on(prepared->at);
     }
     Locks::Holder* holder = home.holder(call.attempt, prepare.hold);
     if (holder == nullptr && MUTANT(partition_trusts_a_lost_lock)) {
@@ -172,7 +169,7 @@ Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
             at = std::max(at, home.here.machine.last_written(key));
         }
         replicas_.unlock(home.id, home.leading, call.attempt);
-        return resting_on(home.leading, at);
+        return home.rest_on(at);
     }
     if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, promised, at))) {
         return *std::move(waits);
@@ -266,7 +263,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
                                       TxnReply& /*reply*/) {
     const Intent* const intent = home.record().transactions.intent_of(call.attempt);
     if (intent == nullptr) {  // It is finished, but perhaps not at the standbys.
-        return resting_on(home.leading, home.record().seen.newest());
+        return home.rest_on(home.record().seen.newest());
     }
     time::Hlc at;
     if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, finish.decided_at, at))) {
@@ -328,7 +325,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call,
     const bool lives = home.leading.locks.find(call.attempt) != nullptr ||
                        home.record().transactions.decisions().contains(call.attempt);
     reply.status = lives ? Status::kDone : Status::kLost;
-    return resting_on(home.leading, home.record().seen.newest());
+    return home.rest_on(home.record().seen.newest());
 }
 
 void Participant::drop_lapsed(GroupId id) {

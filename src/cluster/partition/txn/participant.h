@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "partition/read/reads.h"
 #include "partition/txn/messages.h"
 #include "partition/write/writes.h"
 
@@ -30,8 +31,8 @@ struct Decide {
 
 class Participant {
 public:
-    Participant(LocalReplicas& replicas, StandbyGate& standbys, Writes& writes)
-        : replicas_(replicas), standbys_(standbys), writes_(writes) {}
+    Participant(LocalReplicas& replicas, StandbyGate& standbys, Reads& reads, Writes& writes)
+        : replicas_(replicas), standbys_(standbys), reads_(reads), writes_(writes) {}
 
     // The call must stay alive and in place until it is answered.
     world::Task<base::Result<TxnReply>> serve(base::GroupId id, const TxnCall& call);
@@ -70,6 +71,11 @@ private:
         [[nodiscard]] Attempt await(std::uint64_t index) const {
             return {AwaitApplied{{index, leading.tenure.term}}};
         }
+        // The step needs no entry. It is answered when the standbys have the writes up to `at`.
+        [[nodiscard]] Attempt rest_on(time::Hlc at) const {
+            return {PendingWrite{
+                .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
+        }
     };
     base::Result<Home> home_for(base::GroupId id, const TxnCall& call);
     // Returns the entry that must be applied before the attempt's next step, if there is one.
@@ -79,6 +85,8 @@ private:
     // fetch.cc
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
                                    TxnReply& reply);
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch, TxnReply& reply);
+    world::Task<base::Result<void>> close_past(base::GroupId id, time::Hlc as_of);
     std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
@@ -98,6 +106,7 @@ private:
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
+    Reads& reads_;
     Writes& writes_;
     world::World& world_ = replicas_.world();
 };

@@ -56,6 +56,7 @@ Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const Att
     for (const WrittenKeys::Key& key : written.all) {
         if (key.is_gone) {
             leading.writes.gone_.add(key.name, at);
+            leading.writes.removed_.add(key.name, at);
         }
     }
     return PendingWrite{.reply = {.at = at},

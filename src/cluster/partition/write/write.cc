@@ -235,6 +235,9 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         }
     }
     TRY(stamp_above(*leading, replica, request.context.seen));
+    if (request.replay) {
+        return Attempt{NeedsDriver{}};
+    }
     return request.clears ? clear(id, *leading, replica, request)
                           : evaluate(id, *leading, replica, request);
 }
@@ -283,6 +286,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
     if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
         leading.writes.gone_.add_all(leading.writes.newest());
     }
+    leading.writes.removed_.add_all(reply.at);
     leading.writes.clear_index_ = TRY(append(id, leading, entry, request.id));
     return pending(leading, leading.writes.clear_index_, std::move(reply));
 }
@@ -459,6 +463,7 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
         leading.reaping.note_expiry(key.reap_at_ms());
         if (key.is_gone()) {
             leading.writes.gone_.add(name, key.written);
+            leading.writes.removed_.add(name, leading.writes.newest());
         }
         leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
         for (auto& [field, part] : key.parts) {

@@ -38,6 +38,11 @@ void unwatch(Turn& turn);
 Task<void> exec(Turn& turn);
 Task<void> watch(Turn& turn);
 
+// snapshot.cc
+Task<void> begin(Turn& turn);
+Task<void> commit(Turn& turn);
+void rollback(Turn& turn);
+
 // scripts.cc
 base::Result<void> eval(const Turn& turn, Plan& plan);
 base::Result<void> evalsha(const Turn& turn, Plan& plan);

@@ -1,0 +1,48 @@
+// The keys of a partition as of a moment, as the source of a workspace. The past must be closed up
+// to that moment (Reads::close_past).
+//
+// A key that has not changed since is read as it is, and needs no history. Of the others, a small
+// one is loaded whole, and a large one by parts, along its index as of that moment.
+#pragma once
+
+#include <map>
+
+#include "partition/local_replicas.h"
+#include "partition/write/evaluation.h"
+
+namespace distkv::partition {
+
+class PastKeys final : public commands::Source {
+public:
+    PastKeys(Store& store, const StoreMachine& machine, const Leading& leading, time::Hlc as_of);
+
+    // What the partition had seen at that moment.
+    [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
+
+    // As in Evaluation.
+    [[nodiscard]] bool is_complete() const { return missing_.empty() && present_.is_complete(); }
+    [[nodiscard]] Attempt needs();
+
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+    lua::Interpreter& interpreter() override { return store_.interpreter(); }
+
+private:
+    base::Result<crdt::KeyState> changed_core(model::KeyName& name);
+    base::Result<crdt::KeyState> take(storage::Load load);
+
+    Store& store_;
+    const StoreMachine& machine_;
+    const Leading& leading_;
+    time::Hlc as_of_;
+    model::VersionVector seen_;
+    Evaluation present_;
+    // The keys that have changed, with all their cells; nullopt if they are read by parts.
+    std::map<base::Bytes, std::optional<crdt::KeyState>, std::less<>> changed_;
+    commands::WholeKeys whole_;
+    std::size_t cells_left_;  // For the keys that are loaded whole.
+    std::vector<storage::Range> missing_;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,118 @@
+#include "partition/txn/recorder.h"
+
+#include <utility>
+
+#include "commands/workspace.h"
+
+namespace distkv::partition {
+
+using base::Result;
+using crdt::KeyState;
+
+namespace {
+
+// A reply takes no further cells beyond this size. The first ones may be larger.
+constexpr std::size_t kFetchedBytesMax = std::size_t{4} << 20;
+constexpr std::size_t kFetchedCellBytes = 64;  // Beside its element and its value.
+constexpr std::uint64_t kWholeBytesOfElement = 256;
+
+// Reads keys of the store, and puts all that it is asked for into a reply.
+class Recorder final : public commands::Source {
+public:
+    Recorder(commands::Source& store, const WantedKeys& wanted, Fetched& fetched)
+        : store_(store), wanted_(wanted), fetched_(fetched) {}
+
+    // A trial takes the keys that it does not hold for missing.
+    Result<KeyState> core(model::KeyName& name) override {
+        const auto wanted = wanted_.find(name.key);
+        if (wanted == wanted_.end()) {
+            return KeyState();
+        }
+        KeyState core = TRY(store_.core(name));
+        if (FetchedKey& key = fetched_.keys[name.key]; !wanted->second.has_core && !key.core) {
+            TRY(count(name.key, core));
+            key.core = core;
+        }
+        return core;
+    }
+
+    Result<KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                             base::ByteView element) override {
+        KeyState cells = TRY(store_.element(name, tag, element));
+        auto& elements = fetched_.keys[name.key].elements;
+        if (ElementName named{tag, element}; !elements.contains(named)) {
+            TRY(count(element, cells));
+            elements.emplace(std::move(named), cells);
+        }
+        return cells;
+    }
+
+    lua::Interpreter& interpreter() override { return store_.interpreter(); }
+    [[nodiscard]] bool is_full() const { return is_full_; }
+
+private:
+    Result<void> count(base::ByteView name, const KeyState& cells) {
+        std::size_t bytes = kFetchedCellBytes + name.size();
+        for (const auto& [field, cell] : cells.all()) {
+            bytes += kFetchedCellBytes + field.element.size() + cell.value.size();
+        }
+        is_full_ = is_full_ || (bytes_ > 0 && bytes_ + bytes > kFetchedBytesMax);
+        bytes_ += bytes;
+        return is_full_ ? base::fail(base::Errc::kRetry, "the reply is full") : Result<void>();
+    }
+
+    commands::Source& store_;
+    const WantedKeys& wanted_;
+    Fetched& fetched_;
+    std::size_t bytes_ = 0;
+    bool is_full_ = false;
+};
+
+// What was asked for by name comes first, so each reply brings the driver further.
+Result<void> record_named(const WantedKeys& all, Recorder& recorder) {
+    commands::Workspace keys(recorder);
+    for (const auto& [name, wanted] : all) {
+        const Result<commands::OpenKey*> key = keys.open(name);
+        for (auto each = wanted.elements.begin(); key && each != wanted.elements.end(); ++each) {
+            static_cast<void>(keys.part(**key, each->first, each->second));
+        }
+        if (recorder.is_full()) {
+            return {};
+        }
+    }
+    return keys.check_unspoiled();
+}
+
+// Adds what the driver is likely to need next. Errors do not matter: it would ask again.
+void record_likely(const WantedKeys& all, Recorder& recorder,
+                   Fetched& fetched) {
+    for (const auto& [name, wanted] : all) {
+        if (recorder.is_full()) {
+            return;
+        }
+        if (const auto& core = fetched.keys[name].core; core && core->summary.written.empty()) {
+            continue;  // It has no elements.
+        }
+        commands::Workspace keys(recorder);
+        keys.begin(fetched.now, {time::Hlc{fetched.floor.word + 1}, fetched.origin}, fetched.seen);
+        const bool is_whole =
+            keys.load_whole(name, wanted.whole_up_to, wanted.whole_up_to * kWholeBytesOfElement)
+                .value_or(false);
+        fetched.keys[name].is_whole = is_whole;
+        for (auto op = wanted.trials.begin(); !is_whole && op != wanted.trials.end(); ++op) {
+            static_cast<void>(keys.run(*op));
+        }
+    }
+}
+
+}  // namespace
+
+Result<void> record(const WantedKeys& wanted, commands::Source& source, Fetched& fetched) {
+    fetched.keys.clear();
+    Recorder recorder(source, wanted, fetched);
+    TRY(record_named(wanted, recorder));
+    record_likely(wanted, recorder, fetched);
+    return {};
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,166 @@
+#include "txn/snapshot.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/evaluate.h"
+#include "model/slot.h"
+#include "world/scope.h"
+
+namespace distkv::txn {
+
+using base::Errc;
+using base::Result;
+using model::SlotId;
+using world::Task;
+
+namespace {
+
+// It stays in memory for as long as a client likes, so it may hold less than a request reads.
+constexpr std::size_t kSnapshotBytesMax = std::size_t{64} << 20;
+
+}  // namespace
+
+Snapshot::Snapshot(const Parts& parts, model::KeyspaceId keyspace, time::Hlc as_of)
+    : parts_(parts),
+      keyspace_(keyspace),
+      as_of_(as_of.end_of_micro()),
+      fetched_(parts.partitions.replicas.store().interpreter(), kSnapshotBytesMax),
+      shown_(as_of_) {
+    writes_.replay = {.seed = parts.world.rng().next(), .as_of = as_of_};
+}
+
+// Sums of real numbers depend on the origins of their terms. So this run has the origin that the
+// commit will have: that of the first write's partition.
+Run::Start Snapshot::start_for(const model::Request& next) const {
+    const model::Request& first = writes_.ops.empty() ? next : writes_;
+    const auto origin = origins_.find(first_slot_of(partitions_, *first.slot()));
+    return {.now = as_of_,
+            .first = {time::Hlc{as_of_.word + 1},
+                      origin == origins_.end() ? model::Origin{{1}, 1} : origin->second},
+            .seen = seen_};
+}
+
+Result<void> Snapshot::run_writes_again(const Run::Start& start) {
+    start_ = start;
+    run_.emplace(fetched_, start);
+    if (!writes_.ops.empty()) {
+        static_cast<void>(TRY(run_->add(writes_.ops, writes_.replay->seed)));
+    }
+    return {};
+}
+
+// The workspace is kept from one command to the next, unless a command spoils it. So the keys that
+// a command names are fetched before it runs.
+Task<Result<model::Reply>> Snapshot::run(std::vector<model::Op> ops, time::Budget budget) {
+    model::Request request{.context = {.keyspace = keyspace_}, .ops = std::move(ops)};
+    CO_TRY(model::check(request));
+    if (partitions_.empty()) {
+        partitions_ = CO_TRY(parts_.coordinator.partitions_of(keyspace_));
+    }
+    for (;; CO_TRY(co_await fetch(budget))) {
+        if (!fetched_.want_named_keys(request)) {
+            continue;
+        }
+        const Run::Start start = start_for(request);
+        const bool is_fresh = !run_ || start != start_;
+        Result<void> ready = is_fresh ? run_writes_again(start) : Result<void>();
+        Result<model::Reply> reply =
+            ready ? run_->add(request.ops, writes_.replay->seed + writes_.ops.size())
+                  : std::unexpected(std::move(ready).error());
+        if (reply && fetched_.missing().empty()) {
+            reply->at = reply->transacted = shown_;
+            CO_TRY(note_writes(std::move(request), *reply));
+            co_return reply;
+        }
+        run_.reset();
+        // In a workspace that was not fresh, earlier reads may have used up a limit.
+        if (is_fresh && fetched_.missing().empty()) {
+            co_return reply;
+        }
+    }
+}
+
+Result<void> Snapshot::note_writes(model::Request request, const model::Reply& reply) {
+    if (!request.writes()) {
+        return {};
+    }
+    for (model::Op& op : request.ops) {
+        written_bytes_ += model::bytes_of(op);
+        writes_.ops.push_back(std::move(op));
+    }
+    writes_.replay->digest = digest_of(reply.answers, writes_.replay->digest);
+    if (writes_.ops.size() > base::limits::kCommandElementsMax ||
+        written_bytes_ > base::limits::kValueBytesMax) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("the transaction is too large: it may have {} writes, of {} "
+                                      "bytes together",
+                                      base::limits::kCommandElementsMax,
+                                      base::limits::kValueBytesMax));
+    }
+    return {};
+}
+
+Task<Result<void>> Snapshot::fetch(time::Budget budget) {
+    Result<void> all;
+    const auto fetch_one = [&](SlotId partition, WantedKeys keys) -> Task<void> {
+        if (Result<void> one = co_await fetch_from(partition, std::move(keys), budget); !one) {
+            all = std::move(one);
+        }
+    };
+    world::Scope calls(parts_.world.scheduler());
+    for (auto& [partition, keys] : by_partition(partitions_, fetched_.take_missing())) {
+        calls.spawn("fetch_past", fetch_one(partition, std::move(keys)));
+    }
+    co_await calls.join();
+    co_return all;
+}
+
+Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time::Budget budget) {
+    partition::TxnCall call{.keyspace = keyspace_,
+                            .slot = partition,
+                            .attempt = {.sequence = as_of_.word},
+                            .step = partition::FetchPast{as_of_, std::move(keys)}};
+    partition::TxnReply reply;
+    do {
+        reply = CO_TRY(co_await parts_.coordinator.ask_partition(call, budget));
+    } while (reply.status == partition::TxnReply::Status::kBusy);
+    seen_.join(reply.fetched.seen);
+    origins_[partition] = reply.fetched.origin;
+    shown_ = std::max(shown_, reply.at);
+    co_return fetched_.add(std::move(reply.fetched.keys));
+}
+
+// A snapshot is serializable by itself, so a transaction that has changed nothing checks nothing.
+Task<Result<time::Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
+    if (writes_.ops.empty()) {
+        co_return shown_;
+    }
+    CO_TRY(run_writes_again(start_for(writes_)));
+    if (!run_->has_changes()) {
+        co_return shown_;
+    }
+    std::vector<base::Bytes> keys = checks_reads && !MUTANT(txn_commit_ignores_reads)
+                                        ? fetched_.names()
+                                        : run_->opened();
+    // The first watched key chooses the primary.
+    const base::Bytes first(writes_.first_key());
+    std::erase(keys, first);
+    keys.insert(keys.begin(), first);
+    for (base::Bytes& key : keys) {
+        const model::Version then = commands::version_of(*fetched_.at(key).core, as_of_);
+        writes_.watched.push_back({std::move(key), {as_of_, then.origin}});
+    }
+    writes_.context = std::move(context);
+    writes_.context.keyspace = keyspace_;
+    const model::Reply reply = CO_TRY(co_await parts_.coordinator.execute(std::move(writes_)));
+    if (reply.watched_changed) {
+        co_return model::conflict("a key that it has used has changed since it began");
+    }
+    co_return reply.at;
+}
+
+}  // namespace distkv::txn

@@ -1,0 +1,51 @@
+// Runs commands on the keys of a keyspace as of one moment, on any node. It takes no locks.
+//
+// Commands may write, into a workspace that nobody else sees. To commit, the writing commands are
+// sent as one request, which runs them again with the same seed and time (model::Replay). It takes
+// effect only if the keys are unchanged since the moment, and each reply is the same.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "txn/parts.h"
+#include "txn/run.h"
+
+namespace distkv::txn {
+
+class Snapshot {
+public:
+    // The moment is the end of the microsecond of `as_of`.
+    Snapshot(const Parts& parts, model::KeyspaceId keyspace, time::Hlc as_of);
+
+    // After an error, it must not be used any more.
+    world::Task<base::Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget);
+
+    // Returns the stamp of the commit. It checks the keys that were only read too, if `checks_reads`.
+    world::Task<base::Result<time::Hlc>> commit(model::Context context, bool checks_reads);
+
+private:
+    world::Task<base::Result<void>> fetch(time::Budget budget);
+    world::Task<base::Result<void>> fetch_from(model::SlotId partition, WantedKeys keys,
+                                               time::Budget budget);
+    [[nodiscard]] Run::Start start_for(const model::Request& next) const;
+    base::Result<void> run_writes_again(const Run::Start& start);
+    base::Result<void> note_writes(model::Request request, const model::Reply& reply);
+
+    const Parts& parts_;
+    model::KeyspaceId keyspace_;
+    time::Hlc as_of_;
+    std::vector<model::SlotRange> partitions_;
+    FetchedKeys fetched_;
+    model::VersionVector seen_;
+    std::map<model::SlotId, model::Origin> origins_;  // Of the partitions that have answered.
+    time::Hlc shown_;                                 // No entry that it shows is later.
+
+    model::Request writes_;  // The operations of all commands that write, and their digest.
+    std::size_t written_bytes_ = 0;
+    Run::Start start_;
+    std::optional<Run> run_;  // Has the effects of `writes_`, unless it is empty.
+};
+
+}  // namespace distkv::txn

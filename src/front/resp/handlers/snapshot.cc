@@ -1,0 +1,130 @@
+// BEGIN, COMMIT, ROLLBACK: a transaction whose commands are answered at once (service/snapshot.h).
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/handlers/transaction.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+
+namespace distkv::resp {
+
+using base::Result;
+using world::Task;
+
+namespace {
+
+// Those that would read or write past the snapshot, or change its keyspace, are not allowed.
+Result<void> check_in_snapshot(const Command& command, const OpenSnapshot& open) {
+    if (open.failure) {
+        return refuse("ABORTED the transaction has failed; send ROLLBACK. " + *open.failure);
+    }
+    if (!is_planned(command)) {
+        return refuse(fmt::format("ERR {} is not allowed between BEGIN and COMMIT",
+                                  commands::upper_case(command.name)));
+    }
+    return {};
+}
+
+Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
+    CO_TRY(check_in_snapshot(turn.command, open));
+    Plan plan;
+    CO_TRY(make_plan(turn, plan));
+    if (open.only_reads && plan.writes()) {
+        co_return refuse("READONLY the transaction began with READONLY, and cannot write");
+    }
+    const time::Budget budget = CO_TRY(context_of(turn)).budget;
+    turn.service.tracking().note_reads(turn.client, plan.ops);
+    model::Reply reply;
+    if (!plan.ops.empty()) {
+        reply = CO_TRY(co_await open.snapshot->run(std::move(plan.ops), budget));
+    }
+    turn.client.seen = std::max(turn.client.seen, reply.at);
+    plan.say({.of = reply.answers, .at = reply.at}, turn.out);
+    co_return Result<void>();
+}
+
+}  // namespace
+
+bool belongs_in_snapshot(const Command& command) {
+    constexpr base::ByteView kBeside[] = {"commit", "rollback", "ping", "echo", "quit", "reset"};
+    return std::ranges::count(kBeside, command.name) == 0;
+}
+
+// Any error ends the transaction, so that a client that sends all at once commits no part of it.
+Task<void> answer_in_snapshot(Turn& turn) {
+    OpenSnapshot& open = *turn.client.open;
+    const std::size_t errors = turn.out.errors();
+    if (const Result<void> ran = co_await run_in_snapshot(turn, open); !ran) {
+        const std::string text = error_text(ran.error(), false);
+        turn.out.error(text);
+        open.fail(text);
+    } else if (turn.out.errors() > errors) {
+        open.fail(commands::upper_case(turn.command.name) + " has answered with an error");
+    }
+}
+
+namespace answer {
+
+// BEGIN [SNAPSHOT|SERIALIZABLE] [READONLY]
+Task<void> begin(Turn& turn) {
+    OpenSnapshot open;
+    for (const base::ByteView word : turn.words.subspan(1)) {
+        if (says(word, "READONLY")) {
+            open.only_reads = true;
+        } else if (says(word, "SNAPSHOT") || says(word, "SERIALIZABLE")) {
+            open.isolation = says(word, "SNAPSHOT") ? service::Isolation::kSnapshot
+                                                    : service::Isolation::kSerializable;
+        } else {
+            turn.out.error("ERR syntax error; use BEGIN [SNAPSHOT|SERIALIZABLE] [READONLY]");
+            co_return;
+        }
+    }
+    if (!turn.client.watched.empty()) {
+        turn.out.error("ERR BEGIN after WATCH is not allowed; it checks its keys by itself");
+        co_return;
+    }
+    auto context = context_of(turn);
+    auto begun = context ? co_await turn.service.cluster().begin(*std::move(context))
+                         : std::unexpected(std::move(context).error());
+    if (!begun) {
+        say_failure(turn, begun.error(), false);
+        co_return;
+    }
+    open.snapshot = *std::move(begun);
+    turn.client.open = std::move(open);
+    turn.out.simple("OK");
+}
+
+Task<void> commit(Turn& turn) {
+    const std::optional<OpenSnapshot> open = std::exchange(turn.client.open, std::nullopt);
+    if (!open || open->failure) {
+        turn.out.error(open ? "ABORTED nothing happened, the transaction has failed. " + *open->failure
+                            : "ERR COMMIT without BEGIN");
+        co_return;
+    }
+    auto context = context_of(turn);
+    const Result<time::Hlc> at =
+        context ? co_await open->snapshot->commit(*std::move(context), open->isolation)
+                : std::unexpected(std::move(context).error());
+    if (!at) {
+        say_failure(turn, at.error(), true);
+        co_return;
+    }
+    turn.client.seen = std::max(turn.client.seen, *at);
+    turn.out.simple("OK");
+}
+
+void rollback(Turn& turn) {
+    if (std::exchange(turn.client.open, std::nullopt)) {
+        turn.out.simple("OK");
+    } else {
+        turn.out.error("ERR ROLLBACK without BEGIN");
+    }
+}
+
+}  // namespace answer
+}  // namespace distkv::resp
