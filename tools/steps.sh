@@ -38,6 +38,7 @@ STEPS=(
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
+    "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
@@ -323,6 +324,11 @@ step_readme() {
 step_users() {
     timeout 120 tests/system/try_page.sh docs/guide/users.md
     timeout 180 tests/system/users.py
+}
+
+step_transactions() {
+    timeout 180 tests/system/try_page.sh docs/guide/transactions.md
+    echo "1 0 0" >"$COUNTS"
 }
 
 step_consistency() {

@@ -324,13 +324,17 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     Evaluation evaluation(store_, state, nullptr);
     evaluation.workspace().begin(now);
     evaluation.workspace().set_seed(progress.seed);
-    if (!TRY(evaluation.open_keys(request)) ||
-        !TRY(evaluation.run(request, leading ? (*leading)->writes.gone() : none, reply))) {
+    Result<bool> ran = evaluation.open_keys(request);
+    if (ran && *ran) {
+        ran = evaluation.run(request, leading ? (*leading)->writes.gone() : none, reply);
+    }
+    if (ran && !*ran) {
         return evaluation.needs();
     }
     if (auto waits = find_lock(id, here, request.context, strong, evaluation, progress)) {
         return *std::move(waits);
     }
+    static_cast<void>(TRY(std::move(ran)));
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         reply.transacted = std::max(reply.transacted, here.machine.last_transacted(name));
     }

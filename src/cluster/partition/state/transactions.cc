@@ -132,16 +132,19 @@ void Transactions::remove(const Decision& decision) {
     }
 }
 
-// The state is written as the steps that would make it.
-void Transactions::encode(base::Encoder& out) const {
-    KeptSteps kept{.last_commit = last_commit_};
+std::vector<TxnStep> Transactions::steps() const {
+    std::vector<TxnStep> all;
     for (const auto& [attempt, intent] : intents_) {
-        kept.steps.push_back({.what = intent});
+        all.push_back({.what = intent});
     }
     for (const auto& [attempt, decision] : decisions_) {
-        kept.steps.push_back({.what = decision});
+        all.push_back({.what = decision});
     }
-    base::write_fields(out, kept, kKeptStepsFields);
+    return all;
+}
+
+void Transactions::encode(base::Encoder& out) const {
+    base::write_fields(out, KeptSteps{steps(), last_commit_}, kKeptStepsFields);
 }
 
 Result<Transactions> Transactions::decode(base::Decoder& in) {
@@ -151,8 +154,8 @@ Result<Transactions> Transactions::decode(base::Decoder& in) {
         all.apply(step, kept.last_commit);
     }
     all.last_commit_ = kept.last_commit;
-    if (all.intents_.size() + all.decisions_.size() != kept.steps.size()) {
-        return base::fail(base::Errc::kCorrupt, "a record has a transaction that it cannot keep");
+    if (all.steps() != kept.steps) {
+        return base::fail(base::Errc::kCorrupt, "the transactions of a record are out of order");
     }
     return all;
 }

@@ -114,6 +114,8 @@ public:
 
 private:
     [[nodiscard]] const Intent* find_on(base::ByteView key) const;
+    // Returns the steps that would make this state. It is written as those.
+    [[nodiscard]] std::vector<TxnStep> steps() const;
     void add(const Intent& intent);
     void add(const Decision& decision);
     void remove(const Intent& intent);

@@ -392,15 +392,18 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
     evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},
                                  leading.writes.seen_);
     evaluation.workspace().set_notified(options_.notified());
-    if (!TRY(evaluation.run(request, leading.writes.gone_, reply))) {
+    Result<bool> ran = evaluation.run(request, leading.writes.gone_, reply);
+    if (ran && !*ran) {
         return evaluation.needs();
     }
-    // Only now are all keys known: a script may use some that it has not named.
+    // Only now are all keys known: a script may use some that it has not named. Even an error must
+    // not come from a key that a transaction has changed.
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         if (const auto holder = has_locks ? lock_on(name) : std::nullopt) {
             return Attempt{AwaitLock{name, *holder}};
         }
     }
+    static_cast<void>(TRY(ran));
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));

@@ -1,0 +1,352 @@
+// The rules of an owner and of a primary, one by one. The tests play the driver.
+#include <gtest/gtest.h>
+
+#include "partition/leader_test.h"
+#include "partition/write/evaluation.h"
+
+namespace distkv::partition::test {
+namespace {
+
+using Status = TxnReply::Status;
+
+// One attempt, whose age is its number.
+struct PlayedAttempt {
+    Leader& leader;
+    std::uint64_t number;
+    Fetched fetched = {};
+
+    [[nodiscard]] TxnCall call_of(decltype(TxnCall::step) step) const {
+        return {.keyspace = {1}, .policy_version = 1, .attempt = {9, 9, number}, .step = step};
+    }
+    Task<TxnReply> ask(decltype(TxnCall::step) step) const {
+        const TxnCall call = call_of(std::move(step));
+        co_return (co_await leader.partitions.participant.serve(kGroup, call)).value();
+    }
+    Task<Status> lock(base::Bytes key) {
+        TxnReply reply = co_await ask(Fetch{{number}, fetched.hold, {{key, {}}}});
+        fetched = std::move(reply.fetched);
+        co_return reply.status;
+    }
+    [[nodiscard]] time::Hlc commit_stamp() const { return {fetched.floor.end_of_micro().word + 1}; }
+
+    // Returns the prepare of a SET of a locked key.
+    [[nodiscard]] Prepare setting(const base::Bytes& key, const base::Bytes& value) const {
+        const Record& record = leader.store.find(kGroup)->now();
+        Evaluation evaluation(leader.store, record.state, nullptr);
+        commands::Workspace& keys = evaluation.workspace();
+        keys.begin(fetched.now, {commit_stamp(), {{2}, 2}}, fetched.seen);
+        EXPECT_TRUE(keys.run({key, Set{.value = value}}).has_value());
+        const Outcome outcome{.set = keys.finish()->changes};
+        return {.hold = fetched.hold,
+                .committed_until = commit_stamp(),
+                .needs_room = true,
+                .intent = Intent{.attempt = {9, 9, number},
+                                 .request = {8, 8, 8},
+                                 .first = commit_stamp(),
+                                 .last = keys.writer().dot,
+                                 .keys = {.all = {{key}}},
+                                 .changes = encode(outcome)}};
+    }
+    Task<TxnReply> prepare(base::Bytes key, base::Bytes value) {
+        EXPECT_EQ(co_await lock(key), Status::kDone);
+        co_return co_await ask(setting(key, value));
+    }
+};
+
+// A request that runs beside the story.
+class Bystander {
+public:
+    Bystander(Leader& leader, Request request) : world_(leader.world) {
+        task_.spawn("bystander", ask(leader, std::move(request), replies_));
+    }
+    Task<bool> is_answered() {
+        co_await world_.sleep_for(50ms);
+        co_return !replies_.empty();
+    }
+    [[nodiscard]] MaybeBytes value() const { return first_answer<MaybeBytes>(*replies_.at(0)); }
+
+private:
+    World& world_;
+    std::vector<Result<Reply>> replies_;
+    world::Scope task_{world_.scheduler()};
+};
+
+const Transactions& transactions_at(Leader& leader) {
+    return leader.store.find(kGroup)->now().transactions;
+}
+
+TEST(Participant, ALockStopsStrongReadsAndWritesButNoEventualRead) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        co_await serve_op(leader, {"k", Set{.value = "old"}});
+        PlayedAttempt attempt{leader, 1};
+        EXPECT_EQ(co_await attempt.lock("k"), Status::kDone);
+        Request eventual = request_of({{"k", Get{}}});
+        eventual.context.level = model::Level::kEventual;
+        Bystander weak(leader, eventual);
+        Bystander strong(leader, request_of({{"k", Get{}}}));
+        Bystander write(leader, request_of({{"k", Set{.value = "new"}}}));
+        EXPECT_TRUE(co_await weak.is_answered());
+        EXPECT_FALSE(co_await strong.is_answered());
+        EXPECT_FALSE(co_await write.is_answered());
+        co_await attempt.ask(Abort{});
+        EXPECT_TRUE(co_await strong.is_answered());
+        EXPECT_TRUE(co_await write.is_answered());
+    });
+}
+
+TEST(Participant, AnIntentKeepsItsKeyUntilTheFinishAndOutlastsALapse) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        co_await serve_op(leader, {"k", Set{.value = "old"}});
+        PlayedAttempt attempt{leader, 1};
+        const TxnReply prepared = co_await attempt.prepare("k", "new");
+        EXPECT_GT(prepared.at, attempt.commit_stamp());
+        Bystander read(leader, request_of({{"k", Get{}}}));
+        co_await leader.world.sleep_for(2 * kLockLapse);
+        EXPECT_FALSE(co_await read.is_answered());
+
+        const time::Hlc decided = prepared.at.ahead_by(1min);  // Far above a session's cap.
+        const TxnReply finished = co_await attempt.ask(Finish{decided});
+        EXPECT_GT(finished.at, decided);
+        EXPECT_TRUE(co_await read.is_answered());
+        EXPECT_EQ(read.value(), "new");
+        const Reply reply = co_await serve_op(leader, {"k", Get{}});
+        EXPECT_EQ(reply.answers[0].version.hlc, attempt.commit_stamp());
+        EXPECT_EQ(reply.transacted, finished.at);
+        EXPECT_TRUE(leader.store.find(kGroup)->now().seen.covers(reply.answers[0].version));
+    });
+}
+
+TEST(Participant, AFetchSeesThePendingWrite) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        leader.held_up = true;
+        Bystander write(leader, request_of({{"k", Set{.value = "pending"}}}));
+        EXPECT_FALSE(co_await write.is_answered());
+        leader.held_up = false;
+        PlayedAttempt attempt{leader, 1};
+        EXPECT_EQ(co_await attempt.lock("k"), Status::kDone);
+        EXPECT_FALSE(attempt.fetched.keys.at("k").core->empty());
+    });
+}
+
+TEST(Participant, TheOlderTakesALooseLockAndTheYoungerWaits) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt oldest{leader, 1};
+        PlayedAttempt middle{leader, 2};
+        PlayedAttempt youngest{leader, 3};
+        EXPECT_EQ(co_await middle.lock("k"), Status::kDone);
+        EXPECT_EQ(co_await youngest.lock("k"), Status::kBusy);
+        EXPECT_EQ(co_await oldest.lock("k"), Status::kDone);
+        const Prepare late = middle.setting("k", "v");
+        EXPECT_EQ((co_await middle.ask(late)).status, Status::kLost);
+
+        // A first fetch that comes twice takes a new lock, which is not the one that was lost.
+        co_await oldest.ask(Abort{});
+        EXPECT_EQ(co_await (PlayedAttempt{leader, 2}).lock("k"), Status::kDone);
+        EXPECT_EQ((co_await middle.ask(late)).status, Status::kLost);
+    });
+}
+
+TEST(Participant, AFirmLockIsNotTakenAndALooseOneLapses) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt old{leader, 1};
+        PlayedAttempt firm{leader, 2};
+        PlayedAttempt loose{leader, 3};
+        co_await firm.lock("firm");
+        co_await loose.lock("loose");
+        EXPECT_TRUE(leader.partitions.participant.hold_firm(kGroup, {9, 9, 2}, firm.fetched.hold));
+        co_await leader.world.sleep_for(kLockLapse);
+        EXPECT_EQ(co_await old.lock("firm"), Status::kBusy);
+        co_await serve_op(leader, {"loose", Set{.value = "v"}});
+        EXPECT_EQ(co_await loose.lock("other"), Status::kLost);
+    });
+}
+
+TEST(Participant, RepeatedStepsTakeEffectOnce) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("k");
+        const Prepare prepare = attempt.setting("k", "first");
+        const TxnReply prepared = co_await attempt.ask(prepare);
+        EXPECT_EQ(co_await attempt.ask(prepare), prepared);
+        co_await attempt.ask(Finish{prepared.at});
+        co_await serve_op(leader, {"k", Set{.value = "second"}});
+        EXPECT_EQ((co_await attempt.ask(prepare)).status, Status::kLost);
+        co_await attempt.ask(Finish{prepared.at});
+        EXPECT_EQ(first_answer<MaybeBytes>(co_await serve_op(leader, {"k", Get{}})), "second");
+    });
+}
+
+TEST(Participant, AConfirmPromisesToStampAboveTheCommit) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("k");
+        const time::Hlc ahead = attempt.commit_stamp().ahead_by(30s);
+        co_await attempt.ask(Prepare{.hold = attempt.fetched.hold, .committed_until = ahead});
+        // The promise is in the log, so the next leader keeps it too.
+        EXPECT_GT(leader.store.find(kGroup)->now().seen.newest(), ahead);
+        EXPECT_GT((co_await serve_op(leader, {"k", Set{.value = "v"}})).at, ahead);
+    });
+}
+
+TEST(Participant, AnExpiryThatTheRunSawHoldsAtTheOwner) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const model::Lifetime soon{.kind = model::Lifetime::Kind::kFor, .ms = 5000};
+        const Reply set = co_await serve_op(leader, {"k", Set{.value = "v", .lifetime = soon}});
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("k");
+        co_await attempt.ask(
+            Prepare{.hold = attempt.fetched.hold, .expired_until = set.at.ahead_by(6s)});
+        EXPECT_EQ(first_answer<MaybeBytes>(co_await serve_op(leader, {"k", Get{}})), std::nullopt);
+    });
+}
+
+TEST(Participant, RoomIsCheckedAtThePrepareAndNotAtTheFinish) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt first{leader, 1};
+        const TxnReply prepared = co_await first.prepare("k", "v");
+        leader.partitions.writes.set_room([](GroupId) { return false; });
+        co_await first.ask(Finish{prepared.at});
+        PlayedAttempt second{leader, 2};
+        co_await second.lock("k");
+        const TxnCall call = second.call_of(second.setting("k", "w"));
+        EXPECT_EQ((co_await leader.partitions.participant.serve(kGroup, call)).error().code,
+                  Errc::kFull);
+    });
+}
+
+TEST(Participant, AClearTakesLooseLocksBarsNewOnesAndWaitsForIntents) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt prepared{leader, 1};
+        PlayedAttempt loose{leader, 2};
+        PlayedAttempt late{leader, 3};
+        const time::Hlc at = (co_await prepared.prepare("a", "v")).at;
+        co_await loose.lock("b");
+        Request flush = request_of({}, 77);
+        flush.clears = model::SlotId{0};
+        Bystander clear(leader, flush);
+        EXPECT_FALSE(co_await clear.is_answered());
+        EXPECT_EQ(co_await loose.lock("c"), Status::kLost);
+        EXPECT_EQ(co_await late.lock("d"), Status::kBusy);
+        co_await prepared.ask(Finish{at});
+        EXPECT_TRUE(co_await clear.is_answered());
+        EXPECT_EQ(first_answer<MaybeBytes>(co_await serve_op(leader, {"a", Get{}})), std::nullopt);
+    });
+}
+
+TEST(Participant, ScansAndTheJudgeOfOrphansWaitForAnIntent) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt attempt{leader, 1};
+        const time::Hlc at = (co_await attempt.prepare("k", "v")).at;
+        const auto fates =
+            co_await leader.partitions.writes.judge(kGroup, {{.request = {8, 8, 8}}});
+        EXPECT_EQ(fates.error().code, Errc::kRetry);
+
+        std::optional<model::ScanPage> page;
+        const auto scan = [&]() -> Task<void> {
+            page = *co_await leader.partitions.reads.scan(
+                kGroup, {.context = {.keyspace = {1}}, .policy_version = 1, .keys_min = 10});
+        };
+        world::Scope scanning(leader.world.scheduler());
+        scanning.spawn("scan", scan());
+        co_await leader.world.sleep_for(1s);
+        co_await attempt.ask(Finish{at});
+        co_await scanning.join();
+        EXPECT_EQ(page->keys.size(), 1U);
+    });
+}
+
+TEST(Participant, ThePastWaitsOnlyForLocksThatAreOlderThanItsMoment) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const Reply set = co_await serve_op(leader, {"k", Set{.value = "old"}});
+        co_await leader.world.sleep_for(1s);
+        co_await serve_op(leader, {"other", Set{.value = "v"}});
+        PlayedAttempt attempt{leader, 1};
+        const time::Hlc at = (co_await attempt.prepare("k", "new")).at;
+        Request request = request_of({{"k", Get{}}});
+        request.context.as_of = set.at;
+        Bystander before(leader, request);
+        request.context.as_of = attempt.commit_stamp();
+        Bystander after(leader, request);
+        EXPECT_TRUE(co_await before.is_answered());
+        EXPECT_EQ(before.value(), "old");
+        EXPECT_FALSE(co_await after.is_answered());
+        co_await attempt.ask(Finish{at});
+        EXPECT_TRUE(co_await after.is_answered());
+        EXPECT_EQ(after.value(), "new");
+    });
+}
+
+TEST(Participant, AnAttemptLivesByItsLocksOrItsDecision) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        Participant& participant = leader.partitions.participant;
+        PlayedAttempt released{leader, 1};
+        PlayedAttempt decided{leader, 2};
+        co_await released.lock("a");
+        co_await decided.lock("b");
+        EXPECT_EQ((co_await released.ask(Inquire{})).status, Status::kDone);
+        participant.release(kGroup, {9, 9, 1});
+        EXPECT_EQ((co_await released.ask(Inquire{})).status, Status::kLost);
+        for (const PlayedAttempt* const attempt : {&released, &decided}) {
+            const TxnCall call = attempt->call_of(Inquire{});
+            Decide decide{.decision = {.attempt = call.attempt, .owners = {{5}}}};
+            const auto pending =
+                co_await participant.decide(kGroup, call, attempt->fetched.hold, decide);
+            EXPECT_EQ(pending.has_value(), attempt == &decided);
+        }
+        co_await leader.world.sleep_for(2 * kLockLapse);
+        EXPECT_EQ((co_await decided.ask(Inquire{})).status, Status::kDone);
+
+        // A leader without permission may have been deposed, and answers nothing.
+        GroupState state = state_of(0, model::kSlots);
+        state.has_branches = true;
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
+        leader.permitted = false;
+        const TxnCall inquiry = released.call_of(Inquire{});
+        EXPECT_FALSE(co_await participant.serve(kGroup, inquiry));
+    });
+}
+
+// A branch gets the log of a home, and then takes its entries back one by one.
+TEST(Participant, ACutRestoresWhatEachStepRemoved) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        GroupState state = state_of(0, model::kSlots);
+        state.has_branches = true;
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
+        const std::uint64_t from = leader.store.find(kGroup)->now().mark.at.index;
+        std::vector<std::map<AttemptId, Intent>> intents(1);
+        PlayedAttempt finished{leader, 1};
+        PlayedAttempt aborted{leader, 2};
+        for (int step = 0; step < 4; ++step) {
+            co_await (step == 0   ? finished.prepare("a", "v")
+                      : step == 1 ? aborted.prepare("b", "v")
+                      : step == 2 ? finished.ask(Finish{})
+                                  : aborted.ask(Abort{}));
+            intents.push_back(transactions_at(leader).intents());
+        }
+        const auto entries = (co_await leader.host.committed(kGroup, from, 1 << 20)).value();
+        Followed followed{.source = kGroup, .after = from, .until = from + entries.size()};
+        for (const raft::Entry& entry : entries) {
+            followed.entries.emplace_back(entry.body.view());
+        }
+        TestMachine branch(leader.world, {.directory = "branch"});
+        co_await branch.start_anew();
+        Log log;
+        state.follows = kGroup;
+        log.configure(state);
+        log.add({.what = Copied{.source = kGroup, .index = from, .record = encode(Record())}});
+        log.add({.what = followed});
+        const std::vector<base::ByteView> writes = followed.unbundled().value();
+        EXPECT_EQ(writes.size(), 4U);
+        for (const base::ByteView write : std::views::reverse(writes)) {
+            log.add({.what = TakenBack{{base::Bytes(write)}}});
+            log.play(*branch);
+            intents.pop_back();
+            EXPECT_EQ(branch->now().transactions.intents(), intents.back());
+            EXPECT_EQ(branch->now().transactions.intent_on("a") != nullptr,
+                      intents.back().contains({9, 9, 1}));
+        }
+    });
+}
+
+}  // namespace
+}  // namespace distkv::partition::test

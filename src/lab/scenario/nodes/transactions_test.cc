@@ -1,0 +1,302 @@
+// Transactions as clients see them, on three nodes. Keys a, b, c and d are in four partitions.
+#include <array>
+#include <ranges>
+
+#include <gtest/gtest.h>
+
+#include "base/format.h"
+#include "base/mutant.h"
+#include "model/slot.h"
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using world::Task;
+using TxnWords = std::vector<std::string>;
+
+// Three clients, each at a node of its own.
+class Talk {
+public:
+    Talk(ThreeNodes& its_planet, world::World& its_world)
+        : planet(its_planet),
+          world(its_world),
+          clients_{RespClient(world), RespClient(world), RespClient(world)} {}
+
+    // Returns the reply as text, or why there is none.
+    Task<std::string> ask(std::size_t client, TxnWords words) {
+        if (!clients_.at(client).is_connected()) {
+            const std::string endpoint = fmt::format("node-{}:6379", client + 1);
+            EXPECT_TRUE(co_await clients_.at(client).connect(endpoint, 1s));
+        }
+        const auto reply = co_await clients_.at(client).ask(std::move(words), 40s);
+        co_return reply ? to_string(*reply) : reply.error().detail;
+    }
+    // Sends commands that are separated by commas, and returns the last reply.
+    Task<std::string> say(std::size_t client, std::string lines) {
+        std::string last;
+        for (const auto line : std::views::split(lines, std::string_view(", "))) {
+            TxnWords words;
+            for (const auto word : std::views::split(line, ' ')) {
+                words.emplace_back(word.begin(), word.end());
+            }
+            last = co_await ask(client, std::move(words));
+        }
+        co_return last;
+    }
+    Task<std::string> script(std::size_t client, std::string text, std::string key) {
+        return ask(client, {"EVAL", std::move(text), "1", std::move(key)});
+    }
+
+    ThreeNodes& planet;
+    world::World& world;
+
+private:
+    std::array<RespClient, kServers> clients_;
+};
+
+void talk(const std::function<Task<void>(Talk&)>& story) {
+    ThreeNodes planet(1, 120s);
+    planet.act(12s, 1, [&](node::Running& running) -> Task<void> {
+        Talk talk(planet, running.world);
+        co_await story(talk);
+    });
+    planet.play();
+}
+
+#define EXPECT_SAYS(said, part)                                                                   \
+    EXPECT_PRED2([](const std::string& all, const char* one) { return all.contains(one); }, said, \
+                 part)
+
+// ---- The table of anomalies in docs/guide/transactions.md. `begin` and `end` enclose a client's
+// commands. Each function returns whether the anomaly has shown.
+
+struct Enclosure {
+    std::string begin;
+    std::string end;
+};
+
+Task<bool> dirty_read(Talk& talk, Enclosure in) {
+    co_await talk.say(0, in.begin + ", SET a 7");
+    const std::string seen = co_await talk.say(1, in.begin + ", GET a");
+    co_await talk.say(0, "ROLLBACK");
+    co_await talk.say(1, in.end);
+    co_return seen != co_await talk.say(2, "GET a");
+}
+
+Task<bool> lost_update(Talk& talk, Enclosure in) {
+    co_await talk.say(0, in.begin + ", GET a");
+    co_await talk.say(1, in.begin + ", GET a");
+    const std::string first = co_await talk.say(0, "SET a 2, " + in.end);
+    const std::string second = co_await talk.say(1, "SET a 2, " + in.end);
+    co_return !first.contains("CONFLICT") && !second.contains("CONFLICT");
+}
+
+Task<bool> read_skew(Talk& talk, Enclosure in) {
+    const std::string a = co_await talk.say(0, in.begin + ", GET a");
+    co_await talk.say(1, "MULTI, INCR a, INCR b, EXEC");
+    const std::string b = co_await talk.say(0, "GET b");
+    co_await talk.say(0, in.end);
+    co_return a != b;
+}
+
+// The reader sees a transaction's write to b, and then misses its write to a.
+Task<bool> fractured_read(Talk& talk, Enclosure in) {
+    co_await talk.say(0, in.begin + ", GET c");
+    co_await talk.say(1, "MULTI, INCR a, INCR b, EXEC");
+    const std::string b = co_await talk.say(0, "GET b");
+    const std::string a = co_await talk.say(0, "GET a");
+    co_await talk.say(0, in.end);
+    co_return a != b;
+}
+
+Task<bool> write_skew(Talk& talk, Enclosure in) {
+    co_await talk.say(0, in.begin + ", MGET a b");
+    co_await talk.say(1, in.begin + ", MGET a b");
+    co_await talk.say(0, "SET a 0, " + in.end);
+    co_await talk.say(1, "SET b 0, " + in.end);
+    co_return !(co_await talk.say(2, "MGET a b")).contains('1');
+}
+
+// Returns a letter for each anomaly that shows.
+std::string anomalies_in(const Enclosure& in) {
+    std::string shown;
+    talk([&](Talk& talk) -> Task<void> {
+        using Anomaly = Task<bool> (*)(Talk&, Enclosure);
+        const std::pair<char, Anomaly> all[] = {{'D', dirty_read},
+                                                {'L', lost_update},
+                                                {'R', read_skew},
+                                                {'F', fractured_read},
+                                                {'W', write_skew}};
+        for (const auto& [letter, anomaly] : all) {
+            co_await talk.say(2, "MSET a 1 b 1");
+            co_await talk.world.sleep_for(100ms);  // Longer than the clocks differ.
+            shown += co_await anomaly(talk, in) ? std::string(1, letter) : "";
+        }
+    });
+    return shown;
+}
+
+TEST(Anomalies, ShowWhereTheGuideSays) {
+    EXPECT_EQ(anomalies_in({"PING", "PING"}), "LRW");
+    EXPECT_EQ(anomalies_in({"BEGIN SNAPSHOT", "COMMIT"}), "W");
+    EXPECT_EQ(anomalies_in({"BEGIN SERIALIZABLE", "COMMIT"}), "");
+}
+
+#if DISTKV_MUTANTS
+TEST(AnomaliesBug, ACommitThatIgnoresItsReadsShowsWriteSkew) {
+    const base::PlantedBug bug("txn_commit_ignores_reads");
+    EXPECT_EQ(anomalies_in({"BEGIN SERIALIZABLE", "COMMIT"}), "W");
+}
+#endif
+
+// ---- BEGIN and COMMIT
+
+TEST(Snapshots, ACommitDoesWhatItsClientWasTold) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "SADD a 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16, BEGIN");
+        const std::string popped = co_await talk.say(0, "SRANDMEMBER a, SPOP a");
+        const std::string id = co_await talk.say(0, "XADD b * f v");
+        const std::string score = co_await talk.say(0, "ZINCRBY c 0.1 m, ZINCRBY c 0.2 m");
+        EXPECT_EQ(co_await talk.say(0, "SCARD a"), "15");
+        EXPECT_EQ(co_await talk.say(1, "SCARD a"), "16");
+        co_await talk.world.sleep_for(10s);  // Longer than the past is kept.
+        EXPECT_EQ(co_await talk.say(0, "GET d"), "(nil)");
+        EXPECT_EQ(co_await talk.say(0, "COMMIT"), "OK");
+        EXPECT_EQ(co_await talk.say(1, "SISMEMBER a " + popped.substr(1, popped.size() - 2)), "0");
+        EXPECT_SAYS(co_await talk.say(1, "XRANGE b - +"), id.c_str());
+        EXPECT_EQ(co_await talk.say(1, "ZSCORE c m"), score);
+    });
+}
+
+TEST(Snapshots, WhatFailsChangesNothingAndSaysWhy) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.say(0, "BEGIN, SET a 1, LPUSH a x, SET b 1, COMMIT"), "ABORTED");
+        EXPECT_SAYS(co_await talk.say(0, "BEGIN READONLY, SET a 1"), "READONLY");
+        EXPECT_SAYS(co_await talk.say(0, "ROLLBACK, BEGIN, SET a 1, SELECT 1"), "not allowed");
+        EXPECT_EQ(co_await talk.say(0, "ROLLBACK, EXISTS a b"), "0");
+
+        // A key that has expired since counts as changed.
+        co_await talk.say(0, "SET a 1 PX 500, BEGIN, GET a, SET b 1");
+        co_await talk.world.sleep_for(5s);
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "CONFLICT");
+
+        co_await talk.say(0, "SET c old, BEGIN");
+        co_await talk.world.sleep_for(100ms);
+        co_await talk.say(1, "SET c new");
+        co_await talk.world.sleep_for(15s);
+        EXPECT_SAYS(co_await talk.say(0, "GET c"), "too old");
+        EXPECT_EQ(co_await talk.say(0, "ROLLBACK, EXISTS b"), "0");
+    });
+}
+
+TEST(Snapshots, LargeCollectionsAreReadByParts) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.script(0,
+                             "for i = 1, 1500 do redis.call('ZADD', 'a', i, i) "
+                             "redis.call('HSET', 'b', i, i) redis.call('RPUSH', 'c', i) "
+                             "redis.call('SADD', 'd', i) end",
+                             "a");
+        co_await talk.say(0, "BEGIN");
+        co_await talk.world.sleep_for(100ms);
+        co_await talk.say(1, "ZREMRANGEBYRANK a 0 99, HSET b 7 new, DEL c, SPOP d 10");
+        EXPECT_EQ(co_await talk.say(0, "ZRANK a 1000"), "999");
+        EXPECT_EQ(co_await talk.say(0, "HGET b 7"), "\"7\"");
+        EXPECT_EQ(co_await talk.say(0, "LINDEX c -1"), "\"1500\"");
+        EXPECT_EQ(co_await talk.say(0, "ZINTERCARD 2 a d"), "1500");
+        EXPECT_EQ(co_await talk.say(0, "COMMIT, ASOF -1ms ZINTERCARD 2 a d LIMIT 5"), "5");
+    });
+}
+
+// ---- The driver
+
+TEST(Driver, TheRunsOfAnAttemptShareTheirTimeAndSeed) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.script(0,
+                                       "local t = redis.call('TIME') "
+                                       "for i = 1, 20 do redis.call('SET', t[2] .. i, "
+                                       "redis.call('GET', 'k' .. math.random(1e9)) or 1) end "
+                                       "return redis.call('EXISTS', t[2] .. 20)",
+                                       "a"),
+                  "1");
+    });
+}
+
+TEST(Driver, WhatIsTooLargeChangesNothing) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.script(0,
+                                         "redis.call('SET', 'a', 1) redis.call('SET', 'c', 1) "
+                                         "redis.call('SETRANGE', 'b', 9000000, 'x')",
+                                         "a"),
+                    "too large");
+        EXPECT_EQ(co_await talk.say(1, "EXISTS a b c"), "0");
+    });
+}
+
+// Returns what the clients heard, in the order of their scripts.
+Task<std::vector<std::string>> all_at_once(Talk& talk, std::vector<std::string> scripts) {
+    std::vector<std::string> heard(scripts.size());
+    const auto one = [&](std::size_t i) -> Task<void> {
+        Talk own(talk.planet, talk.world);
+        heard[i] = co_await own.script(i % kServers, scripts[i], "a");
+    };
+    world::Scope clients(talk.world.scheduler());
+    for (std::size_t i = 0; i < scripts.size(); ++i) {
+        clients.spawn("client", one(i));
+    }
+    co_await clients.join();
+    co_return heard;
+}
+
+std::uint64_t sum_of(ThreeNodes& planet, std::uint64_t txn::Counts::* count) {
+    std::uint64_t sum = 0;
+    for (std::uint64_t node = 1; node <= kServers; ++node) {
+        sum += planet.running(node)->driver.counts().*count;
+    }
+    return sum;
+}
+
+TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
+    talk([](Talk& talk) -> Task<void> {
+        std::vector<std::string> scripts(200,
+                                         "redis.call('INCR', 'a') return redis.call('INCR', 'b')");
+        scripts[100] = "redis.call('INCR', 'a') return redis.call('SETRANGE', 'c', 9000000, 'x')";
+        std::vector<std::string> heard = co_await all_at_once(talk, scripts);
+        EXPECT_SAYS(heard[100], "too large");
+        EXPECT_EQ(std::set(heard.begin(), heard.end()).size(), 200U);
+        EXPECT_EQ(co_await talk.say(0, "GET a"), "\"199\"");
+
+        const std::uint64_t before = sum_of(talk.planet, &txn::Counts::attempts);
+        scripts[100] = scripts[0];
+        co_await all_at_once(talk, scripts);
+        EXPECT_LT(sum_of(talk.planet, &txn::Counts::attempts) - before, 20U);
+        EXPECT_EQ(co_await talk.say(0, "GET b"), "\"399\"");
+    });
+}
+
+TEST(Driver, TransactionsThatLockInOppositeOrdersAllEnd) {
+    talk([](Talk& talk) -> Task<void> {
+        const auto transfers = [&](std::size_t client, std::string from,
+                                   std::string to) -> Task<void> {
+            Talk own(talk.planet, talk.world);
+            for (int n = 0; n < 30; ++n) {
+                const std::string said = co_await own.say(
+                    client, fmt::format("MULTI, DECR {}, INCR {}, EXEC", from, to));
+                EXPECT_TRUE(said.starts_with('[')) << said;
+            }
+        };
+        world::Scope clients(talk.world.scheduler());
+        const std::string keys[] = {"a", "b", "c"};
+        for (std::size_t i = 0; i < 6; ++i) {
+            clients.spawn("client", transfers(i % 3, keys[i % 3], keys[(i + 1 + (i / 3)) % 3]));
+        }
+        co_await clients.join();
+        EXPECT_GT(sum_of(talk.planet, &txn::Counts::conflicts), 0U);
+        for (const std::string& key : keys) {
+            EXPECT_EQ(co_await talk.say(0, "GET " + key), "\"0\"");
+        }
+    });
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
