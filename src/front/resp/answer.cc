@@ -215,7 +215,8 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
-    remember(client, value->version.hlc, false);
+    // The value may be of a transaction that only the stamp of the client's own write covers.
+    remember(client, std::max(value->version.hlc, context.seen), false);
     turn.out.bulk(value->bytes);
     return true;
 }

@@ -75,10 +75,10 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
             return home.await(home.leading.proposals.last_index());
         }
     }
-    if (has_new_keys) {  // Else the floor stays, and with it the stamps of the next run.
-        holder->floor = writes_.floor_for_locks(home.leading, home.here);
-    }
-    fetched.floor = holder->floor;
+    // Without new keys the floor stays, and with it the stamps of the next run. The holder keeps
+    // the first one: this call may be a late copy, whose reply the driver never takes.
+    fetched.floor = has_new_keys ? writes_.floor_for_locks(home.leading, home.here) : holder->floor;
+    holder->floor = holder->floor == time::Hlc{} ? fetched.floor : holder->floor;
     fetched.now = replicas_.expiry_time(home.leading);
     fetched.seen = home.record().seen;
     fetched.origin = state.origin;
