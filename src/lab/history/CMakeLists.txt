@@ -1,1 +1,1 @@
-distkv_module(history PUBLIC levels.h linearizability.h)
+distkv_module(history PUBLIC appends.h levels.h linearizability.h)
