@@ -31,6 +31,8 @@ struct ClusterRun {
     // More clients use all types, scripts, blocking commands, channels and tracking. They change
     // the whole course of a seed.
     bool applications = false;
+    // More clients run transactions across partitions, and faults strike between their steps.
+    bool transactions = false;
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.

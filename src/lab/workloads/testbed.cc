@@ -62,6 +62,18 @@ void Testbed::restart(NodeId node, time::Duration downtime) {
     });
 }
 
+void Testbed::cut_off(const std::set<NodeId>& victims, time::Duration length, Spared spared) {
+    for (const NodeId from : joined) {
+        for (const NodeId to : joined) {
+            if (victims.contains(from) != victims.contains(to) &&
+                !(victims.contains(from) ? spared.sending : spared.receiving)) {
+                planet.fabric().cut(from, to);
+                after(length, [this, from, to] { planet.fabric().mend(from, to); });
+            }
+        }
+    }
+}
+
 time::Duration Testbed::in_turn(const std::set<NodeId>& nodes,
                                 const std::function<void(NodeId)>& act) {
     // With short gaps several nodes are dead before the first counts as silent. Long gaps are

@@ -105,6 +105,12 @@ public:
     void write_off(base::NodeId node) { dead_.insert(node); }
     // Crashes the node, and starts it again after `downtime`.
     void restart(base::NodeId node, time::Duration downtime);
+    // Cuts the links between the victims and the other servers. Clients still reach both sides.
+    struct Spared {
+        bool sending;
+        bool receiving;
+    };
+    void cut_off(const std::set<base::NodeId>& victims, time::Duration length, Spared spared = {});
     // Calls `act` for each node, in any order and with gaps. Returns the time until the last call.
     time::Duration in_turn(const std::set<base::NodeId>& nodes,
                            const std::function<void(base::NodeId)>& act);

@@ -121,7 +121,6 @@ private:
         }
     }
 
-    // Clients still reach both sides.
     void cut_off(const std::set<NodeId>& victims, time::Duration length) {
         const std::uint64_t how = rng_.below(4);
         const bool sends = how == 0;
@@ -130,15 +129,7 @@ private:
                                  : receives ? "cannot send"
                                             : "are cut off";
         bed_.log_disaster(victims, fmt::format("{} for {} ms", what, length / 1ms));
-        for (const NodeId from : bed_.joined) {
-            for (const NodeId to : bed_.joined) {
-                if (victims.contains(from) != victims.contains(to) &&
-                    !(victims.contains(from) ? sends : receives)) {
-                    bed_.planet.fabric().cut(from, to);
-                    bed_.after(length, [this, from, to] { bed_.planet.fabric().mend(from, to); });
-                }
-            }
-        }
+        bed_.cut_off(victims, length, {.sending = sends, .receiving = receives});
     }
 
     // Keeps the keyspace's policy equal to `protection_`. Now and then it orders a failover

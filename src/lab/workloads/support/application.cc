@@ -80,7 +80,7 @@ void Application::note(std::vector<std::string>& findings, std::string_view what
 
 void Application::check() {
     bed_.violate(damage_);
-    if (bed_.has_lost_writes()) {
+    if (is_excused()) {
         return;
     }
     check_at_end(bed_.is_all_healed());

@@ -34,6 +34,8 @@ protected:
     static constexpr time::Duration kTimeout = std::chrono::seconds(6);
 
     virtual void check_at_end(bool /*all_healed*/) {}
+    // Whether the findings do not count.
+    [[nodiscard]] virtual bool is_excused() const { return bed_.has_lost_writes(); }
 
     // A run has either listeners or queues. Both would cost too much, and listeners keep all groups
     // from falling asleep.

@@ -1,0 +1,134 @@
+// Clients append unique numbers to lists of several partitions, and read those lists: in
+// transactions, and by plain commands. history/appends.h checks that all is strictly serializable.
+//
+// The clients move on to new lists now and then, so that reads stay short. In the end they read all.
+#include "history/appends.h"
+
+#include <algorithm>
+
+#include "workloads/support/transactions.h"
+
+namespace distkv::workloads {
+
+using history::ListStep;
+using wire::RespValue;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kAppenderPause = 500ms;
+constexpr std::uint64_t kAppendersPerMachine = 3;
+constexpr std::uint64_t kListsAtOnce = 5;
+constexpr std::uint64_t kAppendsToThem = 150;  // Lists grow until they are fetched by parts.
+constexpr std::uint64_t kListStepsMax = 4;
+
+Words command_for(const ListStep& step) {
+    const std::string key = key_on(step.list, fmt::format("list{}", step.list));
+    return step.appends != 0 ? Words{"RPUSH", key, std::to_string(step.appends)}
+                             : Words{"LRANGE", key, "0", "-1"};
+}
+
+class Appends final : public Transacting {
+public:
+    using Transacting::Transacting;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        for (std::uint64_t i = 0; i < kAppendersPerMachine; ++i) {
+            tasks.spawn("appender", append(world));
+        }
+        tasks.spawn("last reader", read_all(world));
+    }
+
+private:
+    [[nodiscard]] std::uint64_t first_list() const {
+        return numbers_ / kAppendsToThem * kListsAtOnce;
+    }
+
+    Task<void> append(World& world) {
+        base::Rng& rng = world.rng();
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, kAppenderPause)) {
+            if (co_await stay_connected(world, client, "strong")) {
+                std::vector<ListStep> steps(rng.below(2) == 0 ? 1
+                                                              : 2 + rng.below(kListStepsMax - 1));
+                for (ListStep& step : steps) {
+                    step.list = first_list() + rng.below(kListsAtOnce);
+                    step.appends = rng.below(2) == 0 ? ++numbers_ : 0;
+                }
+                co_await run(world, client, std::move(steps));
+            }
+        }
+    }
+
+    Task<void> read_all(World& world) {
+        co_await until_settled(world);
+        world::Scope reads(world.scheduler());
+        for (std::uint64_t first = 0; first <= first_list(); first += kListsAtOnce) {
+            reads.spawn("read", read_from(world, first));
+        }
+        co_await reads.join();
+    }
+
+    Task<void> read_from(World& world, std::uint64_t first) {
+        std::vector<ListStep> steps;
+        for (std::uint64_t list = first; list < first + kListsAtOnce; ++list) {
+            steps.push_back({.list = list});
+        }
+        RespClient client(world);
+        if (co_await stay_connected(world, client, "strong") &&
+            co_await run(world, client, std::move(steps))) {
+            read_at_the_end_.insert(first);
+        }
+    }
+
+    // Returns whether it was answered.
+    Task<bool> run(World& world, RespClient& client, std::vector<ListStep> steps) {
+        std::vector<Words> requests;
+        std::ranges::transform(steps, std::back_inserter(requests), command_for);
+        const bool is_plain = steps.size() == 1;
+        if (!is_plain) {
+            requests = atomically(requests, world.rng());
+        }
+        const std::size_t place = history_.size();
+        history_.push_back({.steps = std::move(steps), .called = bed_.now().count()});
+        const auto reply = co_await ask_last(client, std::move(requests));
+        history::ListTransaction& txn = history_[place];
+        txn.is_refused = outcome_of(reply) == Outcome::kRefused;
+        if (!reply) {
+            co_return false;
+        }
+        txn.returned = bed_.now().count();
+        for (std::size_t i = 0; i < txn.steps.size(); ++i) {
+            const RespValue& answer = is_plain ? *reply : reply->items.at(i);
+            txn.steps[i].length = static_cast<std::uint64_t>(answer.integer);
+            for (const RespValue& item : answer.items) {
+                txn.steps[i].seen.push_back(static_cast<std::uint64_t>(number_in(item)));
+            }
+        }
+        count(is_plain ? "list commands checked" : "list transactions checked");
+        co_return true;
+    }
+
+    void check_at_end(bool all_healed) override {
+        if (const auto wrong = history::check_appends(history_)) {
+            violate("the lists are not serializable: " + *wrong);
+        }
+        if (all_healed && read_at_the_end_.size() * kListsAtOnce <= first_list()) {
+            violate("some lists cannot be read in the end");
+        }
+    }
+
+    std::uint64_t numbers_ = 0;
+    std::vector<history::ListTransaction> history_;
+    std::set<std::uint64_t> read_at_the_end_;  // The first list of each such read.
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_appends(Testbed& bed) {
+    return std::make_unique<Appends>(bed);
+}
+
+}  // namespace distkv::workloads

@@ -1,0 +1,90 @@
+// Transactions increment two counters of different partitions together. Sessions in all regions
+// read them in turn, from the nearest branch. A session that has seen a transaction's write to one
+// must not miss its write to the other, so the numbers that it reads never decrease.
+#include <array>
+
+#include "workloads/support/transactions.h"
+
+namespace distkv::workloads {
+
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kTwinWriterPause = 800ms;
+constexpr time::Duration kTwinReaderPause = 300ms;
+constexpr std::uint64_t kTwinReadsAtOnce = 4;
+constexpr std::uint64_t kTwinVisits = 10;  // Of one session.
+
+class Twins final : public Transacting {
+public:
+    using Transacting::Transacting;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        tasks.spawn("twin writer", write(world));
+        tasks.spawn("twin reader", read(world));
+    }
+
+private:
+    Task<void> write(World& world) {
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, kTwinWriterPause)) {
+            const std::uint64_t first = world.rng().below(2);
+            // It does not use INCR, because the short way of a GET takes only plain strings.
+            std::vector<Words> requests{
+                Words{"EVAL",
+                      "local n = (redis.call('get', KEYS[1]) or 0) + 1 "
+                      "redis.call('set', KEYS[1], n) redis.call('set', KEYS[2], n)",
+                      "2", keys_.at(first), keys_.at(1 - first)}};
+            if (co_await stay_connected(world, client)) {
+                static_cast<void>(co_await ask_last(client, std::move(requests)));
+            }
+        }
+    }
+
+    Task<void> read(World& world) {
+        for (; !bed_.is_quiet(); co_await pause(world, kTwinReaderPause)) {
+            RespClient client(world);
+            std::int64_t seen = 0;
+            co_await stay_connected(world, client, "session");
+            for (std::uint64_t n = 0; n < kTwinVisits && client.is_connected(); ++n) {
+                co_await visit(client, world.rng().next(), seen);
+                co_await pause(world, kTwinReaderPause);
+            }
+        }
+    }
+
+    Task<void> visit(RespClient& client, std::uint64_t drawn, std::int64_t& seen) {
+        // A blind write makes the session wait for more in that slot than in the other.
+        if (drawn / 2 % 2 == 0) {
+            std::vector<Words> note{Words{"SET", "{" + keys_.at(drawn % 2) + "}note", "x"}};
+            static_cast<void>(co_await ask_last(client, std::move(note)));
+        }
+        for (std::uint64_t n = 0; n < kTwinReadsAtOnce; ++n) {
+            const std::string& key = keys_.at((drawn + n) % 2);
+            std::vector<Words> get{Words{"GET", key}};
+            const auto reply = co_await ask_last(client, std::move(get));
+            if (!reply) {
+                continue;
+            }
+            if (number_in(*reply) < seen) {
+                violate(fmt::format("a session has seen transaction {}, but finds {} at {}", seen,
+                                    key, number_in(*reply)));
+            }
+            seen = number_in(*reply);
+            count("twins checked");
+        }
+    }
+
+    const std::array<std::string, 2> keys_{key_on(0, "twin"), key_on(1, "twin")};
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_twins(Testbed& bed) {
+    return std::make_unique<Twins>(bed);
+}
+
+}  // namespace distkv::workloads
