@@ -7,6 +7,7 @@ RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # of the swarm of groups; half as many
 CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # of the swarm of whole nodes
 PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # of those in three regions
 DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # of those that lose whole regions
+TXN_SEEDS=${DISTKV_SIM_TXN_SEEDS:-40}  # of those with transactions; half as many with disasters
 SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last.
 
 # Long traces of allocations cost ASan a tenth of its time. A test that is run by hand keeps them.
@@ -66,10 +67,11 @@ DEEP_STEPS=(
     "fixtures      | cores | every house rule refuses its fixture              |"
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
+    "txn_swarm     | cores | simulator swarm of transactions                   | release"
     "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
     "dev_os_tests  | waits | tests with real sockets and disks (ASan, UBSan)   | dev"
     "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
-    "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm dev"
+    "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm txn_swarm dev"
     "fuzz          | cores | fuzzers                                           | dev"
     "tsan          | cores | build tsan                                        |"
     "tsan_tests    | waits | os and world tests (TSan)                         | tsan"
@@ -139,6 +141,8 @@ step_swarm() {
     swarm short-raft 20 raft --voters 3 --for "$SIM_FOR"
     swarm short-cluster 5 cluster
     swarm short-disasters 6 cluster --regions 3 --disasters
+    swarm short-txn 3 cluster --transactions
+    swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
 step_raft_swarm() {
     strict_swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
@@ -149,6 +153,11 @@ step_cluster_swarm() {
     strict_swarm cluster "$CLUSTER_SEEDS" cluster
     swarm planet "$PLANET_SEEDS" cluster --regions 3
     swarm disasters "$DISASTER_SEEDS" cluster --regions 3 --disasters
+}
+step_txn_swarm() {
+    swarm txn "$TXN_SEEDS" cluster --transactions
+    swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
+    swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
 
 # Compares hashes across builds and processes, to find whatever depends on those or on addresses.
@@ -163,6 +172,7 @@ step_hashes() {
 raft-5 8 raft --voters 5 --for $SIM_FOR
 cluster 2 cluster
 disasters 2 cluster --regions 3 --disasters
+txn-disasters 1 cluster --transactions --regions 3 --disasters
 END
 }
 

@@ -19,7 +19,8 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .regions = std::move(regions),
             .branches = has_branches,
             .disasters = options.disasters,
-            .applications = true,
+            .applications = !options.transactions,
+            .transactions = options.transactions,
             .length = options.length};
 }
 
@@ -44,7 +45,11 @@ std::string options_of(const SimCluster& options) {
             text += fmt::format("{}{} {}", text.empty() ? "" : " ", name, value);
         }
     }
-    return options.disasters ? text + " --disasters" : text;
+    text += options.disasters ? " --disasters" : "";
+    if (options.transactions) {
+        text += text.empty() ? "--transactions" : " --transactions";
+    }
+    return text;
 }
 
 }  // namespace

@@ -80,6 +80,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(
         app, "--disasters", cluster_.disasters,
         "Whole regions die, are cut off and return; others take over (needs --regions 3 or more)");
+    add_flag(app, "--transactions", cluster_.transactions,
+             "Clients run transactions across partitions, and faults strike between the steps of "
+             "a commit");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");
