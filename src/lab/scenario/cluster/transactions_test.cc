@@ -1,0 +1,81 @@
+// Whole nodes with clients who run transactions across partitions.
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "scenario/cluster/run.h"
+#include "scenario/swarm_test.h"
+
+namespace distkv::scenario {
+namespace {
+
+ClusterReport transact_in_one_region(std::uint64_t seed) {
+    return run_cluster({.seed = seed, .nodes = 3, .transactions = true});
+}
+
+ClusterReport transact_while_regions_die(std::uint64_t seed) {
+    return run_cluster({.seed = seed,
+                        .nodes = 3,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .disasters = true,
+                        .transactions = true});
+}
+
+TEST(TransactionsLong, EveryCheckerHasWork) {
+    std::set<std::string> idle{"list commands checked",
+                               "list transactions checked",
+                               "transfers",
+                               "watched transfers",
+                               "sums checked",
+                               "regions audited",
+                               "sales checked",
+                               "twins checked",
+                               "ambushes",
+                               "replicas without leftovers"};
+    for (std::uint64_t seed = 1; !idle.empty(); ++seed) {
+        ASSERT_LE(seed, 10U) << testing::PrintToString(idle);
+        ClusterReport report = transact_while_regions_die(seed);
+        EXPECT_EQ(first_violation(report), "") << "seed " << seed;
+        std::erase_if(idle,
+                      [&report](const std::string& name) { return report.figures[name] > 0; });
+    }
+}
+
+#if DISTKV_MUTANTS
+
+constexpr std::uint64_t kTxnSeedsMax = 20;
+
+TEST(PlantedBugs, AReadThatPassesALockIsNoticed) {
+    expect_caught("partition_reads_past_locks", "a cycle", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, AWriteThatPassesAnIntentIsNoticed) {
+    expect_caught("partition_writes_past_intents", "not serializable", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+TEST(PlantedBugs, APrepareWithoutItsLocksIsNoticed) {
+    expect_caught("partition_trusts_a_lost_lock", "do not add up", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+TEST(PlantedBugs, ACommitThatSkipsTheStandbysIsNoticed) {
+    expect_caught("txn_skips_the_standbys", "do not add up", kTxnSeedsMax,
+                  transact_while_regions_die);
+}
+
+TEST(PlantedBugs, ADecisionThatIsNotFinishedIsNoticed) {
+    expect_caught("txn_forgets_decisions", "do not add up", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {
+    expect_caught("txn_convoy_ignores_watch", "was sold twice", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario
