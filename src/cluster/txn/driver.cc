@@ -49,8 +49,9 @@ private:
 };
 
 Driver::Driver(Parts parts) : parts_(parts) {
-    parts_.partitions.replicas.set_driver(
-        [this](GroupId primary, const Request& request) { return request.context.as_of ? read_past(request) : drive(primary, request); });
+    parts_.partitions.replicas.set_driver([this](GroupId primary, const Request& request) {
+        return request.context.as_of ? read_past(request) : drive(primary, request);
+    });
 }
 
 Driver::~Driver() {

@@ -168,9 +168,9 @@ Result<void> FetchedKeys::add(std::map<base::Bytes, FetchedKey> keys) {
         key.cells.is_whole = key.cells.is_whole || sent.is_whole;
     }
     if (bytes_ > bytes_max_) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("the transaction reads more than {} bytes; split it",
-                                      bytes_max_));
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("the transaction reads more than {} bytes; split it", bytes_max_));
     }
     return {};
 }

@@ -23,7 +23,8 @@ std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRang
 
 class FetchedKeys final : public commands::Source {
 public:
-    FetchedKeys(lua::Interpreter& interpreter, std::size_t bytes_max) : interpreter_(interpreter), bytes_max_(bytes_max) {}
+    FetchedKeys(lua::Interpreter& interpreter, std::size_t bytes_max)
+        : interpreter_(interpreter), bytes_max_(bytes_max) {}
 
     // Returns whether all keys that the request names are fetched. The others count as missing.
     bool want_named_keys(const model::Request& request);

@@ -95,11 +95,11 @@ Result<void> Snapshot::note_writes(model::Request request, const model::Reply& r
     writes_.replay->digest = digest_of(reply.answers, writes_.replay->digest);
     if (writes_.ops.size() > base::limits::kCommandElementsMax ||
         written_bytes_ > base::limits::kValueBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("the transaction is too large: it may have {} writes, of {} "
-                                      "bytes together",
-                                      base::limits::kCommandElementsMax,
-                                      base::limits::kValueBytesMax));
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("the transaction is too large: it may have {} writes, of {} "
+                        "bytes together",
+                        base::limits::kCommandElementsMax, base::limits::kValueBytesMax));
     }
     return {};
 }
@@ -143,9 +143,8 @@ Task<Result<time::Hlc>> Snapshot::commit(model::Context context, bool checks_rea
     if (!run_->has_changes()) {
         co_return shown_;
     }
-    std::vector<base::Bytes> keys = checks_reads && !MUTANT(txn_commit_ignores_reads)
-                                        ? fetched_.names()
-                                        : run_->opened();
+    std::vector<base::Bytes> keys =
+        checks_reads && !MUTANT(txn_commit_ignores_reads) ? fetched_.names() : run_->opened();
     // The first watched key chooses the primary.
     const base::Bytes first(writes_.first_key());
     std::erase(keys, first);

@@ -7,7 +7,8 @@
 namespace distkv::commands {
 
 // The type is the one under whose tag the first element shows.
-base::Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core) {
+base::Result<void> count_by_index(Source& source, const model::KeyName& name,
+                                  crdt::KeyState& core) {
     using enum crdt::Type;
     Workspace keys(source);
     OpenKey key{.name = name, .header = crdt::header_of(core), .had_elements = true};

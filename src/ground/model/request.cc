@@ -63,8 +63,9 @@ constexpr std::size_t kPartHeadBytesMax = 64;
 }  // namespace
 
 std::unexpected<base::Error> conflict(std::string_view why) {
-    return base::fail(base::Errc::kInvalid,
-                      fmt::format("CONFLICT nothing happened, begin the transaction again: {}", why));
+    return base::fail(
+        base::Errc::kInvalid,
+        fmt::format("CONFLICT nothing happened, begin the transaction again: {}", why));
 }
 
 std::optional<SlotId> Request::slot() const {

@@ -13,12 +13,13 @@ namespace distkv::node {
 
 class ServedCluster : public service::Cluster {
 public:
-    ServedCluster(world::World& world, clock::DurableClock& clock,
-                  const txn::Parts& txn, control::DirectoryClient& directory,
-                  const control::Probes& probes, Databases databases)
+    ServedCluster(world::World& world, clock::DurableClock& clock, const txn::Parts& txn,
+                  control::DirectoryClient& directory, const control::Probes& probes,
+                  Databases databases)
         : world_(world),
           clock_(clock),
-          txn_(txn), coordinator_(txn.coordinator),
+          txn_(txn),
+          coordinator_(txn.coordinator),
           directory_(directory),
           copy_(directory.copy()),
           probes_(probes),
@@ -36,7 +37,8 @@ public:
     world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) override;
 
-    world::Task<base::Result<std::unique_ptr<service::Snapshot>>> begin(model::Context context) override;
+    world::Task<base::Result<std::unique_ptr<service::Snapshot>>> begin(
+        model::Context context) override;
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;

@@ -114,7 +114,8 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     // A snapshot that began shortly before the first write must find the partition empty.
     if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
         const time::Hlc before = time::Hlc::at(entry.header.hlc.physical() - kEmptyPast);
-        begin_past_at(staged.seen.empty() ? std::max(before, time::Hlc{1}) : entry.header.hlc, staged);
+        begin_past_at(staged.seen.empty() ? std::max(before, time::Hlc{1}) : entry.header.hlc,
+                      staged);
     }
     staged.note_stamp(entry.header);
     const bool is_home = (staged.state ? *staged.state : now_.state).is_home();

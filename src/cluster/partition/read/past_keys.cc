@@ -58,7 +58,8 @@ Result<KeyState> PastKeys::core(model::KeyName& name) {
 
 Result<KeyState> PastKeys::changed_core(model::KeyName& name) {
     const std::size_t cells_max = std::min(cells_left_, kWholeCellsMax);
-    KeyState cells = TRY(take(TRY(storage::load_key_as_of(store_.engine(), name, seen_, cells_max))));
+    KeyState cells =
+        TRY(take(TRY(storage::load_key_as_of(store_.engine(), name, seen_, cells_max))));
     cells_left_ -= std::min(cells_left_, cells.all().size());
     if (cells.whole) {
         changed_[name.key] = std::move(cells);

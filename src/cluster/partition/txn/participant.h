@@ -85,7 +85,8 @@ private:
     // fetch.cc
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
                                    TxnReply& reply);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch, TxnReply& reply);
+    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
+                                   TxnReply& reply);
     world::Task<base::Result<void>> close_past(base::GroupId id, time::Hlc as_of);
     std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc

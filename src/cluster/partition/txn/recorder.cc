@@ -84,8 +84,7 @@ Result<void> record_named(const WantedKeys& all, Recorder& recorder) {
 }
 
 // Adds what the driver is likely to need next. Errors do not matter: it would ask again.
-void record_likely(const WantedKeys& all, Recorder& recorder,
-                   Fetched& fetched) {
+void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) {
     for (const auto& [name, wanted] : all) {
         if (recorder.is_full()) {
             return;

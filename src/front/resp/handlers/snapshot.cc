@@ -102,7 +102,8 @@ Task<void> begin(Turn& turn) {
 Task<void> commit(Turn& turn) {
     const std::optional<OpenSnapshot> open = std::exchange(turn.client.open, std::nullopt);
     if (!open || open->failure) {
-        turn.out.error(open ? "ABORTED nothing happened, the transaction has failed. " + *open->failure
+        turn.out.error(open ? "ABORTED nothing happened, the transaction has failed. " +
+                                  *open->failure
                             : "ERR COMMIT without BEGIN");
         co_return;
     }

@@ -26,6 +26,7 @@ ClusterReport transact_while_regions_die(std::uint64_t seed) {
 TEST(TransactionsLong, EveryCheckerHasWork) {
     std::set<std::string> idle{"list commands checked",
                                "list transactions checked",
+                               "COMMITs checked",
                                "transfers",
                                "watched transfers",
                                "sums checked",

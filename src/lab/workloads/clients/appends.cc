@@ -88,12 +88,18 @@ private:
         std::vector<Words> requests;
         std::ranges::transform(steps, std::back_inserter(requests), command_for);
         const bool is_plain = steps.size() == 1;
-        if (!is_plain) {
+        // After BEGIN, one that only reads may miss a write that a fast clock has stamped.
+        const bool begins =
+            !is_plain && world.rng().below(4) == 0 &&
+            std::ranges::any_of(steps, [](const ListStep& step) { return step.appends != 0; });
+        if (!is_plain && !begins) {
             requests = atomically(requests, world.rng());
         }
         const std::size_t place = history_.size();
         history_.push_back({.steps = std::move(steps), .called = bed_.now().count()});
-        const auto reply = co_await ask_last(client, std::move(requests));
+        const auto reply =
+            co_await (begins ? begin_and_commit(client, "SERIALIZABLE", std::move(requests))
+                             : ask_last(client, std::move(requests)));
         history::ListTransaction& txn = history_[place];
         txn.is_refused = outcome_of(reply) == Outcome::kRefused;
         if (!reply) {

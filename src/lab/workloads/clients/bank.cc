@@ -1,7 +1,7 @@
 // Tellers move money between accounts of different partitions. Some accounts are strings, and some
 // are fields of hashes. One is hot, so that convoys form. All begin at 0, and may go below it.
 //
-// - The sum is 0 in every transaction that reads all accounts.
+// - The sum is 0 in every transaction and snapshot that reads all accounts.
 // - In the end every region shows the same balances as the home.
 //
 // Both hold after a failover with loss too, if it has cut the keyspace (decision 27).
@@ -78,7 +78,7 @@ private:
             transfer.to = (transfer.from + 1 + (2 * rng.below(kAccounts))) % kAccounts;
             transfer.amount = rng.between(1, kAmountMax);
             if (const std::uint64_t what = rng.below(3); what == 0) {
-                co_await audit(world, client);
+                co_await audit(world, client, rng.below(2) == 0);
             } else if (what == 1) {
                 co_await add(world, client, transfer);
             } else {
@@ -90,7 +90,9 @@ private:
     Task<void> add(World& world, RespClient& client, Transfer transfer) {
         const std::vector<Words> writes{on_account(transfer.from, "INCRBY", -transfer.amount),
                                         on_account(transfer.to, "INCRBY", transfer.amount)};
-        const auto reply = co_await ask_last(client, atomically(writes, world.rng()));
+        const auto reply = co_await (world.rng().below(4) == 0
+                                         ? begin_and_commit(client, "SNAPSHOT", writes)
+                                         : ask_last(client, atomically(writes, world.rng())));
         count("transfers", reply ? 1 : 0);
     }
 
@@ -121,9 +123,12 @@ private:
         co_return numbers;
     }
 
-    Task<std::optional<Balances>> audit(World& world, RespClient& client) {
+    Task<std::optional<Balances>> audit(World& world, RespClient& client,
+                                        bool on_snapshot = false) {
+        const std::vector<Words> reads = reads_of_all_accounts();
         const auto reply =
-            co_await ask_last(client, atomically(reads_of_all_accounts(), world.rng()));
+            co_await (on_snapshot ? begin_and_commit(client, "READONLY", reads)
+                                  : ask_last(client, atomically(reads, world.rng())));
         if (!reply) {
             co_return std::nullopt;
         }

@@ -33,7 +33,8 @@ Outcome outcome_of(const base::Result<wire::RespValue>& reply) {
         return Outcome::kUnknown;
     }
     const std::string word = split(reply.error().detail).at(0);
-    const bool is_refused = word == "TRYAGAIN" || word == "OOM" || word == "LOST";
+    const bool is_refused = word == "TRYAGAIN" || word == "OOM" || word == "LOST" ||
+                            word == "CONFLICT" || word == "ABORTED";
     return is_refused ? Outcome::kRefused : Outcome::kAnswered;
 }
 

@@ -76,10 +76,38 @@ Task<base::Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
                                                           std::vector<Words> requests) {
     const std::string name = requests.back().front();
     Replies replies = co_await ask(client, std::move(requests));
-    if (!replies.back() && outcome_of(replies.back()) == Outcome::kAnswered) {
-        violate(name + " answered " + replies.back().error().detail);
-    }
+    expect_no_blame(name, replies.back());
     co_return std::move(replies.back());
+}
+
+Task<base::Result<wire::RespValue>> Transacting::begin_and_commit(RespClient& client,
+                                                                  std::string_view options,
+                                                                  std::vector<Words> commands) {
+    std::vector<Words> begin{split(fmt::format("BEGIN {}", options))};
+    static_cast<void>(CO_TRY(co_await ask_last(client, std::move(begin))));
+    commands.push_back({"COMMIT"});
+    const Replies replies = co_await ask(client, commands);
+    wire::RespValue all;
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+        expect_no_blame(commands[i].front(), replies[i]);
+        if (replies.back() && !replies[i]) {
+            violate("a transaction has committed after the error " + replies[i].error().detail);
+        }
+        all.items.push_back(replies[i].value_or(wire::RespValue()));
+    }
+    if (!replies.back()) {
+        co_return replies.back();
+    }
+    all.items.pop_back();
+    count("COMMITs checked");
+    co_return all;
+}
+
+void Transacting::expect_no_blame(const std::string& command,
+                                  const base::Result<wire::RespValue>& reply) {
+    if (!reply && outcome_of(reply) == Outcome::kAnswered) {
+        violate(command + " answered " + reply.error().detail);
+    }
 }
 
 }  // namespace distkv::workloads

@@ -30,6 +30,14 @@ protected:
     // one is a violation.
     world::Task<base::Result<wire::RespValue>> ask_last(RespClient& client,
                                                         std::vector<Words> requests);
+
+    // Runs the commands between BEGIN, with those options, and COMMIT. The reply is as that of EXEC.
+    world::Task<base::Result<wire::RespValue>> begin_and_commit(RespClient& client,
+                                                                std::string_view options,
+                                                                std::vector<Words> commands);
+
+private:
+    void expect_no_blame(const std::string& command, const base::Result<wire::RespValue>& reply);
 };
 
 }  // namespace distkv::workloads
