@@ -289,8 +289,10 @@ TEST(Commands, HelpNamesTheSubcommands) {
     });
 }
 
-TEST(Commands, SortStaysInThePartitionOfItsKey) {
-    expect_dialogue({{"SADD {t}s 1", "1"}, {"SORT {t}s BY {b}*", "[1]"}});
+TEST(Commands, SortReadsKeysOfAnyPartition) {
+    expect_dialogue({{"SADD s 1 2", "2"},
+                     {"MSET w1 9 w2 8", "OK"},
+                     {"SORT s BY w*", R"(["2", "1"])"}});
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // What clients are told when the cluster could not do what they asked. The first word is what
 // programs look at.
 //
-//     kInvalid           its own text ("CROSSSLOT ...", "WRONGTYPE ..."); without a code: "ERR ..."
+//     kInvalid           its own text ("NOPERM ...", "WRONGTYPE ..."); without a code: "ERR ..."
 //     kNotFound          ERR
 //     kRetry             TRYAGAIN: nothing happened. Clients of Redis Cluster repeat by themselves.
 //     kRedirect, a read  LAGGING: nothing happened, and the client wants no other region to answer

@@ -133,8 +133,8 @@ TEST(CommandsRoute, CommandsRunInTheirKeyspaceAndAsOneIfAtomic) {
         co_await stage.expect({{body + "}", R"(200 {"results":[{"result":1)" + error},
                                {body + R"(,"atomic":true})", R"([{"result":2)" + error},
                                {R"({"commands":[["INCR","a"],["INCR","b"]],"atomic":true})",
-                                R"("status":422,"detail":"CROSSSLOT)"},
-                               {R"({"command":["GET","a"]})", R"({"result":"2"})"}});
+                                R"([{"result":3},{"result":1}])"},
+                               {R"({"command":["GET","a"]})", R"({"result":"3"})"}});
         co_await stage.expect({{R"({"command":["GET","a"]})", R"({"result":null})"}}, {}, "db1");
     });
 }

@@ -189,7 +189,7 @@ constexpr Command kKeyCommands[] = {
     {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
      "Estimates the bytes that a key takes in the store.", memory_usage},
     {"msetnx", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
-     "Sets several strings of one partition if none of the keys exists.", msetnx},
+     "Sets several strings if none of the keys exists.", msetnx},
     {"object", -2, 0, kNoKeys, "generic", "2.2.3",
      "A container for commands that inspect a key.", Container{}},
     {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",

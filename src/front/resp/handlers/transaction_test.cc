@@ -58,10 +58,6 @@ TEST(Transaction, Errors) {
         {"APPEND a s", "QUEUED"},
         {"EXEC",
          "[OK, (error) ERR value is not an integer or out of range, (error) ERR syntax error, 5]"},
-        {"MULTI", "OK"},
-        {"SET a 1", "QUEUED"},
-        {"SET b 1", "QUEUED"},
-        {"EXEC", "OK"},
         {"GET a", "\"words\""},
         {"EXEC", "(error) ERR EXEC without MULTI"},
     });
@@ -131,7 +127,6 @@ TEST(Transaction, WatchEndsWithIt) {
              {"WATCH a b c", "OK"},
              {"UNWATCH", "OK"},
              {"SELECT 0", "OK"}});
-        co_await speak(first, {{"WATCH a b c", "OK"}});
     });
 }
 
