@@ -1,5 +1,5 @@
-// MULTI, EXEC, DISCARD, WATCH, UNWATCH. A transaction is one request to one partition: its
-// operations take effect together, or, when a watched key has changed, not at all.
+// MULTI, EXEC, DISCARD, WATCH, UNWATCH. A transaction is one request: its operations take effect
+// together, or, when a watched key has changed, not at all.
 #include "resp/handlers/transaction.h"
 
 #include <algorithm>
@@ -215,20 +215,23 @@ Task<void> watch(Turn& turn) {
     for (const base::ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});
     }
-    const auto reply = co_await turn.service.cluster().run(*context, std::move(looks), {});
-    if (!reply) {
-        say_failure(turn, reply.error(), false);
-        co_return;
+    // A missing key needs the stamp of its own partition. Another's may be ahead of its next write.
+    const auto seen = co_await turn.service.cluster().run_each(*context, looks);
+    CHECK(seen.size() == keys.size());
+    for (const base::Result<model::Done>& each : seen) {
+        if (!each) {
+            say_failure(turn, each.error(), false);
+            co_return;
+        }
     }
-    CHECK(reply->answers.size() == keys.size());
-    // Later reads must not be older than the versions that are watched: else EXEC would overwrite a
-    // change that the client has never seen.
-    turn.client.seen = std::max(turn.client.seen, reply->at);
-    // An empty partition answers as of stamp 0, which would mean "at any time".
-    const time::Hlc as_of = std::max(reply->at, time::Hlc{1});
     turn.client.watched_bytes = bytes;
     for (std::size_t i = 0; i < keys.size(); ++i) {
-        const model::Version& version = reply->answers[i].version;
+        // Later reads must not be older than the versions that are watched: else EXEC would
+        // overwrite a change that the client has never seen.
+        turn.client.seen = std::max(turn.client.seen, seen[i]->at);
+        // An empty partition answers as of stamp 0, which would mean "at any time".
+        const time::Hlc as_of = std::max(seen[i]->at, time::Hlc{1});
+        const model::Version& version = seen[i]->reply.version;
         // A key that is watched already keeps its earlier version.
         turn.client.watched.try_emplace(
             Bytes(keys[i]), version == model::Version() ? model::absent_since(as_of) : version);

@@ -130,6 +130,15 @@ TEST(Transaction, WatchEndsWithIt) {
     });
 }
 
+TEST(Transaction, AWatchThatFailsInOnePartitionWatchesNothing) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        stage.cluster.broken = {
+            model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions).value};
+        EXPECT_TRUE((co_await client.ask("WATCH a b")).contains("TRYAGAIN"));
+        co_await speak(client, {{"SET a 1", "OK"}, {"MULTI", "OK"}, {"EXEC", "[]"}});
+    });
+}
+
 TEST(Transaction, AnUnknownOutcomeIsSaid) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
