@@ -165,11 +165,11 @@ Waiters::Waiter::Waiter(Waiters& all, const Options& options)
     : all_(all),
       client_(options.client),
       keyspace_(options.keyspace),
-      slot_(model::slot_of(options.keys.empty() ? "" : options.keys.front())),
       kind_(options.kind),
       takes_(options.takes),
       woken_(all.world_.scheduler()) {
     for (const ByteView key : options.keys) {
+        slots_.insert(model::slot_of(key));
         const auto lines = all_.lines_[keyspace_].try_emplace(base::Bytes(key)).first;
         Line& line = lines->second[std::to_underlying(kind_)];
         if (line.empty() || line.back() != this) {
@@ -208,14 +208,18 @@ void Waiters::Waiter::begin_attempt(model::Context& context) {
     all_.blocked_.erase(client_);
     has_turn_ = std::exchange(is_woken_, false);
     offers_tried_.merge(offers_next_);
-    all_.feeds_.catch_up(context, slot_);
+    for (const model::SlotId slot : slots_) {
+        all_.feeds_.catch_up(context, slot);
+    }
 }
 
 void Waiters::Waiter::found_nothing() {
     has_turn_ = false;
     all_.give_back(offers_tried_);
     all_.blocked_.emplace(client_, this);
-    all_.feeds_.listen(keyspace_, slot_);
+    for (const model::SlotId slot : slots_) {
+        all_.feeds_.listen(keyspace_, slot);
+    }
 }
 
 // With several keys it keeps its turn: it may have taken from a key that did not wake it.

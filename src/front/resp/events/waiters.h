@@ -76,7 +76,7 @@ public:
     struct Options {
         std::uint64_t client = 0;
         model::KeyspaceId keyspace;
-        std::vector<base::ByteView> keys;  // All in one partition.
+        std::vector<base::ByteView> keys;
         Kind kind = Kind::kList;
         bool takes = true;  // Its attempts write. A mere reader gets no offers.
     };
@@ -107,7 +107,7 @@ private:
     Waiters& all_;
     std::uint64_t client_;
     model::KeyspaceId keyspace_;
-    model::SlotId slot_;
+    std::set<model::SlotId> slots_;
     Kind kind_;
     bool takes_;
     std::vector<std::pair<Lines::iterator, Line::iterator>> places_;

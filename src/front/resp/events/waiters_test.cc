@@ -206,6 +206,15 @@ std::string what_the_next_waiter_gets(const std::string& push) {
 // It names no key that has waiters, so it makes no offer, like a push through another node.
 const std::string kQuietPush = R"lua(EVAL "return redis.call('rpush', '{q}', 'x')" 1 {q}text)lua";
 
+// The keys a and b are in different halves of the slots. The script makes no offer.
+TEST(Waiters, HearThePartitionOfEachKey) {
+    talk([](Stage& stage, Client& writer) -> Task<void> {
+        Client waiter = co_await blocked_in(stage, "BLPOP a b 5");
+        co_await speak(writer, {{R"lua(EVAL "return redis.call('rpush', 'b', 'x')" 0)lua", "1"}});
+        EXPECT_EQ(co_await waiter.reply(), R"(["b", "x"])");
+    });
+}
+
 TEST(Waiters, OneThatFailsPassesItsTurnOn) {
     EXPECT_EQ(what_the_next_waiter_gets("RPUSH {q} x"), R"(["{q}", "x"])");
     EXPECT_EQ(what_the_next_waiter_gets(kQuietPush), R"(["{q}", "x"])");
