@@ -8,6 +8,7 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/losses.h"
+#include "resp/words.h"
 
 namespace distkv::resp {
 
@@ -34,6 +35,11 @@ bool may_answer_a_value(const model::Action& action) {
                                 std::holds_alternative<model::GetAndExpire>(action);
 }
 
+bool publishes(const model::Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    return call != nullptr && (says(call->words[0], "PUBLISH") || says(call->words[0], "SPUBLISH"));
+}
+
 }  // namespace
 
 void Pipeline::add(Plan& plan) {
@@ -53,6 +59,10 @@ bool Pipeline::holds_back(model::SlotId slot) const {
     return has_wide_ || std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
 }
 
+bool Pipeline::would_divert_message(const model::Op& op) const {
+    return has_wide_ ? publishes(op) : model::is_wide(op) && std::ranges::any_of(ops_, publishes);
+}
+
 bool Pipeline::is_full() const {
     return ops_.size() >= kOpsMax || bytes_ >= kBytesMax || values_ >= kValuesMax ||
            answered_.size() >= kAnsweredBytesMax;
@@ -66,7 +76,7 @@ Task<void> Pipeline::run(RespService& service, model::Context context, Connectio
     }
     for (std::size_t i = 0; i < ops_.size(); ++i) {
         if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
-            // One partition's operations were too large together, and none has happened.
+            // The operations of one request were too large together, and none has happened.
             if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
                 context.level = model::Level::kStrong;  // A read must see the writes before it.
             }

@@ -4,7 +4,8 @@
 // written.
 //
 // What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
-// the order in which they were sent; others in any order. Replies come in the order of commands.
+// the order in which they were sent; others in any order. With a script or a command on several
+// keys among them, all are one request, and keep their order. Replies come in the order of commands.
 #pragma once
 
 #include <cstddef>
@@ -28,6 +29,8 @@ public:
     // Whether the pipeline has an operation that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
+    // Whether a message would share a request with a wide operation, if this one were added.
+    [[nodiscard]] bool would_divert_message(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.
     [[nodiscard]] base::Bytes& answered() { return answered_; }
 

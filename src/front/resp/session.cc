@@ -288,7 +288,7 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     Turn turn{service_, client_, command, words, out};
     const bool is_answered = answers_get(turn);
     if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
-                         !Pipeline::takes(plan_) || moved(turn, plan_) ||
+                         !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
                          (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
@@ -304,6 +304,13 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     }
     service_.count_errors(out);
     return true;
+}
+
+// In one request with a script, a message would leave through the script's partition. It could then
+// overtake the client's earlier messages, or be overtaken by later ones.
+bool RespSession::would_reorder_messages() const {
+    return pipeline_.would_divert_message(plan_.ops.front()) &&
+           service_.cluster().partitions(client_.keyspace->id).size() > 1;
 }
 
 // Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.

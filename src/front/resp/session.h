@@ -45,6 +45,7 @@ private:
     bool answers_get(Turn& turn) const;
     [[nodiscard]] bool can_join_pipeline() const;
     bool join_pipeline(const Command& command, wire::RespArguments words);
+    [[nodiscard]] bool would_reorder_messages() const;
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
     void add_to_pipeline();
     world::Task<bool> answer_pipeline();
