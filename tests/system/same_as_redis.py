@@ -3,9 +3,10 @@
 
     ./dev build release distkv resp_test && tests/system/same_as_redis.py [LINES [SEED]]
 
-The grammars of src/front/resp/testdata/redis run against one node, against three, and against three
-as a cluster client. Stories that need several connections are in tests/clients/stories.txt. They
-are played on one node, on the first of three, and spread over three.
+The grammars of src/front/resp/testdata/redis run against one node in database 1, against three in
+database 0 without hash tags, and against three as a cluster client. Stories that need several
+connections are in tests/clients/stories.txt. They are played on one node, on the first of three,
+and spread over three.
 """
 import contextlib
 import difflib
@@ -38,9 +39,9 @@ def notify(ports, classes):
         {Redis(port).ask(["CONFIG", "GET", setting])[2] for port in ports}))
 
 
-def connect(port):
+def connect(port, database="1"):
     client = Redis(port, patience=PATIENCE)
-    client.ask(["SELECT", "1"])
+    client.ask(["SELECT", database])
     return client
 
 
@@ -56,7 +57,7 @@ def catch_up(ports):
             writer.ask(["INCR", mark])
 
 
-def play(ports, lines, is_spread=False):
+def play(ports, lines, database, is_spread=False):
     """Returns all that the connections hear. stories.txt explains the lines."""
     clients, ids, heard = {}, {}, []
     together = "".join(line.split()[1] for line in lines if line.startswith("together "))
@@ -89,7 +90,7 @@ def play(ports, lines, is_spread=False):
             continue
         name, verb, text = re.fullmatch(r"(\w)(| waits| hears): (.*)", line).groups()
         if name not in clients:
-            clients[name] = connect(port_of(name))
+            clients[name] = connect(port_of(name), database)
             ids[name] = clients[name].ask(["CLIENT", "ID"])[1:]
         if verb == " hears":
             hear(name, line, text)
@@ -110,7 +111,7 @@ def play(ports, lines, is_spread=False):
 
 
 def stories_in_redis(stack):
-    """Returns the title and the lines of each story, and what is heard when Redis plays it."""
+    """Returns the title, lines and database of each story, and what is heard when Redis plays it."""
     [reference] = free_ports(1)
     redis = stack.enter_context(subprocess.Popen(
         ["redis-server", "--port", str(reference), "--bind", "127.0.0.1", "--save", ""],
@@ -120,7 +121,9 @@ def stories_in_redis(stack):
     stories = []
     for story in (ROOT / "tests/clients/stories.txt").read_text().split("\n\n")[1:]:
         title, *lines = story.splitlines()
-        stories.append((title.lstrip("# "), lines, play([reference], lines)))
+        databases = lines.pop(0).split()[1:] if lines[0].startswith("databases ") else ["1"]
+        stories += [(title.lstrip("# "), lines, each, play([reference], lines, each))
+                    for each in databases]
     return stories
 
 
@@ -130,13 +133,13 @@ def without_counts(heard):
 
 
 def compare_stories(what, stories, nodes, is_spread=False):
-    for title, lines, expected in stories:
-        heard = play([node.resp for node in nodes], lines, is_spread)
+    for title, lines, database, expected in stories:
+        heard = play([node.resp for node in nodes], lines, database, is_spread)
         if is_spread:
             expected, heard = without_counts(expected), without_counts(heard)
         differences = list(difflib.unified_diff(expected, heard, "Redis", "here", lineterm=""))
         sys.stdout.writelines(f"{line}\n" for line in differences)
-        expect(f"{title}, {what}", not differences)
+        expect(f"{title}, database {database}, {what}", not differences)
 
 
 if __name__ == "__main__":
@@ -144,7 +147,7 @@ if __name__ == "__main__":
         told = stories_in_redis(running)
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 1)
-        compare_grammars("one node", nodes[0].resp)
+        compare_grammars("one node", nodes[0].resp, DISTKV_COMPARE_DATABASE="1")
         compare_stories("one node", told, nodes)
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 3)

@@ -35,7 +35,7 @@ struct Line {
 
 class Grammar {
 public:
-    // Returns the names of all files but common.txt, without the extension.
+    // Returns the names of all files but common.txt and large.txt, without the extension.
     static std::vector<std::string> families();
 
     void add(const std::string& family);

@@ -2,7 +2,8 @@
 // differences are in docs/reference/commands.md, and are not tested here.
 //
 // DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
-// DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster, in database 0.
+// DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster. Only that one keeps the hash tags.
+// DISTKV_COMPARE_DATABASE=1 uses that database instead of 0.
 // DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
 #include <cstdlib>
 #include <deque>
@@ -85,10 +86,23 @@ bool is_cluster_client() {
     return number_from("DISTKV_COMPARE_CLUSTER", 0) != 0;
 }
 
+std::uint64_t compared_database() {
+    return number_from("DISTKV_COMPARE_DATABASE", 0);
+}
+
+// The names keep their length, because patterns count on it.
+Line without_tags(Line line) {
+    for (std::size_t at = 0; (at = line.text.find("{t}", at)) != std::string::npos;) {
+        line.text.replace(at, 3, "(t)");
+    }
+    return line;
+}
+
 // Sends the first half in RESP2 and the second in RESP3. Stops at the first difference.
-Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& grammar) {
+Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& grammar,
+                   std::uint64_t lines) {
     constexpr std::size_t kShownBytes = 600;
-    const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000);
+    const bool scans_alike = std::getenv("DISTKV_COMPARE") == nullptr || compared_database() != 0;
     Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
     std::deque<std::string> last;
     std::vector<Line> queued;
@@ -96,9 +110,9 @@ Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& gra
     bool speaks_resp3 = false;
     std::uint64_t refused = 0;
     for (std::uint64_t n = 0; n < lines || in_transaction; ++n) {
-        Line line = grammar.any_line(rng);
+        Line line = is_cluster_client() ? grammar.any_line(rng) : without_tags(grammar.any_line(rng));
         if (line.marks.contains(in_transaction ? "alone" : "queued") ||
-            (is_cluster_client() && line.text.starts_with("SCAN"))) {  // Its pages differ.
+            (!scans_alike && line.text.starts_with("SCAN"))) {  // Partitions cut its pages.
             continue;
         }
         if (n >= lines / 2 && !in_transaction && !std::exchange(speaks_resp3, true)) {
@@ -112,7 +126,7 @@ Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& gra
         if (is_cluster_client() && !in_transaction) {
             answer = co_await follow(world, std::move(answer), line, speaks_resp3);
         }
-        if (is_cluster_client() && (moved_to(answer) || answer.text.starts_with("CROSSSLOT"))) {
+        if (is_cluster_client() && moved_to(answer)) {
             // Nothing has happened here, so nothing must happen in Redis.
             ++refused;
             co_await tell_both(ours, redis, "DISCARD");
@@ -150,8 +164,9 @@ Task<void> prepare(World& world, Client& client) {
     while (const auto endpoint = moved_to(co_await ask(client, "TYPE {t}"))) {
         client = co_await connect(world, *endpoint);
     }
+    EXPECT_EQ(co_await client.ask("SELECT " + std::to_string(compared_database())), "OK");
     for (const char* const line :
-         {is_cluster_client() ? "SELECT 0" : "SELECT 1", "FLUSHALL", "SCRIPT FLUSH",
+         {"FLUSHALL", "SCRIPT FLUSH",
           "FUNCTION FLUSH", "CONFIG SET maxmemory 0 maxmemory-policy noeviction",
           "CONFIG SET notify-keyspace-events '' slowlog-max-len 128",
           "CONFIG SET slowlog-log-slower-than 10000"}) {
@@ -193,13 +208,14 @@ void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& r
     (*node)->join();
 }
 
-void compare_families(const std::vector<std::string>& families) {
+void compare_families(const std::vector<std::string>& families, std::uint64_t fewer_by = 1) {
+    const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000) / fewer_by;
     Grammar grammar;
     for (const std::string& family : families) {
         grammar.add(family);
     }
     beside_redis([&](World& world, Client& ours, Client& redis) {
-        return compare(world, ours, redis, grammar);
+        return compare(world, ours, redis, grammar, lines);
     });
 }
 
@@ -213,6 +229,10 @@ INSTANTIATE_TEST_SUITE_P(Redis, RedisFamily, testing::ValuesIn(Grammar::families
 
 TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
     compare_families(Grammar::families());
+}
+
+TEST(Redis, AnswersTheSameOnLargeCollections) {
+    compare_families({"large"}, 4);
 }
 
 TEST(Redis, PutsEachCommandInTheSameCategories) {
