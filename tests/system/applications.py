@@ -4,20 +4,18 @@
     npm ci --prefix tests/clients && tests/system/applications.py
 """
 import contextlib
-import itertools
 import subprocess
 
 from real_nodes import ROOT, expect, leader_of, settle, start_nodes
 
 
 def kill_one(nodes, victim_leads, victim_is_asked):
-    """The applications use database 1, and a hash tag of database 0 with the same leader."""
+    """The victim may lead database 1. It always leads some partitions of database 0."""
     settle(nodes)
     leader = leader_of(nodes, 1, "")
-    tag = next(tag for tag in map(str, itertools.count()) if leader_of(nodes, 0, tag) is leader)
     victim = leader if victim_leads else next(node for node in nodes if node is not leader)
     in_order = sorted(nodes, key=lambda node: (node is victim) != victim_is_asked)
-    with subprocess.Popen(["node", ROOT / "tests/clients/applications/main.js", tag,
+    with subprocess.Popen(["node", ROOT / "tests/clients/applications/main.js",
                            *(str(node.resp) for node in in_order)],
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         expect("the applications are at work", process.stdout.readline() == "at work\n")

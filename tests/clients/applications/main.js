@@ -1,6 +1,6 @@
 // Applications that work while tests/system/applications.py kills a node.
 //
-//     node main.js TAG PORT...
+//     node main.js PORT...
 //
 // They use the first port that answers. When all are at work, this prints "at work". A line of
 // input then says that a node is dead. The exit code is 0 if every promise was kept.
@@ -8,9 +8,9 @@ const {once} = require('node:events');
 const net = require('node:net');
 const {setTimeout: sleep} = require('node:timers/promises');
 
-const [tag, ...ports] = process.argv.slice(2);
+const ports = process.argv.slice(2);
 const applications = ['bullmq', 'redlock', 'rate_limit', 'sessions'];
-const places = [{db: 1, prefix: `plain${process.pid}`}, {db: 0, prefix: `{${tag}}${process.pid}`}];
+const places = [0, 1].map((db) => ({db, prefix: `run${process.pid}`}));
 const patienceMs = 120_000;
 
 // What a load balancer in front of the nodes does.
