@@ -28,6 +28,7 @@ STEPS=(
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
     "applications  | waits | BullMQ and others work, a node is killed          | release npm"
+    "queues        | waits | RQ, Celery and Sidekiq work in database 0         | release"
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
     "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
     "torture       | waits | real nodes are killed, clients are judged         | release"
@@ -301,6 +302,7 @@ step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
+step_queues() { timeout 300 tests/system/queues.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
 step_redis() {
