@@ -45,6 +45,7 @@ STEPS=(
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
+    "buyers        | waits | a thousand buyers for one item have one winner    | release"
     "openapi       | waits | answers fit OpenAPI; a generated client works     | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
     "upgrade       | waits | real nodes are upgraded one by one                | release"
@@ -303,6 +304,7 @@ step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
 step_queues() { timeout 300 tests/system/queues.py; }
+step_buyers() { timeout 180 tests/system/buyers.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
 step_redis() {

@@ -3,6 +3,7 @@ import ctypes
 import json
 import os
 import pathlib
+import resource
 import socket
 import subprocess
 import sys
@@ -98,6 +99,12 @@ def free_ports(count):
         if len(ports) == count:
             return ports
     raise OSError(f"fewer than {count} of the ports 29000 to 31999 are free")
+
+
+def allow_many_connections():
+    """The usual limit of 1,024 open files is too low for a thousand clients."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 def enter_network(name):
