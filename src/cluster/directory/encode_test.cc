@@ -89,8 +89,9 @@ TEST(DirectoryBytes, OfEachCommand) {
               model::Level::kSession,
               true,
               {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum},
-              {300, model::Eviction::kAllkeysLru}}},
-         "010c02041f0603020401010300ac020405"},
+              {300, model::Eviction::kAllkeysLru},
+              true}},
+         "010c02043f0603020401010300ac020405"},
         {Place{GroupId{2}, 3, NodeId{4}, ReplicaId{5}}, "010d02030405"},
         {PreferLeader{GroupId{2}, ReplicaId{5}}, "010e0205"},
         {ReportMembers{

@@ -22,6 +22,7 @@ struct Policy {
     bool level_is_named = false;  // By a user, so the level stays when the keyspace spreads.
     Protection protection = {};
     model::MemoryLimit limit = {};  // Each partition has an equal share.
+    bool is_atomic = false;  // MSET, MGET, DEL and their kin are not split by partition.
 
     bool operator==(const Policy&) const = default;
 };
@@ -48,6 +49,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
             io(limit.bytes);
             io.choice(limit.eviction, model::Eviction::kVolatileLru, model::Eviction::kNone);
         });
+        part(policy.is_atomic);
     });
     f(policy.replication_factor);
 }

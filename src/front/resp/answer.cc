@@ -251,7 +251,10 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
     if (writes) {
         context.level = model::Level::kStrong;
     }
-    if ((plan.is_split && ops > 1) || context.level != model::Level::kStrong) {
+    // The keys of the past are as of one moment, even if they are read one by one.
+    const bool is_split = plan.is_split && ops > 1;
+    const bool stays_whole = is_split && !context.as_of && cluster.is_atomic(context.keyspace);
+    if (!stays_whole && (is_split || context.level != model::Level::kStrong)) {
         auto results = co_await cluster.run_each(std::move(context), plan.ops);
         CHECK(results.size() == ops);
         say_results(turn, plan, std::move(results), writes);

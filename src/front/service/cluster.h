@@ -165,6 +165,9 @@ public:
     // always found: the id stands for its keyspace even if there is none yet.
     virtual base::Result<Keyspace> find_keyspace(base::ByteView name) = 0;
 
+    // Whether the keyspace has the setting atomic=keyspace, as this node knows it.
+    virtual bool is_atomic(model::KeyspaceId /*keyspace*/) { return false; }
+
     // Returns the limit as this node knows it.
     virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.

@@ -22,6 +22,7 @@ public:
     explicit MemoryCluster(world::World& world);
 
     bool answers_at_once = true;
+    bool keyspaces_are_atomic = false;
     time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
     std::optional<base::Error> fails;                    // The error of each request that waits.
     std::optional<std::uint64_t> age_us;                 // The age of the replicas' data.
@@ -56,6 +57,7 @@ public:
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
     base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
+    bool is_atomic(model::KeyspaceId /*keyspace*/) override { return keyspaces_are_atomic; }
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
     world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
                                               service::LimitChange change,

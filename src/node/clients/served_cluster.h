@@ -49,6 +49,7 @@ public:
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
 
     base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
+    bool is_atomic(model::KeyspaceId keyspace) override;
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
     world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
                                               service::LimitChange change,

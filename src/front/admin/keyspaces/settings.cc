@@ -26,6 +26,7 @@ constexpr std::string_view kAcknowledge[] = {"async", "semi-sync", "sync"};
 constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
 constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
                                              "sum",    "minimum", "union"};
+constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
 // Not `bounded`: it needs a staleness limit, which only a request can give.
 constexpr std::string_view kKeyspaceLevels[] = {"strong", "session", "eventual"};
@@ -171,6 +172,14 @@ constexpr Setting kKeyspaceSettings[] = {
      },
      .show = [](const Policy& policy, const State&) {
          return Json(kOrphanRules[std::to_underlying(policy.protection.orphans)]);
+     }},
+    {.name = "atomic", .example = "keyspace", .by_default = "`partition`",
+     .help = "Where MSET, MGET, DEL and their kin are atomic: in each partition, or the keyspace.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kAtomicIn, draft.policy.is_atomic);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kAtomicIn[policy.is_atomic ? 1 : 0]);
      }},
 };
 // clang-format on

@@ -139,6 +139,17 @@ TEST(Transaction, AWatchThatFailsInOnePartitionWatchesNothing) {
     });
 }
 
+TEST(Transaction, MsetIsOneInAnAtomicKeyspace) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        stage.cluster.broken = {
+            model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions).value};
+        EXPECT_TRUE((co_await client.ask("MSET a 1 b 1")).contains("1 of 2 keys were written"));
+        stage.cluster.keyspaces_are_atomic = true;
+        EXPECT_TRUE((co_await client.ask("MSET a 2 b 2")).contains("nothing happened"));
+        co_await speak(client, {{"GET a", "\"1\""}});
+    });
+}
+
 TEST(Transaction, AnUnknownOutcomeIsSaid) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
