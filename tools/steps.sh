@@ -29,6 +29,7 @@ STEPS=(
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
     "applications  | waits | BullMQ and others work, a node is killed          | release npm"
+    "queues        | waits | RQ, Celery and Sidekiq work in database 0         | release"
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
     "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
     "torture       | waits | real nodes are killed, clients are judged         | release"
@@ -46,6 +47,7 @@ STEPS=(
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
+    "buyers        | waits | a thousand buyers for one item have one winner    | release"
     "openapi       | waits | answers fit OpenAPI; a generated client works     | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
     "upgrade       | waits | real nodes are upgraded one by one                | release"
@@ -312,6 +314,8 @@ step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
+step_queues() { timeout 300 tests/system/queues.py; }
+step_buyers() { timeout 180 tests/system/buyers.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
 step_redis() {

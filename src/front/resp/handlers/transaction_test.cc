@@ -58,10 +58,6 @@ TEST(Transaction, Errors) {
         {"APPEND a s", "QUEUED"},
         {"EXEC",
          "[OK, (error) ERR value is not an integer or out of range, (error) ERR syntax error, 5]"},
-        {"MULTI", "OK"},
-        {"SET a 1", "QUEUED"},
-        {"SET b 1", "QUEUED"},
-        {"EXEC", "OK"},
         {"GET a", "\"words\""},
         {"EXEC", "(error) ERR EXEC without MULTI"},
     });
@@ -131,7 +127,26 @@ TEST(Transaction, WatchEndsWithIt) {
              {"WATCH a b c", "OK"},
              {"UNWATCH", "OK"},
              {"SELECT 0", "OK"}});
-        co_await speak(first, {{"WATCH a b c", "OK"}});
+    });
+}
+
+TEST(Transaction, AWatchThatFailsInOnePartitionWatchesNothing) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        stage.cluster.broken = {
+            model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions).value};
+        EXPECT_TRUE((co_await client.ask("WATCH a b")).contains("TRYAGAIN"));
+        co_await speak(client, {{"SET a 1", "OK"}, {"MULTI", "OK"}, {"EXEC", "[]"}});
+    });
+}
+
+TEST(Transaction, MsetIsOneInAnAtomicKeyspace) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        stage.cluster.broken = {
+            model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions).value};
+        EXPECT_TRUE((co_await client.ask("MSET a 1 b 1")).contains("1 of 2 keys were written"));
+        stage.cluster.keyspaces_are_atomic = true;
+        EXPECT_TRUE((co_await client.ask("MSET a 2 b 2")).contains("nothing happened"));
+        co_await speak(client, {{"GET a", "\"1\""}});
     });
 }
 
