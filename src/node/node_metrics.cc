@@ -3,6 +3,7 @@
 #include <limits>
 #include <map>
 
+#include "admin/status/held_keys.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {
@@ -103,6 +104,56 @@ void write_keyspaces(const Running& node, MetricsText& text) {
             text.sample({{"keyspace", keyspace->name}}, count);
         }
     }
+}
+
+void write_transactions(const Running& node, MetricsText& text) {
+    const txn::Counts& driven = node.driver.counts();
+    one(text, "distkv_txn_requests_total", Kind::kCounter,
+        "Requests that this node has run as transactions.", driven.requests);
+    one(text, "distkv_txn_attempts_total", Kind::kCounter,
+        "Attempts at them. Requests with the same first key may share one.", driven.attempts);
+    one(text, "distkv_txn_commits_total", Kind::kCounter,
+        "Attempts that have succeeded, with or without changes.", driven.commits);
+    one(text, "distkv_txn_conflicts_total", Kind::kCounter,
+        "Attempts that have lost their locks, and began again.", driven.conflicts);
+    one(text, "distkv_txn_fetches_total", Kind::kCounter,
+        "Rounds in which attempts have locked and read keys.", driven.fetches);
+    one(text, "distkv_txn_resumed_total", Kind::kCounter,
+        "Decisions whose finish had to be taken up again.", driven.resumed);
+    one(text, "distkv_txn_abandoned_total", Kind::kCounter,
+        "Intents that were aborted because their driver was gone.", driven.abandoned);
+}
+
+void write_locks(const Running& node, MetricsText& text) {
+    partition::LocalReplicas& replicas = node.partitions.replicas;
+    std::uint64_t locks = 0;
+    std::uint64_t intents = 0;
+    std::uint64_t decisions = 0;
+    for (const auto& [group, machine] : node.store.machines()) {
+        if (const partition::Locks* const held = admin::locks_of_home(replicas, group)) {
+            for (const auto& [attempt, holder] : held->holders()) {
+                locks += holder.keys.size();
+            }
+            intents += machine->now().transactions.intents().size();
+            decisions += machine->now().transactions.decisions().size();
+        }
+    }
+    one(text, "distkv_txn_locks", Kind::kGauge,
+        "Keys that are locked in the homes led here, without those of intents.", locks);
+    one(text, "distkv_txn_intents", Kind::kGauge,
+        "Prepared parts of transactions in these homes. Each keeps its keys locked.", intents);
+    one(text, "distkv_txn_decisions", Kind::kGauge,
+        "Committed transactions that these homes remember until all parts are finished.",
+        decisions);
+    one(text, "distkv_txn_waiters", Kind::kGauge,
+        "Requests and attempts that wait here for a locked key.",
+        node.store.key_waits().all().size());
+    one(text, "distkv_txn_lock_waits_total", Kind::kCounter,
+        "Waits for a locked key. A long one counts again every 100 ms.",
+        replicas.lock_counts().waits);
+    text.family("distkv_txn_lock_wait_seconds_total", Kind::kCounter,
+                "How long these waits took, together.");
+    text.sample({}, time::to_seconds(replicas.lock_counts().waited));
 }
 
 // Writes the disk use of every keyspace that has partitions here.
@@ -218,6 +269,8 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_log(node, text);
     write_store(node, text);
     write_keyspaces(node, text);
+    write_transactions(node, text);
+    write_locks(node, text);
     co_await write_disk_use(node, text);
     write_clocks(node, text);
     write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);

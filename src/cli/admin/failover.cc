@@ -154,6 +154,14 @@ void print_failovers(const FailoverReport& all, const Output& output) {
         if (each.obstacle) {
             output.out << "Keyspace " << what_stops(each) << ".\n";
         }
+        if (each.may_be_torn) {
+            output.out << fmt::format(
+                "The failover of {} from {} may have torn transactions: its partitions were not "
+                "cut at\none moment, so some keys may have a transaction's writes while others "
+                "lack them. Check your\ndata. `distkv orphans list` shows lost parts if {} "
+                "returns.\n",
+                shown(each.keyspace), shown(each.from), shown(each.from));
+        }
     }
 }
 

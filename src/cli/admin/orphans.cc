@@ -42,14 +42,16 @@ void print_orphans(const admin::OrphanList& list, const Output& output) {
                  {"time"},
                  {"client"},
                  {"acknowledged"},
-                 {"state"}});
+                 {"state"},
+                 {"transaction"}});
     for (const admin::OrphanInfo& one : list.orphans) {
         const std::string what =
             one.by ? shown(one.by) : beginning_of(one.value, one.value_base64.has_value());
         table.row({shown(one.id), shown(one.keyspace),
                    beginning_of(one.key, one.key_base64.has_value()), shown(one.write) + " " + what,
                    shown(one.time), beginning_of(one.client), shown(one.acknowledged),
-                   Cell(shown(one.state), one.state == "open" ? Tone::kWarn : Tone::kPlain)});
+                   Cell(shown(one.state), one.state == "open" ? Tone::kWarn : Tone::kPlain),
+                   one.part ? shown(one.transaction) + " " + shown(one.part) : "-"});
     }
     if (!table.empty()) {
         table.print(output.out, output.out_colours);
@@ -123,6 +125,7 @@ void add_orphans_verbs(AdminVerbs& verbs) {
     admin::ResolveOrphans& resolve = options.resolve;
     verbs.add("list", "List orphans, with key, value, time and client", options, orphans_list)
         .option({"--keyspace", "NAME"}, options.list.keyspace, "Only those of this keyspace")
+        .option({"--transaction", "ATTEMPT"}, options.list.transaction, "Only its parts")
         .option({"--limit", "N"}, options.list.limit, "At most this many (default 1000)")
         .flag("--open", options.only_open, "Only those that are not resolved")
         .help(

@@ -98,6 +98,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("orphans show 12", "no orphan has that id");
     planet.says("orphans resolve --keyspace shop --rule most", "must be discard, newest");
     planet.says("orphans resolve --keyspace shop --json", R"({"applied":0,"discarded":0,)");
+    planet.says("txn list --keyspace shop", "No transaction is under way");
+    planet.says("txn show 1-1-1", "no transaction under way has that attempt");
     planet.says("keyspace list", "shop");
     planet.says("keyspace set shop history=24h", "has history 24h now");
     planet.says("keyspace set shop orphans=oldest", "must be review, newest, first-write, sum,");
@@ -120,6 +122,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     // Only branches lose their leader, so every key can still be written.
     planet.says("planet kill asia-pac", "is dead");
     planet.says("cluster status", "Node 3 is silent. Start it again");
+    planet.says("txn list", "No answer from node 3");
 }
 
 }  // namespace

@@ -85,6 +85,7 @@ void add_keyspace_verbs(AdminVerbs& verbs);
 void add_region_verbs(AdminVerbs& verbs);
 void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
+void add_txn_verbs(AdminVerbs& verbs);
 
 // ---- Printing
 

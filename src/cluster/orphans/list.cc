@@ -175,7 +175,7 @@ Task<Result<std::vector<Listed>>> List::read() const {
     }
     drop_twins(all);
     std::ranges::sort(all, {}, [](const Listed& one) {
-        return std::tie(one.write.at, one.slot, one.kind, one.key);
+        return std::tie(one.write.at, one.slot, one.key, one.number, one.kind);
     });
     co_return all;
 }

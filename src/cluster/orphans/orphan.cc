@@ -19,10 +19,10 @@ void lifetime_fields(auto& f, auto& lifetime) {
 
 std::string Orphan::id() const {
     base::Encoder out;
-    for (const std::uint64_t part :
-         {slot.value, write.request.coordinator, write.request.incarnation, write.request.sequence,
-          has_request() ? number : write.at.word}) {
-        out.varint(part);
+    const model::ProposalId& by = part == Part::kNone ? write.request : transaction;
+    for (const std::uint64_t word : {slot.value, by.coordinator, by.incarnation, by.sequence,
+                                     has_request() ? number : write.at.word}) {
+        out.varint(word);
     }
     out.raw(key);
     const wire::Digest digest = wire::digest_of(out.view());
@@ -59,6 +59,10 @@ void fields(auto& f, base::Like<Orphan> auto& orphan) {
     f(orphan.repair, orphan.repaired_at.word);
     for (auto* text : {&orphan.key, &orphan.value, &orphan.client.name, &orphan.note}) {
         f.bytes(*text, base::limits::kValueBytesMax);
+    }
+    f.choice(orphan.part, Part::kPrepared, "part");
+    if (auto& id = orphan.transaction; orphan.part != Part::kNone) {
+        f(id.coordinator, id.incarnation, id.sequence);
     }
 }
 

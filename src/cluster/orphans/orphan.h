@@ -3,6 +3,7 @@
 //     byte    version, 1
 //     varint  each number that numbers_of() in orphan.cc names, in that order
 //     bytes   key, value, name of the client, note
+//     byte    part; unless it is 0, the transaction: varint coordinator, incarnation, sequence
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,14 @@ enum class Kind : std::uint8_t {
     kClear = 4,     // Removes all keys of a partition.
     kGap = 5,       // Stands for writes that the log no longer has.
     kElements = 6,  // Changes a collection or a HyperLogLog. The value says how, for people.
+};
+
+// How far a transaction had come in the partition that has lost its write.
+enum class Part : std::uint8_t {
+    kNone = 0,      // The write is no part of a transaction.
+    kDecided = 1,   // The partition is its primary.
+    kFinished = 2,  // An owner had applied it.
+    kPrepared = 3,  // An owner had only the intent. The transaction may not have committed.
 };
 
 enum class State : std::uint8_t {
@@ -57,16 +66,20 @@ struct Orphan {
     model::Client client;
     bool never_acknowledged = false;  // If false, it may have been acknowledged.
     bool unsure = false;              // See partition::Fate.
+    Part part = Part::kNone;
+    partition::AttemptId transaction = {};
 
     State state = State::kOpen;
     std::string note;  // Why it is in that state.
     Repair repair;
     time::Hlc repaired_at;  // The stamp of the repair's write.
 
-    // Equal in all branches that list the write, and for all attempts of its request.
+    // Equal in all branches that list the write. Outside of transactions, it is also equal for all
+    // attempts of its request.
     [[nodiscard]] std::string id() const;
     [[nodiscard]] bool has_key() const { return kind != Kind::kClear && kind != Kind::kGap; }
     [[nodiscard]] bool has_request() const { return write.request.sequence > 0; }
+    [[nodiscard]] bool is_of_an_owner() const { return part >= Part::kFinished; }
     [[nodiscard]] bool is_resolved() const { return state >= State::kApplied; }
 
     bool operator==(const Orphan&) const = default;

@@ -21,7 +21,7 @@ TEST(Orphan, KeepsItsBytesAndItsId) {
                         .repair = {.id = {3, 2, 1}, .kind = Kind::kIncrement, .by = 4},
                         .repaired_at = {7}};
     const base::Bytes bytes =
-        "\1\2\3\1\4\1\0\0\1\2\3\4\6\5\0\7\0\0\2\3\2\1\2\4\0\0\0\0\0\0\7\1k\0019\1c\1n"s;
+        "\1\2\3\1\4\1\0\0\1\2\3\4\6\5\0\7\0\0\2\3\2\1\2\4\0\0\0\0\0\0\7\1k\0019\1c\1n\0"s;
     EXPECT_EQ(encode(orphan), bytes);
     EXPECT_EQ(decode_orphan(bytes).value(), orphan);
     EXPECT_EQ(orphan.id(), "99470f0294e0f3439b1d");
@@ -44,12 +44,14 @@ TEST(Orphan, GoldenBytesOfEveryField) {
         .number = 12,
         .client = {"", {13}},
         .never_acknowledged = true,
+        .part = Part::kPrepared,
+        .transaction = {24, 25, 26},
         .state = State::kResolving,
         .repair = {{14, 15, 16}, Kind::kExpire, 17, {Life::kUntil, 18}, {{19}, {{20}, 21}}, {22}},
         .repaired_at = {23}};
     const base::Bytes bytes = "\1\1\2\3" + base::Bytes(9, '\xff') +
                               "\1\2\5\1\6\7\x08\x09\x0a\x0b\x0c\x0d\1\0\1"
-                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0"s;
+                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0\3\x18\x19\x1a"s;
     EXPECT_EQ(encode(orphan), bytes);
     EXPECT_EQ(decode_orphan(bytes).value(), orphan);
 }

@@ -155,6 +155,8 @@ private:
         Present present{.value = value != nullptr ? std::move(*value) : std::nullopt,
                         .version = reply.answers.front().version,
                         .has_other_type = value == nullptr};
+        present.has_lost_transaction = std::ranges::any_of(
+            key.open, [](const Orphan& one) { return one.part != Part::kNone; });
         if (const auto known = key.restored.find(present.version.hlc);
             present.value && known != key.restored.end()) {
             present.restored = known->second;

@@ -117,6 +117,11 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
     if (rule == OrphanRule::kReview) {
         return;
     }
+    if (present.has_lost_transaction && !insists) {
+        return leave_open(orphans,
+                          "a lost transaction wrote this key, and a rule could apply half of it; "
+                          "review all its parts, then resolve each by its id");
+    }
     for (Orphan* one : orphans) {
         if (!one->has_key()) {
             leave_open({one}, "rules apply only to single keys; discard this entry after review");

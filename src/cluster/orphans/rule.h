@@ -16,11 +16,14 @@ struct Present {
     // If a repair has written this version: the stamp of the orphan that it restored.
     std::optional<time::Hlc> restored = {};
     bool has_other_type = false;  // It exists, and is neither a string nor a counter.
+    // An open orphan of the key is part of a transaction. The later ones may rest on it.
+    bool has_lost_transaction = false;
 };
 
 // Sets state, note and repair (without its id) of open orphans, which come oldest first. All that
 // become kResolving share one repair. `insists`: an operator has chosen the rule for this very
-// orphan, so it is applied even if the write was not acknowledged or may have been retried.
+// orphan, so it is applied even if the write was not acknowledged or may have been retried,
+// or is part of a transaction.
 void decide(directory::OrphanRule rule, bool insists, const Present& present,
             std::vector<Orphan*> orphans);
 

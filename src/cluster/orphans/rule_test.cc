@@ -81,6 +81,14 @@ TEST(Rule, ARepairCountsAsTheWriteThatItRestored) {
     EXPECT_EQ(decided(kFirstWrite, now, {lost(Kind::kSet, "b")}), "discard");
 }
 
+TEST(Rule, NoneTouchesAKeyOfALostTransaction) {
+    const Present now{.has_lost_transaction = true};
+    for (const auto rule : {kNewest, kFirstWrite, kSum, kMinimum, kUnion}) {
+        EXPECT_EQ(decided(rule, now, {lost(Kind::kSet, "2")}), "review");
+        EXPECT_EQ(decided(rule, now, {lost(Kind::kSet, "2")}, true), "set 2");
+    }
+}
+
 TEST(Rule, OnlyAnOperatorOverridesDoubts) {
     for (const auto doubt : {&Orphan::unsure, &Orphan::never_acknowledged, &Orphan::key_existed}) {
         Orphan add = lost(Kind::kIncrement, "4", 3);

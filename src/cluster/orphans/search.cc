@@ -111,6 +111,16 @@ std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& 
     return orphan;
 }
 
+std::pair<Part, partition::AttemptId> part_of(const partition::Outcome& outcome) {
+    if (!outcome.commits()) {
+        return {};
+    }
+    const base::Overloaded by_step{
+        [](const partition::Decision& one) { return std::pair(Part::kDecided, one.attempt); },
+        [](const partition::Intent& one) { return std::pair(Part::kFinished, one.attempt); }};
+    return std::visit(by_step, outcome.steps.front().what);
+}
+
 }  // namespace
 
 bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc at) {
@@ -147,6 +157,16 @@ std::vector<Orphan> Search::take() {
     return std::exchange(found_, {});
 }
 
+// An intent that the new home has inherited is lost too, unless its decision has survived. The
+// stamp above the cutoff makes the home look for its finish.
+Result<void> Search::add_intents(const partition::Transactions& transactions) {
+    for (const auto& [attempt, intent] : transactions.intents()) {
+        add_outcome(TRY(partition::decode_outcome(intent.changes, state_.space())),
+                    std::max(intent.at, time::Hlc{cutoff_.word + 1}), Part::kPrepared, attempt);
+    }
+    return {};
+}
+
 // ---- The log
 
 Result<void> Search::add_entry(base::ByteView bytes) {
@@ -169,7 +189,8 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
         [&](const Changes& changes) -> Result<void> {
             if (reach(header)) {
                 for (const Outcome& outcome : changes.outcomes) {
-                    add_outcome(outcome);
+                    const auto [part, transaction] = part_of(outcome);
+                    add_outcome(outcome, header.hlc, part, transaction);
                 }
             }
             return {};
@@ -201,9 +222,13 @@ bool Search::reach(const model::EntryHeader& header) {
     return true;
 }
 
-void Search::add_outcome(const partition::Outcome& outcome) {
+void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part part,
+                         const partition::AttemptId& transaction) {
     if (outcome.request.sequence == 0) {
         return;  // The home has removed expired keys.
+    }
+    if (part >= Part::kFinished && !may_have_lost(failovers_, at)) {
+        return;  // The new home has every intent of an acknowledged transaction, and finishes it.
     }
     std::map<base::ByteView, std::uint64_t> numbers;
     std::set<base::ByteView> replaced;
@@ -228,6 +253,17 @@ void Search::add_outcome(const partition::Outcome& outcome) {
             orphan.unsure = orphan.kind == Kind::kIncrement;
             orphan.key_existed = orphan.key_existed || !change.superseded.empty();
         }
+        if (part != Part::kNone) {
+            if (is_in_gap(orphan.write.at)) {
+                logged_.emplace(orphan.write.at, orphan.key);
+            }
+            orphan.write.at = at;
+            orphan.part = part;
+            orphan.transaction = transaction;
+            // Only the primary knows of a retry, and only if the changes name their request.
+            orphan.unsure =
+                orphan.unsure || orphan.is_of_an_owner() || outcome.request == transaction;
+        }
         orphan.write.request = outcome.request;
         orphan.number = numbers[change.name.key]++;
         orphan.client = outcome.client;
@@ -245,6 +281,11 @@ void Search::add_gap(time::Hlc until) {
         gaps_[until] = reached_;
         add({.kind = Kind::kGap, .slot = state_.slots.from, .write = {.at = until}});
     }
+}
+
+bool Search::is_in_gap(time::Hlc at) const {
+    const auto gap = gaps_.lower_bound(at);
+    return gap != gaps_.end() && at > gap->second;
 }
 
 bool Search::end_log() {
@@ -280,8 +321,7 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
 void Search::end_key() {
     for (const auto& [at, effects] : cells_) {
         CHECK(at > cutoff_);
-        const auto gap = gaps_.lower_bound(at);
-        if (gap == gaps_.end() || at <= gap->second) {
+        if (!is_in_gap(at) || logged_.contains({at, key_.key})) {
             continue;
         }
         auto orphan = describe(key_, effects);

@@ -3,9 +3,13 @@
 // It reads the branch's log first. Each write there names the stamp of the one before it, so gaps
 // are known exactly. For those it reads the store, which knows neither requests nor clients, and
 // may have dropped overwritten values and deleted keys.
+//
+// The rows of a transaction are stamped below their entry, perhaps below the cutoff. So its orphans
+// get the stamp of the entry. The store lacks that stamp, and shows only rows stamped within a gap.
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "crdt/key_state.h"
@@ -23,6 +27,9 @@ public:
     Search(const partition::Record& branch, time::Hlc cutoff,
            std::vector<directory::Failover> failovers);
 
+    // Takes the intents that the branch has neither finished nor aborted, however old they are.
+    base::Result<void> add_intents(const partition::Transactions& transactions);
+
     // Takes the entries of the log in their order.
     base::Result<void> add_entry(base::ByteView bytes);
     // Returns whether the log has gaps.
@@ -39,7 +46,9 @@ public:
 private:
     base::Result<void> add_decoded(const partition::Entry& entry);
     bool reach(const model::EntryHeader& header);
-    void add_outcome(const partition::Outcome& outcome);
+    void add_outcome(const partition::Outcome& outcome, time::Hlc at, Part part,
+                     const partition::AttemptId& transaction);
+    [[nodiscard]] bool is_in_gap(time::Hlc at) const;
     void add_gap(time::Hlc until);
     void add(Orphan orphan);
 
@@ -51,6 +60,8 @@ private:
 
     time::Hlc reached_;
     std::map<time::Hlc, time::Hlc> gaps_;  // Each gap's last stamp, to the stamp before the gap.
+    // Rows that are stamped within a gap, although the log has their entry.
+    std::set<std::pair<time::Hlc, base::Bytes>> logged_;
 
     model::KeyName key_;                        // The key whose rows are being read.
     crdt::KeyState present_;                    // Its newest cells.

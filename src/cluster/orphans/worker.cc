@@ -48,6 +48,7 @@ public:
                   parts.directory.state().find(keyspace)->failovers) {}
 
     Task<Result<std::uint64_t>> run() {
+        CO_TRY(search_.add_intents(parts_.store.find(branch_)->now().transactions));
         CO_TRY(co_await read_log());
         if (parts_.partitions.follower.unlisted(branch_) != loss_) {
             co_return base::fail(Errc::kRetry, "the branch has another leader or home");
@@ -95,11 +96,17 @@ private:
         // Unacknowledged writes to a list are repeated by their writers.
         std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
         // A successor has no home to ask. resolve_list() later removes writes that clients retry.
-        std::vector fates(found.size(), partition::Fate::kLost);
+        // It also removes what owners finish again. A home judges that only after the finish, for
+        // which it may need this branch as its standby.
+        std::vector<partition::Fate> fates;
         if (!makes_cut(parts_, branch_, loss_)) {
-            fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+            const auto asked_end =
+                std::stable_partition(found.begin(), found.end(),
+                                      [](const Orphan& one) { return !one.is_of_an_owner(); });
+            fates =
+                CO_TRY(co_await ask_fates(parts_, keyspace_, std::span(found.begin(), asked_end)));
         }
-        CHECK(fates.size() == found.size());
+        fates.resize(found.size(), partition::Fate::kLost);
         std::vector<Orphan> lost;
         for (std::size_t i = 0; i < found.size(); ++i) {
             found[i].unsure = found[i].unsure || fates[i] == partition::Fate::kUnsure;
@@ -209,6 +216,9 @@ private:
         Listing listing(parts_, branch, loss, found->keyspace);
         const std::uint64_t count = CO_TRY(co_await listing.run());
         parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
+        if (loss.tip.newest <= loss.cutoff) {
+            co_return Result<void>();  // The successor had only intents to list.
+        }
         const Result<void> undone = co_await parts_.partitions.follower.take_back(branch, loss);
         if (undone) {
             parts_.world.mark(world::Mark::kWritesTakenBack);

@@ -104,8 +104,8 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
 
         co_await set_user(world, "monitor on >pw +admin|monitor keyspaces=other");
         for (const std::string& name : co_await not_refused(world, basic("monitor:pw"), 403)) {
-            const bool shows_keys =
-                name.contains("key}") || name.ends_with("/keys") || name.contains("orphans");
+            const bool shows_keys = name.contains("key}") || name.ends_with("/keys") ||
+                                    name.contains("orphans") || name.contains("transactions");
             EXPECT_TRUE(open_routes_and({"POST /v1/login"}).contains(name) ||
                         (name.starts_with("GET") && !shows_keys))
                 << name;
@@ -150,6 +150,8 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"POST /v1/commands/default", R"({"command":["GET","a"]})", 403},
             {"GET /v1/orphans", "", 403},
             {"GET /v1/orphans?keyspace=shop", "", 200},
+            {"GET /v1/transactions", "", 403},
+            {"GET /v1/transactions?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},
             {"DELETE /v1/keyspaces/default", "", 403}};
         for (const auto& [line, body, status] : cases) {

@@ -133,8 +133,13 @@ Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
     if (leading.proposals.last_index() > record.mark.at.index) {
         return base::fail(Errc::kRetry, "the branch is still applying its log");
     }
-    return MUTANT(partition_skips_the_cut) ? Result<void>()
-                                           : check_listed(leading, {record.tip(), cut});
+    const Loss loss{record.tip(), cut};
+    // The cut may take back their decisions, and the old home may have no loss that names them.
+    if (!record.transactions.intents().empty() && leading.following.listed_ != loss) {
+        leading.following.loss_ = loss;
+        return base::fail(Errc::kRetry, "the branch has not listed its intents yet");
+    }
+    return MUTANT(partition_skips_the_cut) ? Result<void>() : check_listed(leading, loss);
 }
 
 // Reads the log backwards from `index`, and updates `index`. Each write names the one before it.

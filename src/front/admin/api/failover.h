@@ -128,6 +128,7 @@ struct FailoverInfo {
     std::uint64_t lossy = 0;
     bool cut = false;
     bool unverified = false;
+    bool may_be_torn = false;
     std::optional<std::string> kept_until;
     std::optional<std::string> quorum_kept_until;
     std::optional<std::string> obstacle = {};
@@ -148,6 +149,8 @@ struct FailoverInfo {
                 {"unverified", unverified},
                 {"kept_until", kept_until},
                 {"quorum_kept_until", quorum_kept_until},
+                {"may_be_torn", may_be_torn,
+                 "A transaction over several partitions may have survived only in part."},
                 maybe({"obstacle", obstacle})};
     }
 };

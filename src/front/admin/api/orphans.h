@@ -16,11 +16,13 @@ struct ListOrphans {
     OrphanFilter state = {};
     std::uint64_t limit = 1000;
     std::optional<std::string> id = {};
+    std::optional<std::string> transaction = {};
     Fields fields() {
         return {
             in_query({"keyspace", keyspace}, "default"), in_query({"state", state}, "open"),
             in_query({"limit", limit}, "100"),
-            in_query({"id", id, "Only this one, with its whole value."}, "3f9a1c0b7d2e4a65c810")};
+            in_query({"id", id, "Only this one, with its whole value."}, "3f9a1c0b7d2e4a65c810"),
+            in_query({"transaction", transaction, "Only its parts."}, "1-1-7365182054400000000")};
     }
 };
 
@@ -40,6 +42,8 @@ struct OrphanInfo {
     std::string cutoff;
     std::optional<std::string> client;
     std::optional<std::string> request;
+    std::optional<std::string> transaction = {};
+    std::optional<std::string> part = {};
     std::string acknowledged;
     std::string retried;
     std::string state;
@@ -60,6 +64,8 @@ struct OrphanInfo {
                 {"cutoff", cutoff},
                 {"client", client},
                 {"request", request},
+                maybe({"transaction", transaction, "Its parts are listed together."}),
+                maybe({"part", part, "decided, finished or prepared."}),
                 {"acknowledged", acknowledged},
                 {"retried", retried},
                 {"state", state},

@@ -1,14 +1,14 @@
 // Answers the operations of api/orphans.h.
 #include "admin/api/orphans.h"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "admin/routes/handlers.h"
-#include "base/format.h"
+#include "admin/status/held_keys.h"
 #include "http/caller.h"
 #include "orphans/resolve.h"
-#include "wire/base64.h"
-#include "wire/json_string.h"
 
 namespace distkv::admin {
 
@@ -18,15 +18,6 @@ using base::Result;
 using world::Task;
 
 namespace {
-
-void show_bytes(base::ByteView bytes, std::optional<std::string>& text,
-                std::optional<std::string>& base64) {
-    if (wire::is_text(bytes)) {
-        text = bytes;
-    } else {
-        base64 = wire::to_base64(bytes);
-    }
-}
 
 OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one) {
     constexpr const char* kWrites[] = {"set",   "delete", "increment", "expire",
@@ -60,10 +51,27 @@ OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one
     if (one.lifetime.kind == model::Lifetime::Kind::kUntil) {
         info.expires_ms = one.lifetime.ms;
     }
-    if (const model::ProposalId& id = one.write.request; one.has_request()) {
-        info.request = fmt::format("{}-{}-{}", id.coordinator, id.incarnation, id.sequence);
+    if (one.has_request()) {
+        info.request = id_text(one.write.request);
+    }
+    if (one.part != orphans::Part::kNone) {
+        constexpr const char* kParts[] = {"", "decided", "finished", "prepared"};
+        info.transaction = id_text(one.transaction);
+        info.part = kParts[std::to_underlying(one.part)];
     }
     return info;
+}
+
+// Moves the parts of each transaction to its latest one. That is a finish or the decision, if any.
+void join_transactions(std::vector<orphans::Listed>& oldest_first) {
+    std::map<partition::AttemptId, time::Hlc> latest;
+    for (const orphans::Listed& one : oldest_first) {
+        latest[one.transaction] = one.write.at;
+    }
+    std::ranges::stable_sort(oldest_first, {}, [&latest](const orphans::Listed& one) {
+        const bool is_alone = one.part == orphans::Part::kNone;
+        return std::pair(is_alone ? one.write.at : latest.at(one.transaction), one.transaction);
+    });
 }
 
 // Returns the list of the named keyspace, or all lists.
@@ -83,11 +91,13 @@ Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& req
     OrphanList shown;
     for (const orphans::List& list : lists) {
         std::vector<orphans::Listed> all = CO_TRY(co_await list.read());
+        join_transactions(all);
         for (orphans::Listed& one : all) {
             const directory::Keyspace* const its = parts.state().find(one.keyspace);
             const bool is_hidden = one.has_key() && !call.turn.caller->may_see(
                                                         its == nullptr ? "" : its->name, one.key);
-            if (is_hidden || (request.id && *request.id != one.id())) {
+            if (is_hidden || (request.id && *request.id != one.id()) ||
+                (request.transaction && *request.transaction != id_text(one.transaction))) {
                 continue;
             }
             if (request.id) {

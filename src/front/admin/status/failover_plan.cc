@@ -179,14 +179,17 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
     const auto quorum = one.quorum_kept_until.transform(
         [&](time::Hlc kept) { return std::max(kept, state.find(id)->created); });
     const auto text_of = [](time::Hlc stamp) { return time::to_string(stamp.physical()); };
+    const bool is_open = is_under_way(state, id, one);
+    // The partitions that an overtaken failover has left are not cut with the others.
+    const bool is_one_cut = one.is_cut && (is_finished || is_open);
     return {.id = one.id,
             .keyspace = state.find(id)->name,
             .cause = kCauseNames[std::to_underlying(one.cause)],
             .from = region_named(state, one.from).value_or(""),
             .to = one.settled == 0 ? std::nullopt : region_named(state, one.to),
-            .state = is_finished                    ? FailoverState::kFinished
-                     : is_under_way(state, id, one) ? FailoverState::kUnderWay
-                                                    : FailoverState::kOvertaken,
+            .state = is_finished ? FailoverState::kFinished
+                     : is_open   ? FailoverState::kUnderWay
+                                 : FailoverState::kOvertaken,
             .decided = text_of(one.decided),
             .silent_ms = one.silent_ms,
             .took_ms = is_finished ? std::optional(took_us / 1000) : std::nullopt,
@@ -195,6 +198,8 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
             .lossy = one.lossy,
             .cut = one.is_cut,
             .unverified = one.is_unverified,
+            .may_be_torn = state.find(id)->partitions > 1 &&
+                           ((one.lossy > 0 && !is_one_cut) || one.is_unverified),
             .kept_until = has_stamp ? std::optional(text_of(one.kept_until)) : std::nullopt,
             .quorum_kept_until = quorum.transform(text_of)};
 }

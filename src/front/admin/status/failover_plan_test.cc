@@ -64,6 +64,24 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
         << report;
 }
 
+TEST_F(FailoverPlanTest, OnlyALossWithoutACutMayTearTransactions) {
+    test::apply(state, commands_for(state, plan({2})).at(0));
+    const auto may_be_torn = [this](directory::MoveHome move) {
+        directory::State after = state;
+        for (const base::GroupId home : homes) {
+            move.group = home;
+            move.to = *state.followers_of(home).begin();
+            move.epoch = state.find(home)->epoch;
+            test::apply(after, move);
+        }
+        return failover_infos(after).at(0).may_be_torn;
+    };
+    EXPECT_TRUE(may_be_torn({.lossy = true, .kept_until = {5}}));
+    EXPECT_FALSE(may_be_torn({.lossy = true, .kept_until = {5}, .cuts = true}));
+    EXPECT_FALSE(may_be_torn({}));
+    EXPECT_TRUE(may_be_torn({.is_unverified = true}));
+}
+
 TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
     // Returns the rows if the second home is deposed 3 s after the first has moved.
     const auto rows = [this](std::uint64_t silent_ms) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "admin/status/held_keys.h"
 #include "base/overloaded.h"
 #include "directory/next_change.h"
 #include "directory/voters.h"
@@ -23,6 +24,7 @@ constexpr time::Duration kReportTimeout = 1s;
 
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
+constexpr const char* kLocksQuestion = "\x03";
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
@@ -31,12 +33,21 @@ std::uint64_t micros(time::Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
 }
 
+// The requests of a transaction count once, by their answers in the entry of its decision.
+bool is_only_a_step(const partition::Outcome& outcome) {
+    if (outcome.steps.empty()) {  // A confirmation has no request.
+        return outcome.request.sequence == 0 && outcome.set.keys.empty();
+    }
+    const auto* const decision = std::get_if<partition::Decision>(&outcome.steps.front().what);
+    return !outcome.commits() || decision == nullptr || decision->attempt == outcome.request;
+}
+
 // Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
 // the entry does not tell their number.
 std::optional<std::uint64_t> writes_in(const partition::Changes& changes) {
     std::uint64_t writes = 0;
     for (const partition::Outcome& outcome : changes.outcomes) {
-        if (outcome.answer.empty()) {
+        if (outcome.answer.empty() && !is_only_a_step(outcome)) {
             return std::nullopt;
         }
         const auto reply = partition::decode_answer(outcome.answer).value_or(model::Reply());
@@ -83,6 +94,10 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
         peer::Service::kRegions,
         [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
+            if (question.starts_with(kLocksQuestion)) {
+                const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
+                co_return to_json(own_transactions(asked)).line();
+            }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
             }
@@ -252,12 +267,45 @@ Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget b
 Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
                                      time::Duration timeout) {
     RegionReports reports;
-    const auto ask_one = [&](NodeId node) -> Task<void> {
-        const auto answer = co_await parts_.calls.ask(world::control_address(node),
-                                                      peer::Service::kRegions, question, timeout);
-        if (auto report =
-                answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
+    const auto answers = co_await answers_of(std::move(nodes), question, timeout);
+    for (const auto& [node, answer] : answers) {
+        if (auto report = decode_region_report(answer)) {
             reports[node] = *std::move(report);
+        }
+    }
+    co_return reports;
+}
+
+TransactionList RegionWatch::own_transactions(const ListTransactions& asked) {
+    return transactions_at(parts_.partitions.replicas, parts_.copy.state(), asked);
+}
+
+Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
+                                                        time::Budget budget) {
+    const auto members = std::views::keys(parts_.copy.state().contents().members);
+    const std::set<NodeId> nodes(members.begin(), members.end());
+    std::map<NodeId, base::Bytes> answers =
+        co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
+                            std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    std::vector<TransactionList> lists{own_transactions(asked)};
+    for (const NodeId node : nodes) {
+        if (node != parts_.world.node()) {
+            lists.push_back(from_json<TransactionList>(answers[node])
+                                .value_or(TransactionList{.unanswered = {node}}));
+        }
+    }
+    co_return joined(std::move(lists), asked.limit);
+}
+
+Task<std::map<NodeId, base::Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes,
+                                                            base::Bytes question,
+                                                            time::Duration timeout) {
+    std::map<NodeId, base::Bytes> answers;
+    const auto ask_one = [&](NodeId node) -> Task<void> {
+        auto answer = co_await parts_.calls.ask(world::control_address(node),
+                                                peer::Service::kRegions, question, timeout);
+        if (answer) {
+            answers[node] = *std::move(answer);
         }
     };
     world::Scope asking(parts_.world.scheduler());
@@ -267,7 +315,7 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
         }
     }
     co_await asking.join();
-    co_return reports;
+    co_return answers;
 }
 
 }  // namespace distkv::admin

@@ -1,8 +1,12 @@
 // Collects the region reports (region_report.h) of all nodes, and serves this node's own.
+//
+// The same service tells who holds locks. That question is byte 3 and a ListTransactions, and the
+// answer is a TransactionList, both in JSON.
 #pragma once
 
 #include <set>
 
+#include "admin/api/transactions.h"
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
 #include "control/failover/failovers.h"
@@ -18,7 +22,7 @@ public:
         peer::Calls& calls;
         multiraft::Host& host;
         partition::Store& store;
-        const partition::Partitions& partitions;
+        partition::Partitions& partitions;
         const replication::Replicator& replicator;
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
@@ -34,6 +38,9 @@ public:
     // Returns this node's report, with the exposed homes that it leads.
     world::Task<RegionReport> own_for_rpo();
 
+    // Joins what the leaders on all nodes that answer within a second know of transactions.
+    world::Task<TransactionList> ask_for_transactions(ListTransactions asked, time::Budget budget);
+
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
 
@@ -44,6 +51,11 @@ private:
     world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
     world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
                                    time::Duration timeout);
+    // Asks neither this node nor silent ones.
+    world::Task<std::map<base::NodeId, base::Bytes>> answers_of(std::set<base::NodeId> nodes,
+                                                                base::Bytes question,
+                                                                time::Duration timeout);
+    TransactionList own_transactions(const ListTransactions& asked);
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                             partition::Progress progress,

@@ -1,0 +1,234 @@
+// What operators see of transactions: while they hold keys, and after a failover has lost them.
+#include <gtest/gtest.h>
+
+#include "admin/api/failover.h"
+#include "admin/api/orphans.h"
+#include "admin/api/transactions.h"
+#include "scenario/failover/split_brain_test.h"
+#include "wire/base64.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::Acknowledge;
+using world::Task;
+
+// Its accounts "a" and "b" are in different partitions.
+class TwoAccounts : public SplitBrain {
+public:
+    explicit TwoAccounts(Acknowledge acknowledge, std::uint64_t regions = 3)
+        : SplitBrain(acknowledge, directory::OrphanRule::kSum, regions, 2) {}
+
+    static Task<bool> transfer(Shopper one) {
+        const std::vector<model::Op> ops{{"a", model::Increment{-5}}, {"b", model::Increment{5}}};
+        const auto reply =
+            co_await one.node.coordinator.execute({.context = one.context(), .ops = ops});
+        co_return reply.has_value();
+    }
+
+    // Takes step 1 for an attempt of node 7, which nobody drives. Returns its call for step 3.
+    static Task<partition::TxnCall> lock(Shopper one, base::Bytes key, time::Hlc began) {
+        partition::Fetch fetch{.age = began};
+        fetch.keys.try_emplace(key);
+        const model::Context context = one.context();
+        partition::TxnCall call{.keyspace = context.keyspace,
+                                .slot = model::slot_of(key),
+                                .attempt = {7, 7, began.word},
+                                .step = fetch};
+        const auto reply = co_await one.node.coordinator.ask_partition(call, context.budget);
+        call.step = partition::Prepare{.hold = reply.value().fetched.hold};
+        co_return call;
+    }
+
+    static Task<std::string> get(Shopper one, std::string target, std::string login = "") {
+        admin::HttpQuestion question{.target = std::move(target)};
+        if (!login.empty()) {
+            question.fields.push_back({"Authorization", "Basic " + wire::to_base64(login)});
+        }
+        co_return (co_await ask_http(one.node.world, one.node.world.node().value, question, 10s))
+            .body;
+    }
+
+    // Returns the values of those metrics of transactions: "1 0".
+    static Task<std::string> metrics(Shopper one, std::vector<std::string> names) {
+        const std::string all = co_await get(one, "/metrics");
+        std::string values;
+        for (const std::string& name : names) {
+            const std::size_t from = all.find(' ', all.find("\ndistkv_txn_" + name + " "));
+            values += all.substr(from, all.find('\n', from) - from);
+        }
+        co_return values.substr(1);
+    }
+
+    // Returns "driver state waiters: key waiters key waiters; " for each attempt.
+    static std::string held_in(const admin::TransactionList& list) {
+        std::string text;
+        for (const admin::TransactionInfo& one : list.transactions) {
+            text += to_string(one.driver) + " " + admin::plain_text(admin::to_json(one.state)) +
+                    " " + std::to_string(one.waiters) + ":";
+            for (const admin::TransactionPart& part : one.partitions) {
+                for (const admin::HeldKey& held : part.keys) {
+                    text += " " + held.key.value() + " " + std::to_string(held.waiters);
+                }
+                text += part.waits_for ? " waits for " + part.waits_for->substr(0, 3) : "";
+            }
+            text += "; ";
+        }
+        return text + (list.truncated ? "more" : "all");
+    }
+    static Task<admin::TransactionList> held(Shopper one, std::string query = "",
+                                             std::string login = "") {
+        const std::string body = co_await get(one, "/v1/transactions" + query, login);
+        const auto list = admin::from_json<admin::TransactionList>(body);
+        EXPECT_TRUE(list.has_value()) << body;
+        co_return list.value_or(admin::TransactionList());
+    }
+};
+
+TEST(HeldKeys, AnyNodeTellsWhoHoldsAndWhoWaits) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(14s, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        const admin::HttpQuestion add_user{
+            .method = "POST",
+            .target = "/v1/commands/shop",
+            .body = R"({"command":["ACL","SETUSER","u","on",">pw","~a","+get","+admin|keyspace"]})",
+            .is_json = true};
+        EXPECT_EQ((co_await ask_http(clerk.node.world, Shop::kThird, add_user, 3s)).status, 200);
+    });
+    shop.act(Shop::kBefore, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        co_await Shop::lock(one, "b", one.node.clock.stamp_now().value());
+        EXPECT_TRUE(co_await Shop::transfer(one)) << "the lock lapses";
+        EXPECT_EQ(co_await Shop::metrics(one, {"requests_total", "commits_total", "waiters"}),
+                  "1 1 0");
+        EXPECT_GT(std::stod(co_await Shop::metrics(one, {"lock_wait_seconds_total"})), 1.9);
+    });
+    shop.act(Shop::kBefore + 130ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await Shop::metrics(one, {"locks", "waiters", "intents"}), "2 1 0");
+    });
+    shop.act(Shop::kBefore + 130ms, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        const admin::TransactionList list = co_await Shop::held(clerk);
+        EXPECT_EQ(Shop::held_in(list), "7 locking 1: b 1; 1 locking 0: waits for 7-7 a 0; all");
+        EXPECT_TRUE(list.unanswered.empty());
+        EXPECT_GE(list.transactions.at(0).age_ms, 130);
+        EXPECT_EQ(
+            Shop::held_in(co_await Shop::held(clerk, "?attempt=" + list.transactions[0].attempt)),
+            "7 locking 1: b 1; all");
+        EXPECT_EQ(Shop::held_in(co_await Shop::held(clerk, "?limit=1")), "7 locking 1: b 1; more");
+        EXPECT_EQ(Shop::held_in(co_await Shop::held(clerk, "?keyspace=default")), "all");
+        EXPECT_EQ(Shop::held_in(co_await Shop::held(clerk, "", "u:pw")),
+                  "7 locking 1:; 1 locking 0: waits for 7-7 a 0; all");
+    });
+    shop.play();
+}
+
+// The prepare waits for a standby that is cut off.
+TEST(HeldKeys, AnIntentShowsAndSoDoSilentNodes) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kSync);
+    shop.act(Shop::kSplit, Shop::kOldHome,
+             [](Shopper one) -> Task<void> { EXPECT_FALSE(co_await Shop::transfer(one)); });
+    shop.act(Shop::kSplit + 100ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await Shop::metrics(one, {"locks", "intents", "decisions"}), "1 1 0");
+        const admin::TransactionList list = co_await Shop::held(one);
+        EXPECT_EQ(Shop::held_in(list), "1 prepared 0: b 0 a 0; all");
+        EXPECT_EQ(admin::to_json(list.unanswered).line(), "[2,3]");
+    });
+    shop.play();
+}
+
+TEST(LostTransactions, AreListedTogetherAndNoRuleAppliesThem) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(Shop::kSplit, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_TRUE(co_await Shop::transfer(one));
+        EXPECT_EQ(co_await one.add("c", 1), "1");
+        EXPECT_EQ(co_await one.add("b", 1), "6");
+        EXPECT_EQ(co_await Shop::metrics(one, {"decisions"}), "1");
+    });
+    shop.act(Shop::kSplit + 100ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        const std::string told = co_await Shop::get(one, "/v1/keyspaces");
+        const std::size_t rpo = told.find("\"rpo_writes\"", told.find("\"shop\""));
+        EXPECT_EQ(told.substr(rpo, 15), "\"rpo_writes\":4,") << told;
+    });
+    shop.act(Shop::kSettled, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "by", "part", "state"}),
+                  "a -5 decided open; b 5 finished open; c 1 applied; b 1 open");
+        EXPECT_EQ(co_await clerk.get("a"), "nil");
+        EXPECT_EQ(co_await clerk.get("b"), "nil");
+        const std::string ids = co_await clerk.orphans({"transaction"});
+        const auto parts = admin::from_json<admin::OrphanList>(
+            co_await Shop::get(clerk, "/v1/orphans?transaction=" + ids.substr(0, ids.find(';'))));
+        for (const admin::OrphanInfo& part : parts.value().orphans) {
+            co_await clerk.resolve(R"({"rule":"sum","id":")" + part.id + "\"}");
+        }
+        EXPECT_EQ(co_await clerk.get("a"), "-5");
+        EXPECT_EQ(co_await clerk.get("b"), "6") << "the rule has added the later write";
+    });
+    shop.play();
+}
+
+TEST(LostTransactions, APartThatWasOnlyPreparedIsListed) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(Shop::kSplit, Shop::kOldHome, [&shop](Shopper one) -> Task<void> {
+        EXPECT_TRUE(co_await Shop::transfer(one));
+        shop.at(0s, [](ThreeNodes& its) { its.planet().node({Shop::kOldHome}).crash(); });
+    });
+    shop.at(Shop::kReturns, [](ThreeNodes& its) { its.planet().node({Shop::kOldHome}).start(); });
+    shop.act(Shop::kSettled, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "by", "part", "acknowledged", "state"}),
+                  "b 5 prepared maybe open; a -5 decided maybe open");
+    });
+    shop.play();
+}
+
+// The owner's old home has nothing that the new one lacks, so it lists nothing.
+TEST(LostTransactions, ASuccessorListsAnIntentThatLosesItsDecision) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(Shop::kSplit - 1s, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        const time::Hlc began = one.node.clock.stamp_now().value();
+        co_await Shop::lock(one, "a", began);
+        partition::TxnCall call = co_await Shop::lock(one, "b", began);
+        partition::Outcome changes{.request = call.attempt};
+        changes.set.keys.push_back(
+            {.name = {.slot = call.slot, .key = "b"},
+             .effects = {{.cell = {.dot = {began, {{1}, 1}}, .kind = crdt::Kind::kValue}}}});
+        std::get<partition::Prepare>(call.step).intent = {.attempt = call.attempt,
+                                                          .request = call.attempt,
+                                                          .primary = model::slot_of("a"),
+                                                          .keys = {.all = {{"b"}}},
+                                                          .changes = encode(changes)};
+        EXPECT_TRUE(co_await one.node.coordinator.ask_partition(call, one.context().budget));
+    });
+    shop.act(Shop::kReturns - 1s, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "part", "state"}), "b prepared open");
+        const auto report =
+            admin::from_json<admin::FailoverList>(co_await Shop::get(clerk, "/v1/failovers"));
+        const admin::FailoverInfo& failover =
+            *std::ranges::find(report.value().failovers, "shop", &admin::FailoverInfo::keyspace);
+        EXPECT_TRUE(failover.cut && !failover.may_be_torn);
+    });
+    shop.play();
+}
+
+// The new home can finish only with the old one as its standby, which must list its orphans first.
+TEST(LostTransactions, AFinishThatOnlyTheOldHomeHasIsNoOrphan) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kSync, 2);
+    shop.act(Shop::kSplit - 500ms, Shop::kOldHome, [&shop](Shopper one) -> Task<void> {
+        EXPECT_TRUE(co_await Shop::transfer(one));
+        shop.cut({Shop::kOldHome}, {Shop::kNewHome});
+        shop.cut({Shop::kOldHome}, {Shop::kThird});
+    });
+    shop.act(Shop::kSettled, Shop::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.get("a"), "-5");
+        EXPECT_EQ(co_await clerk.get("b"), "5");
+        EXPECT_EQ(co_await clerk.orphans({"key"}), "");
+    });
+    shop.play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
