@@ -22,7 +22,7 @@ struct Policy {
     bool level_is_named = false;  // By a user, so the level stays when the keyspace spreads.
     Protection protection = {};
     model::MemoryLimit limit = {};  // Each partition has an equal share.
-    bool is_atomic = false;  // MSET, MGET, DEL and their kin are not split by partition.
+    bool is_atomic = false;         // MSET, MGET, DEL and their kin are not split by partition.
 
     bool operator==(const Policy&) const = default;
 };

@@ -290,9 +290,8 @@ TEST(Commands, HelpNamesTheSubcommands) {
 }
 
 TEST(Commands, SortReadsKeysOfAnyPartition) {
-    expect_dialogue({{"SADD s 1 2", "2"},
-                     {"MSET w1 9 w2 8", "OK"},
-                     {"SORT s BY w*", R"(["2", "1"])"}});
+    expect_dialogue(
+        {{"SADD s 1 2", "2"}, {"MSET w1 9 w2 8", "OK"}, {"SORT s BY w*", R"(["2", "1"])"}});
 }
 
 }  // namespace

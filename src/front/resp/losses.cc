@@ -47,8 +47,8 @@ bool tells_loss(Turn& turn) {
     }
     if (turn.command.name == "commit") {
         client.open.reset();
-    } else if (client.open) {
-        client.open->fail(lost->detail);
+    } else if (client.open || turn.command.name == "begin") {
+        (client.open ? *client.open : client.open.emplace()).fail(lost->detail);
     }
     turn.out.error(lost->detail);
     return true;

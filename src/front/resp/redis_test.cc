@@ -110,7 +110,8 @@ Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& gra
     bool speaks_resp3 = false;
     std::uint64_t refused = 0;
     for (std::uint64_t n = 0; n < lines || in_transaction; ++n) {
-        Line line = is_cluster_client() ? grammar.any_line(rng) : without_tags(grammar.any_line(rng));
+        Line line =
+            is_cluster_client() ? grammar.any_line(rng) : without_tags(grammar.any_line(rng));
         if (line.marks.contains(in_transaction ? "alone" : "queued") ||
             (!scans_alike && line.text.starts_with("SCAN"))) {  // Partitions cut its pages.
             continue;
@@ -165,11 +166,10 @@ Task<void> prepare(World& world, Client& client) {
         client = co_await connect(world, *endpoint);
     }
     EXPECT_EQ(co_await client.ask("SELECT " + std::to_string(compared_database())), "OK");
-    for (const char* const line :
-         {"FLUSHALL", "SCRIPT FLUSH",
-          "FUNCTION FLUSH", "CONFIG SET maxmemory 0 maxmemory-policy noeviction",
-          "CONFIG SET notify-keyspace-events '' slowlog-max-len 128",
-          "CONFIG SET slowlog-log-slower-than 10000"}) {
+    for (const char* const line : {"FLUSHALL", "SCRIPT FLUSH", "FUNCTION FLUSH",
+                                   "CONFIG SET maxmemory 0 maxmemory-policy noeviction",
+                                   "CONFIG SET notify-keyspace-events '' slowlog-max-len 128",
+                                   "CONFIG SET slowlog-log-slower-than 10000"}) {
         EXPECT_EQ(co_await client.ask(line), "OK") << line;
     }
 }

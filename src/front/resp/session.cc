@@ -287,9 +287,10 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     const std::size_t before = out.bytes();
     Turn turn{service_, client_, command, words, out};
     const bool is_answered = answers_get(turn);
-    if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
-                         !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
-                         (!awaited_.empty() && !may_precede_offer(command)))) {
+    if (!is_answered &&
+        (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
+         !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
+         (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
     ++service_.counters().commands;

@@ -42,8 +42,30 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
     if (!plan.ops.empty()) {
         reply = CO_TRY(co_await open.snapshot->run(std::move(plan.ops), budget));
     }
-    turn.client.seen = std::max(turn.client.seen, reply.at);
-    plan.say({.of = reply.answers, .at = reply.at}, turn.out);
+    // It may have waited through a failover, and a new home may lack what the snapshot has shown.
+    if (!tells_loss(turn)) {
+        turn.client.seen = std::max(turn.client.seen, reply.at);
+        plan.say({.of = reply.answers, .at = reply.at}, turn.out);
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> begin_snapshot(Turn& turn, OpenSnapshot& open) {
+    for (const base::ByteView word : turn.words.subspan(1)) {
+        if (says(word, "READONLY")) {
+            open.only_reads = true;
+        } else if (says(word, "SNAPSHOT") || says(word, "SERIALIZABLE")) {
+            open.isolation = says(word, "SNAPSHOT") ? service::Isolation::kSnapshot
+                                                    : service::Isolation::kSerializable;
+        } else {
+            co_return refuse("ERR syntax error; use BEGIN [SNAPSHOT|SERIALIZABLE] [READONLY]");
+        }
+    }
+    if (!turn.client.watched.empty()) {
+        co_return refuse("ERR BEGIN after WATCH is not allowed; it checks its keys by itself");
+    }
+    model::Context context = CO_TRY(context_of(turn));
+    open.snapshot = CO_TRY(co_await turn.service.cluster().begin(std::move(context)));
     co_return Result<void>();
 }
 
@@ -69,34 +91,16 @@ Task<void> answer_in_snapshot(Turn& turn) {
 
 namespace answer {
 
-// BEGIN [SNAPSHOT|SERIALIZABLE] [READONLY]
+// A BEGIN that fails leaves a failed transaction. Else the commands that were sent along with it
+// would take effect one by one.
 Task<void> begin(Turn& turn) {
-    OpenSnapshot open;
-    for (const base::ByteView word : turn.words.subspan(1)) {
-        if (says(word, "READONLY")) {
-            open.only_reads = true;
-        } else if (says(word, "SNAPSHOT") || says(word, "SERIALIZABLE")) {
-            open.isolation = says(word, "SNAPSHOT") ? service::Isolation::kSnapshot
-                                                    : service::Isolation::kSerializable;
-        } else {
-            turn.out.error("ERR syntax error; use BEGIN [SNAPSHOT|SERIALIZABLE] [READONLY]");
-            co_return;
-        }
+    OpenSnapshot& open = turn.client.open.emplace();
+    if (Result<void> begun = co_await begin_snapshot(turn, open); begun) {
+        turn.out.simple("OK");
+    } else {
+        say_failure(turn, std::move(begun).error(), false);
+        open.fail("BEGIN has answered with an error");
     }
-    if (!turn.client.watched.empty()) {
-        turn.out.error("ERR BEGIN after WATCH is not allowed; it checks its keys by itself");
-        co_return;
-    }
-    auto context = context_of(turn);
-    auto begun = context ? co_await turn.service.cluster().begin(*std::move(context))
-                         : std::unexpected(std::move(context).error());
-    if (!begun) {
-        say_failure(turn, begun.error(), false);
-        co_return;
-    }
-    open.snapshot = *std::move(begun);
-    turn.client.open = std::move(open);
-    turn.out.simple("OK");
 }
 
 Task<void> commit(Turn& turn) {

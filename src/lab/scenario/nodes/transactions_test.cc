@@ -172,6 +172,7 @@ TEST(Snapshots, ACommitDoesWhatItsClientWasTold) {
 TEST(Snapshots, WhatFailsChangesNothingAndSaysWhy) {
     talk([](Talk& talk) -> Task<void> {
         EXPECT_SAYS(co_await talk.say(0, "BEGIN, SET a 1, LPUSH a x, SET b 1, COMMIT"), "ABORTED");
+        EXPECT_SAYS(co_await talk.say(0, "BEGIN WRONGLY, SET a 1, COMMIT"), "ABORTED");
         EXPECT_SAYS(co_await talk.say(0, "BEGIN READONLY, SET a 1"), "READONLY");
         EXPECT_SAYS(co_await talk.say(0, "ROLLBACK, BEGIN, SET a 1, SELECT 1"), "not allowed");
         EXPECT_EQ(co_await talk.say(0, "ROLLBACK, EXISTS a b"), "0");
