@@ -19,9 +19,9 @@ void lifetime_fields(auto& f, auto& lifetime) {
 
 std::string Orphan::id() const {
     base::Encoder out;
-    const model::ProposalId& by = part == Part::kNone ? write.request : transaction;
-    for (const std::uint64_t word : {slot.value, by.coordinator, by.incarnation, by.sequence,
-                                     has_request() ? number : write.at.word}) {
+    const model::ProposalId& maker = part == Part::kNone ? write.request : transaction;
+    for (const std::uint64_t word : {slot.value, maker.coordinator, maker.incarnation,
+                                     maker.sequence, has_request() ? number : write.at.word}) {
         out.varint(word);
     }
     out.raw(key);

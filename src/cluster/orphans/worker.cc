@@ -101,8 +101,8 @@ private:
         std::vector<partition::Fate> fates;
         if (!makes_cut(parts_, branch_, loss_)) {
             const auto asked_end =
-                std::stable_partition(found.begin(), found.end(),
-                                      [](const Orphan& one) { return !one.is_of_an_owner(); });
+                std::partition(found.begin(), found.end(),
+                               [](const Orphan& one) { return !one.is_of_an_owner(); });
             fates =
                 CO_TRY(co_await ask_fates(parts_, keyspace_, std::span(found.begin(), asked_end)));
         }

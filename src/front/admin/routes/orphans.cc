@@ -68,9 +68,10 @@ void join_transactions(std::vector<orphans::Listed>& oldest_first) {
     for (const orphans::Listed& one : oldest_first) {
         latest[one.transaction] = one.write.at;
     }
-    std::ranges::stable_sort(oldest_first, {}, [&latest](const orphans::Listed& one) {
+    std::ranges::sort(oldest_first, {}, [&latest](const orphans::Listed& one) {
         const bool is_alone = one.part == orphans::Part::kNone;
-        return std::pair(is_alone ? one.write.at : latest.at(one.transaction), one.transaction);
+        return std::tuple(is_alone ? one.write.at : latest.at(one.transaction), one.transaction,
+                          one.write.at, one.slot, base::ByteView(one.key), one.number, one.kind);
     });
 }
 

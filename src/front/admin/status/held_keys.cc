@@ -84,7 +84,8 @@ std::vector<HeldKey> keys_to_tell(const Holding& holding, std::size_t count_max,
                                   std::size_t& bytes_left) {
     using Key = std::pair<base::ByteView, std::uint64_t>;
     std::vector<Key> keys(holding.keys.begin(), holding.keys.end());
-    std::ranges::stable_sort(keys, std::greater(), &Key::second);
+    std::ranges::sort(keys, {},
+                      [](const Key& one) { return std::pair(UINT64_MAX - one.second, one.first); });
     std::vector<HeldKey> told;
     for (const auto& [key, waiters] : keys) {
         if (const std::size_t bytes = sizeof(HeldKey) + key.size();
@@ -145,9 +146,9 @@ TransactionList transactions_at(partition::LocalReplicas& replicas, const direct
         }
     }
     // A busy primary has thousands of decisions that only wait to be forgotten.
-    std::ranges::stable_sort(all, {}, [](const Holding& one) {
+    std::ranges::sort(all, {}, [](const Holding& one) {
         return std::tuple(UINT64_MAX - one.waiters, one.state == TransactionState::kDecided,
-                          one.attempt.sequence);
+                          one.attempt.sequence, one.attempt, one.group);
     });
     TransactionList list{.truncated = all.size() > kPartsToldMax};
     const std::uint64_t now_us = time::Hlc::at(replicas.clock().stamping_wall()).micros();
@@ -190,9 +191,9 @@ TransactionList joined(std::vector<TransactionList> lists, std::uint64_t limit) 
             std::ranges::move(one.partitions, std::back_inserter(whole.partitions));
         }
     }
-    std::ranges::stable_sort(all.transactions, std::greater(), [](const TransactionInfo& one) {
+    std::ranges::sort(all.transactions, std::greater(), [](const TransactionInfo& one) {
         const bool is_busy = one.state != TransactionState::kDecided || one.partitions.size() > 1;
-        return std::tuple(one.waiters, is_busy, one.age_ms);
+        return std::tuple(one.waiters, is_busy, one.age_ms, base::ByteView(one.attempt));
     });
     if (all.transactions.size() > limit) {
         all.transactions.resize(limit);

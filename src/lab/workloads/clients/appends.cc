@@ -110,7 +110,7 @@ private:
             const RespValue& answer = is_plain ? *reply : reply->items.at(i);
             txn.steps[i].length = static_cast<std::uint64_t>(answer.integer);
             for (const RespValue& item : answer.items) {
-                txn.steps[i].seen.push_back(static_cast<std::uint64_t>(number_in(item)));
+                txn.steps[i].seen.push_back(static_cast<std::uint64_t>(integer_of(item)));
             }
         }
         count(is_plain ? "list commands checked" : "list transactions checked");

@@ -118,7 +118,7 @@ private:
             if (!reply) {
                 co_return std::nullopt;
             }
-            numbers.push_back(number_in(*reply));
+            numbers.push_back(integer_of(*reply));
         }
         co_return numbers;
     }
@@ -133,7 +133,7 @@ private:
             co_return std::nullopt;
         }
         Balances balances;
-        std::ranges::transform(reply->items, std::back_inserter(balances), number_in);
+        std::ranges::transform(reply->items, std::back_inserter(balances), integer_of);
         if (balances.size() != kAccounts || std::reduce(balances.begin(), balances.end()) != 0) {
             violate("the accounts do not add up: " + to_string(*reply));
         }

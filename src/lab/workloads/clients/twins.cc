@@ -69,11 +69,11 @@ private:
             if (!reply) {
                 continue;
             }
-            if (number_in(*reply) < seen) {
+            if (integer_of(*reply) < seen) {
                 violate(fmt::format("a session has seen transaction {}, but finds {} at {}", seen,
-                                    key, number_in(*reply)));
+                                    key, integer_of(*reply)));
             }
-            seen = number_in(*reply);
+            seen = integer_of(*reply);
             count("twins checked");
         }
     }

@@ -58,7 +58,7 @@ std::vector<Words> atomically(const std::vector<Words>& commands, base::Rng& rng
     return {script};
 }
 
-std::int64_t number_in(const wire::RespValue& value) {
+std::int64_t integer_of(const wire::RespValue& value) {
     std::int64_t number = value.integer;
     std::from_chars(value.text.data(), value.text.data() + value.text.size(), number);
     return number;

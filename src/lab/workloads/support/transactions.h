@@ -15,7 +15,7 @@ std::vector<Words> atomically(const std::vector<Words>& commands, base::Rng& rng
 std::vector<Words> in_multi(std::vector<Words> commands);
 
 // A missing value counts as 0.
-std::int64_t number_in(const wire::RespValue& value);
+std::int64_t integer_of(const wire::RespValue& value);
 
 class Transacting : public Application {
 public:
