@@ -5,7 +5,7 @@
 //
 // What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
 // the order in which they were sent; others in any order. With a script or a command on several
-// keys among them, all are one request, and keep their order. Replies come in the order of commands.
+// keys among them, all are one request, and keep their order. Replies always do.
 #pragma once
 
 #include <cstddef>
