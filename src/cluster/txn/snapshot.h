@@ -22,7 +22,7 @@ public:
     // After an error, it must not be used any more.
     world::Task<base::Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget);
 
-    // Returns the stamp of the commit. It checks the keys that were only read too, if `checks_reads`.
+    // Returns the stamp of the commit. `checks_reads`: keys that it only read count too.
     world::Task<base::Result<time::Hlc>> commit(model::Context context, bool checks_reads);
 
 private:

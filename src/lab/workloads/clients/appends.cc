@@ -1,7 +1,7 @@
 // Clients append unique numbers to lists of several partitions, and read those lists: in
 // transactions, and by plain commands. history/appends.h checks that all is strictly serializable.
 //
-// The clients move on to new lists now and then, so that reads stay short. In the end they read all.
+// The clients move on to new lists now and then, so that reads stay short. At last they read all.
 #include "history/appends.h"
 
 #include <algorithm>

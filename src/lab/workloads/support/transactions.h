@@ -31,7 +31,7 @@ protected:
     world::Task<base::Result<wire::RespValue>> ask_last(RespClient& client,
                                                         std::vector<Words> requests);
 
-    // Runs the commands between BEGIN, with those options, and COMMIT. The reply is as that of EXEC.
+    // Runs the commands between BEGIN, with those options, and COMMIT. The reply is like EXEC's.
     world::Task<base::Result<wire::RespValue>> begin_and_commit(RespClient& client,
                                                                 std::string_view options,
                                                                 std::vector<Words> commands);
