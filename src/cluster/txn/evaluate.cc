@@ -21,6 +21,7 @@ namespace {
 // Each round runs the whole convoy again. After this many, those that still miss cells leave it.
 constexpr std::uint64_t kConvoyRoundsMax = 16;
 constexpr std::uint64_t kRoundsMax = 2000;
+constexpr time::Duration kSlowRun = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -42,7 +43,7 @@ Task<void> Attempt::evaluate() {
     }
 }
 
-// Returns false if members have left, and the others must run again without them.
+// Returns false if the attempt has failed, or members have left and the others must run again.
 bool Attempt::run_convoy() {
     start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
     start_.notified = parts_.partitions.replicas.options().notified();
@@ -50,7 +51,15 @@ bool Attempt::run_convoy() {
     replies_.clear();
     for (std::size_t i = 0; i < convoy().size(); ++i) {
         const bool was_complete = fetched_.missing().empty();
+        const time::MonoTime began = parts_.world.mono_now();
         replies_.push_back(run_->add(convoy()[i]->request));
+        // An endless script stalls the node, and may cost it the lead. It would be run again and
+        // again if its error had to be confirmed.
+        if (!replies_.back() && replies_.back().error().code == Errc::kInvalid &&
+            parts_.world.mono_now() - began >= kSlowRun) {
+            fail_here(replies_.back().error());
+            return false;
+        }
         if (const std::optional<SlotId> slot = silent_among_missing()) {
             Member& member = *convoy()[i];
             std::erase(options_.convoy, &member);

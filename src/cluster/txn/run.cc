@@ -76,7 +76,8 @@ Result<model::Reply> Run::add(std::span<const model::Op> ops, std::uint64_t seed
         keys_.set_seed(seed++);
         Result<model::OpReply> answer = keys_.run(op);
         fetched_.note_trial(op);
-        if (fetched_.missing().empty()) {
+        if (fetched_.missing().empty() ||
+            (!answer && answer.error().code == base::Errc::kInvalid)) {
             TRY(partition::add_answer(TRY(std::move(answer)), bytes, reply));
         }
     }

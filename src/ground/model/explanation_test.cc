@@ -11,7 +11,7 @@ using base::Bytes;
 
 TEST(Explanation, GoldenBytesAndText) {
     Explanation explanation;
-    explanation.add({StepKind::kCommitted, {2}, {7}, {3}, "no", 9, 4, 1204, time::Hlc{16}});
+    explanation.add({StepKind::kCommitted, {2}, {7}, {3}, "no", 9, 4, 0, 1204, time::Hlc{16}});
     const Bytes golden("\1\1\6\2\7\3\2no\x09\4\xb4\x09\x10\0\0\0\0\0\0\0", 21);
     EXPECT_EQ(encode(explanation), golden);
     EXPECT_EQ(decode_explanation(golden).value(), explanation);
