@@ -12,7 +12,7 @@ constexpr model::Origin kOrigin{{1}, 1};
 partition::Outcome set_at(std::uint64_t stamp, const char* key = "k") {
     partition::Outcome outcome{.request = {1, 1, stamp}};
     outcome.set.keys.push_back(
-        {.name = {.key = key},
+        {.name = {.space = {1}, .key = key},
          .effects = {{.cell = {.dot = {{stamp}, kOrigin}, .kind = crdt::Kind::kValue}}}});
     return outcome;
 }
@@ -116,7 +116,7 @@ TEST(Search, TheStoreRepeatsNoTransactionOfTheLog) {
         const storage::KeyChange change = set_at(35, key).set.keys.front();
         const crdt::Effect& effect = change.effects.front();
         const base::Bytes name = storage::version_key(change.name, effect.field, effect.cell.dot);
-        EXPECT_TRUE(search.add_row({.name = name.substr(storage::space_prefix({}).size()),
+        EXPECT_TRUE(search.add_row({.name = name.substr(storage::space_prefix({1}).size()),
                                     .value = crdt::encode_cell(effect.cell)}));
     }
     search.end_key();

@@ -83,7 +83,7 @@ Task<Result<PastPage>> Reads::versions(GroupId id, PastQuery query) {
         read.context.as_of = std::max(at, page.kept_from);
         const model::Reply seen = CO_TRY(co_await read_closed(id, read));
         model::PastVersion version{.at = seen.answers.at(0).version.hlc, .info = {}, .value = {}};
-        version.at = std::max(version.at, at);
+        version.at = version.at == time::Hlc{} ? at : version.at;
         version.info = std::get<model::KeyInfo>(seen.answers.at(0).answer);
         if (const auto* value = std::get_if<model::MaybeBytes>(&seen.answers.at(1).answer)) {
             version.value = *value;
