@@ -60,6 +60,9 @@ Scenario cluster_scenario(const SimCluster& options) {
     if (options.disasters) {
         areas.push_back(world::MarkArea::kRegions);
     }
+    if (options.transactions) {
+        areas.push_back(world::MarkArea::kTransactions);
+    }
     return {
         .name = "cluster",
         .size = size_of(options),
