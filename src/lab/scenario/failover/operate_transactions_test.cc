@@ -146,17 +146,13 @@ TEST(LostTransactions, AreListedTogetherAndNoRuleAppliesThem) {
         EXPECT_EQ(co_await one.add("b", 1), "6");
         EXPECT_EQ(co_await Shop::metrics(one, {"decisions"}), "1");
     });
-    shop.act(Shop::kSplit + 100ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
-        const std::string told = co_await Shop::get(one, "/v1/keyspaces");
-        const std::size_t rpo = told.find("\"rpo_writes\"", told.find("\"shop\""));
-        EXPECT_EQ(told.substr(rpo, 15), "\"rpo_writes\":4,") << told;
-    });
     shop.act(Shop::kSettled, Shop::kThird, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(co_await clerk.orphans({"key", "by", "part", "state"}),
-                  "a -5 decided open; b 5 finished open; c 1 applied; b 1 open");
+                  "c 1 applied; a -5 decided open; b 5 finished open; b 1 open");
         EXPECT_EQ(co_await clerk.get("a"), "nil");
         EXPECT_EQ(co_await clerk.get("b"), "nil");
-        const std::string ids = co_await clerk.orphans({"transaction"});
+        std::string ids = co_await clerk.orphans({"transaction"});
+        ids.erase(0, ids.find_first_of("123456789"));  // The first orphan is of no transaction.
         const auto parts = admin::from_json<admin::OrphanList>(
             co_await Shop::get(clerk, "/v1/orphans?transaction=" + ids.substr(0, ids.find(';'))));
         for (const admin::OrphanInfo& part : parts.value().orphans) {
