@@ -133,7 +133,8 @@ TEST(Connections, Commands) {
         {"COMMAND GETKEYS GET", "(error) ERR Invalid number of arguments specified for command"},
         {"COMMAND LIST FILTERBY PATTERN mset*", "[\"mset\", \"msetnx\"]"},
         {"COMMAND LIST FILTERBY ACLCAT transaction",
-         "[\"discard\", \"exec\", \"multi\", \"unwatch\", \"watch\"]"},
+         "[\"begin\", \"commit\", \"discard\", \"exec\", \"multi\", \"rollback\", \"unwatch\", "
+         "\"watch\"]"},
         {"COMMAND LIST FILTERBY COLOUR red", "(error) ERR syntax error"},
     });
     talk([](Stage&, Client& client) -> Task<void> {
