@@ -85,6 +85,13 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         request.id = id_of(*stamp);
         request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
     }
+    // A read may become a transaction too. With an id it keeps its age, and its retries join it.
+    if (request.id.sequence == 0 &&
+        (request.ops.size() > 1 || std::ranges::any_of(request.ops, model::is_wide))) {
+        if (const Result<time::Hlc> stamp = parts_.clock.stamp_now()) {
+            request.id = id_of(*stamp);
+        }
+    }
     co_return answer_to<Request>(co_await keep_trying(slot, std::move(request), budget));
 }
 

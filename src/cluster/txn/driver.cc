@@ -92,7 +92,7 @@ Result<Member*> Driver::join(GroupId primary, const Request& request) {
         if (member.result || member.primary != primary) {
             return base::fail(Errc::kUnknown, "an earlier call of the request is ending");
         }
-        member.request.is_repeated = true;
+        member.request.is_repeated = request.writes();
         return &member;
     }
     ++counts_.requests;
