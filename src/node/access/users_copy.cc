@@ -2,6 +2,7 @@
 
 #include "base/crc32c.h"
 #include "base/fields.h"
+#include "world/deadline.h"
 
 namespace distkv::node {
 
@@ -66,6 +67,11 @@ void take_users(base::NodeId node, const directory::State& state, service::Users
     users.follow();
 }
 
+Task<Result<void>> until_changed(control::DirectoryCopy& copy) {
+    co_await copy.changed();
+    co_return Result<void>();
+}
+
 }  // namespace
 
 Task<void> load_users(world::World& world, service::Users& users) {
@@ -93,7 +99,9 @@ Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service
         take_users(world.node(), copy.state(), users);
         const KnownUsers& now = users.known();
         if (now.cluster == saved.cluster && now.settings.version == saved.settings.version) {
-            co_await copy.changed();
+            // Newer users may also come from a peer, while the copy stays as it is.
+            static_cast<void>(co_await world::with_deadline(
+                world.scheduler(), world.mono_now() + kSaveUsersAgainAfter, until_changed(copy)));
             continue;
         }
         KnownUsers next = now;
