@@ -19,7 +19,7 @@ using world::Task;
 
 namespace {
 
-// Nobody wakes a request when a lock lapses, or is lost with its leader. So it looks again.
+// A lock that lapses, or is lost with its leader, wakes no request. So each request looks again.
 constexpr time::Duration kLookAtLockEvery = std::chrono::milliseconds(100);
 
 }  // namespace

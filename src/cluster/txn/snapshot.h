@@ -1,6 +1,6 @@
 // Runs commands on the keys of a keyspace as of one moment, on any node. It takes no locks.
 //
-// Commands may write, into a workspace that nobody else sees. To commit, the writing commands are
+// Commands may write, into a workspace of this client alone. To commit, the writing commands are
 // sent as one request, which runs them again with the same seed and time (model::Replay). It takes
 // effect only if the keys are unchanged since the moment, and each reply is the same.
 #pragma once

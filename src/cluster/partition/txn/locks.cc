@@ -65,7 +65,7 @@ std::vector<base::Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& w
     return freed;
 }
 
-// Nobody is woken here. An intent holds the keys now, or the machine has woken their waiters.
+// This wakes no request. An intent holds the keys now, or the machine has woken their waiters.
 void Locks::drop_first_logged() {
     remove(logged_.front().attempt);
     logged_bytes_ -= logged_.front().bytes;

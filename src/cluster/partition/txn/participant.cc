@@ -151,7 +151,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     return Attempt{std::move(pending)};
 }
 
-// The keys were only read. Whoever writes them next must stamp above the transaction, and find the
+// The keys were only read. The next write to them must stamp above the transaction, and find the
 // same keys expired. The ceiling promises that for later leaders; where it is too low, an entry.
 Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
                                      const Prepare& prepare) {

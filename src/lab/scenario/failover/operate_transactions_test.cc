@@ -26,7 +26,7 @@ public:
         co_return reply.has_value();
     }
 
-    // Takes step 1 for an attempt of node 7, which nobody drives. Returns its call for step 3.
+    // Takes step 1 for an attempt of node 7, which has no driver. Returns its call for step 3.
     static Task<partition::TxnCall> lock(Shopper one, base::Bytes key, time::Hlc began) {
         partition::Fetch fetch{.age = began};
         fetch.keys.try_emplace(key);
