@@ -70,12 +70,11 @@ void print_census(const storage::Inspection& inspection, const Output& output) {
                  {"cells", Align::kRight},
                  {"versions", Align::kRight},
                  {"gone", Align::kRight},
-                 {"intents", Align::kRight},
                  {"bytes", Align::kRight}});
     for (const auto& [id, census] : inspection.spaces()) {
         table.row({owner_of(id), std::to_string(census.keys), std::to_string(census.cells),
                    std::to_string(census.versions), std::to_string(census.gone),
-                   std::to_string(census.intents), std::to_string(census.bytes)});
+                   std::to_string(census.bytes)});
     }
     if (!table.empty()) {
         output.out << '\n';
@@ -103,7 +102,6 @@ Json census_json(const storage::Inspection& inspection) {
                               {"cells", census.cells},
                               {"versions", census.versions},
                               {"gone", census.gone},
-                              {"intents", census.intents},
                               {"bytes", census.bytes}}));
     }
     return Json(std::move(spaces));

@@ -301,7 +301,7 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
     }
     storage::VersionKey name =
         TRY(storage::decode_version_key(storage::space_prefix(state_.space()) + row.name));
-    if (name.is_summary() || name.section != storage::Section::kVersion) {
+    if (name.is_summary()) {
         return {};
     }
     if (name.name != key_) {

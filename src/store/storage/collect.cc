@@ -37,10 +37,6 @@ public:
             summary_ = true;
             return {};
         }
-        if (key.section == Section::kIntent) {
-            busy_ = intents_ = true;  // A transaction is about to write: collect later.
-            return {};
-        }
         if (cells_.empty() || cells_.back().field != key.field) {
             cells_.push_back({key.field, {}});
         }
@@ -78,9 +74,6 @@ public:
 
     void end_key(bool covered_stay) {
         covered_stay_ |= covered_stay;
-        if (intents_) {
-            return;
-        }
         if (!covered_stay_ && !header_busy_) {
             for (const crdt::Field& field : crdt::header_garbage(header_cells_, limit_)) {
                 drop(header_rows_, field);
@@ -154,7 +147,6 @@ private:
 
     bool covered_stay_ = false;
     bool more_stays_ = false;
-    bool intents_ = false;
     bool summary_ = false;
 };
 

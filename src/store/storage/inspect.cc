@@ -57,10 +57,6 @@ Result<void> Inspection::look(ByteView key, ByteView value) {
         static_cast<void>(TRY(crdt::decode_summary(value)));
         return {};
     }
-    if (name.section == Section::kIntent) {
-        ++census.intents;
-        return {};
-    }
     census.cells += same_cell ? 0 : 1;
     return version(std::move(name), value, census);
 }

@@ -20,7 +20,6 @@ struct SpaceCensus {
     std::uint64_t cells = 0;
     std::uint64_t versions = 0;
     std::uint64_t gone = 0;  // Tombstones: versions that only say what is gone.
-    std::uint64_t intents = 0;
     std::uint64_t summaries = 0;
     std::uint64_t bytes = 0;  // The size of names and values, before compression.
 };

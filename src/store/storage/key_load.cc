@@ -51,10 +51,10 @@ Bytes end_of_core(const KeyName& name) {
 Result<bool> take_register(const First& first, std::size_t prefix_bytes,
                            const model::VersionVector* as_of, Load& load) {
     const auto dot = TRY(decode_register_suffix(first.key.substr(prefix_bytes + 1)));
-    if (!dot || (as_of != nullptr && !as_of->covers(*dot))) {
+    if (as_of != nullptr && !as_of->covers(dot)) {
         return false;
     }
-    crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, *dot))};
+    crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, dot))};
     TRY(crdt::check_cell(effect.field, effect.cell));
     load.state->put(std::move(effect));
     return true;

@@ -91,7 +91,7 @@ Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name, B
             return page;
         }
         VersionKey key = TRY(decode_version_key(wanted));
-        if (!key.is_summary() && key.section == Section::kVersion) {
+        if (!key.is_summary()) {
             page.items.push_back(TRY(decode_effect(std::move(key), cursor->value())));
         }
         wanted += '\0';

@@ -20,6 +20,8 @@ using model::Origin;
 
 namespace {
 
+constexpr std::uint8_t kVersionFollows = 2;
+
 constexpr std::size_t kRestOfNameBytes = 48;  // Room for all but the key and the element.
 
 template <std::unsigned_integral T>
@@ -193,19 +195,13 @@ Bytes version_key(const KeyName& name, const Field& field, const model::Dot& dot
 void put_version_key(const KeyName& name, const Field& field, const model::Dot& dot, Bytes& into) {
     put_key_prefix(name.space, name.slot, name.key, into);
     put_field(into, field);
-    into += static_cast<char>(Section::kVersion);
+    into += static_cast<char>(kVersionFollows);
     put_big_endian(into, ~dot.hlc.word);
     if (crdt::is_shared(field.tag)) {
         put_origin(into, dot.origin, 0xff);
     } else {
         CHECK(dot.origin == field.owner, "a version of another origin than its field's owner");
     }
-}
-
-Bytes intent_key(const KeyName& name, const Field& field) {
-    Bytes out = field_prefix(name, field);
-    out += static_cast<char>(Section::kIntent);
-    return out;
 }
 
 Bytes summary_key(const KeyName& name) {
@@ -231,30 +227,24 @@ Result<VersionKey> decode_version_key(ByteView bytes) {
     if (!crdt::is_shared(key.field.tag)) {
         key.field.owner = TRY(in.origin(0));
     }
-    const std::uint8_t section = TRY(in.big_endian<std::uint8_t>());
-    key.section = static_cast<Section>(section);
-    if (key.section == Section::kVersion) {
-        key.dot.hlc.word = ~TRY(in.big_endian<std::uint64_t>());
-        key.dot.origin = crdt::is_shared(key.field.tag) ? TRY(in.origin(0xff)) : key.field.owner;
-    } else if (key.section != Section::kIntent) {
+    if (TRY(in.big_endian<std::uint8_t>()) != kVersionFollows) {
         return Reader::bad();
     }
+    key.dot.hlc.word = ~TRY(in.big_endian<std::uint64_t>());
+    key.dot.origin = crdt::is_shared(key.field.tag) ? TRY(in.origin(0xff)) : key.field.owner;
     return in.left() == 0 ? Result<VersionKey>(std::move(key)) : Reader::bad();
 }
 
-Result<std::optional<model::Dot>> decode_register_suffix(ByteView suffix) {
+Result<model::Dot> decode_register_suffix(ByteView suffix) {
     Reader in(suffix);
-    const auto section = static_cast<Section>(TRY(in.big_endian<std::uint8_t>()));
-    if (section == Section::kIntent && in.left() == 0) {
-        return std::optional<model::Dot>();
-    }
+    const bool is_version = TRY(in.big_endian<std::uint8_t>()) == kVersionFollows;
     model::Dot dot;
     dot.hlc.word = ~TRY(in.big_endian<std::uint64_t>());
     dot.origin = TRY(in.origin(0xff));
-    if (section != Section::kVersion || in.left() != 0) {
+    if (!is_version || in.left() != 0) {
         return Reader::bad();
     }
-    return std::optional(dot);
+    return dot;
 }
 
 Result<Extents> extents_of(ByteView bytes) {
@@ -288,7 +278,7 @@ std::optional<std::size_t> key_extent(ByteView bytes) {
 }
 
 Bytes versions_from(Bytes field_prefix, time::Hlc stamp) {
-    field_prefix += static_cast<char>(Section::kVersion);
+    field_prefix += static_cast<char>(kVersionFollows);
     put_big_endian(field_prefix, ~stamp.word);
     return field_prefix;
 }

@@ -7,8 +7,7 @@
 //     byte    tag (crdt/field.h)
 //     element, escaped            if the tag has elements
 //     owner, 6 bytes              unless the tag is shared
-//     byte    section: 1 intent of a transaction, 2 version
-//   of a version:
+//     byte    2, which says that a version follows
 //     8 bytes stamp, big-endian, every bit flipped, so that newer ones stand first
 //     origin, 6 bytes, flipped    if the tag is shared (else the owner says it)
 //
@@ -37,13 +36,10 @@
 
 namespace distkv::storage {
 
-enum class Section : std::uint8_t { kIntent = 1, kVersion = 2 };
-
 struct VersionKey {
     model::KeyName name;
     crdt::Field field;
-    Section section = Section::kVersion;
-    model::Dot dot;  // Empty for an intent.
+    model::Dot dot;  // Empty for a summary.
 
     [[nodiscard]] bool is_summary() const { return field.tag == crdt::Tag::kSummary; }
     bool operator==(const VersionKey&) const = default;
@@ -54,14 +50,13 @@ base::Bytes version_key(const model::KeyName& name, const crdt::Field& field,
 // The same, appended to `into`.
 void put_version_key(const model::KeyName& name, const crdt::Field& field, const model::Dot& dot,
                      base::Bytes& into);
-base::Bytes intent_key(const model::KeyName& name, const crdt::Field& field);
 base::Bytes summary_key(const model::KeyName& name);
 
 // Returns kCorrupt if the bytes are not a valid name.
 base::Result<VersionKey> decode_version_key(base::ByteView bytes);
 
-// Decodes what follows the tag in the name of a register's row. Returns nullopt for an intent.
-base::Result<std::optional<model::Dot>> decode_register_suffix(base::ByteView suffix);
+// Decodes what follows the tag in the name of a register's row.
+base::Result<model::Dot> decode_register_suffix(base::ByteView suffix);
 
 // The common prefix of all names in a space, slot, key, tag, element or field.
 base::Bytes space_prefix(model::SpaceId space);

@@ -34,7 +34,6 @@ TEST(VersionKey, GoldenBytes) {
     EXPECT_EQ(
         version_key(name, {Tag::kHeader, "", kIreland}, dot),
         prefix + Bytes("\x08\x00\x02\x00\x00\x00\x03\x02\xfe\xfd\xfc\xfb\xfa\xf9\xf8\xf7", 16));
-    EXPECT_EQ(intent_key(name, {.tag = Tag::kRegister}), prefix + Bytes("\x40\x01", 2));
     EXPECT_EQ(summary_key(name), prefix + Bytes("\x10", 1));
     EXPECT_EQ(applied_key({7}), Bytes("\0\0\0\0\x01\0\0\0\0\0\0\0\x07", 13));
     EXPECT_EQ(threshold_key({7}), Bytes("\0\0\0\0\x02\0\0\0\0\0\0\0\x07", 13));
@@ -125,7 +124,6 @@ TEST(VersionKey, VersionsBeginAtAStamp) {
     EXPECT_LT(from, version_key(name, field, {{100}, kIreland}));
     EXPECT_LT(from, version_key(name, field, {{99}, kIreland}));
     EXPECT_GT(from, version_key(name, field, {{101}, kIreland}));
-    EXPECT_GT(from, intent_key(name, field));
 }
 
 TEST(VersionKey, BehindAPrefixStandsNothingOfIt) {

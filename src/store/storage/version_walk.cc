@@ -38,25 +38,23 @@ Result<Place> VersionWalk::seek(ByteView from) {
     return settle();
 }
 
-// Moves the cursor from the first version, intent or summary that may count to the one that does.
+// Moves the cursor from the first version or summary that may count to the one that does.
 Result<Place> VersionWalk::settle() {
     for (;;) {
         const VersionKey at = TRY(key());
         if (at.is_summary()) {
             return Place::kAtSummary;
         }
-        const bool version = at.section == Section::kVersion;
-        if (version && (as_of_ == nullptr || as_of_->covers(at.dot))) {
+        if (as_of_ == nullptr || as_of_->covers(at.dot)) {
             return Place::kAtCell;
         }
         const ByteView field = raw_key().substr(0, TRY(extents_of(raw_key())).field);
         // For an owned cell the wanted version is known exactly. For a shared cell, only the stamp
         // at which to start looking is known.
-        const time::Hlc stamp = as_of_ == nullptr               ? time::kHlcMax
-                                : crdt::is_shared(at.field.tag) ? newest_wanted_
-                                                                : as_of_->of(at.field.owner);
+        const time::Hlc stamp =
+            crdt::is_shared(at.field.tag) ? newest_wanted_ : as_of_->of(at.field.owner);
         Bytes target = versions_from(Bytes(field), stamp);
-        if (version && stamp == time::Hlc{}) {
+        if (stamp == time::Hlc{}) {
             target = behind(Bytes(field));
         }
         Cursor::Place place = Cursor::Place::kEnd;
