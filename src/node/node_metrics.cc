@@ -95,7 +95,7 @@ void write_keyspaces(const Running& node, MetricsText& text) {
     for (const auto& [group, machine] : node.store.machines()) {
         const multiraft::GroupView* const here = node.host.find(group);
         if (here != nullptr && here->is_leader()) {
-            keys[machine->now().state.keyspace] += machine->now().counts.keys;
+            keys[machine->now().state.keyspace] += machine->now().counts.shown();
         }
     }
     text.family("distkv_keys", Kind::kGauge, "Keys of the partitions that this node leads.");

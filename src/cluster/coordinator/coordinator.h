@@ -78,7 +78,8 @@ public:
     // Returns a page of the keyspace's keys, in the order of their slots. `next` says where the
     // scan continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
     world::Task<base::Result<model::ScanPage>> scan(model::Context context, model::ScanPlace from,
-                                                    std::uint64_t keys_min);
+                                                    std::uint64_t keys_min,
+                                                    std::optional<model::Hidden> hidden = {});
     // Returns the keys from that slot on, and after the last slot from the first. No `next`.
     world::Task<base::Result<model::ScanPage>> scan_around(model::Context context,
                                                            model::SlotId from,
@@ -168,7 +169,7 @@ private:
     // keys.cc
     world::Task<base::Result<model::ScanPage>> scan_partition(model::Scan scan);
     world::Task<base::Result<model::ScanPage>> scan_side_by_side(
-        model::Context context, std::vector<model::ScanPlace> starts, std::uint64_t keys_min);
+        model::Scan first, std::vector<model::ScanPlace> starts);
     world::Task<base::Result<void>> in_each_partition(
         model::KeyspaceId keyspace,
         const std::function<world::Task<base::Result<void>>(model::SlotRange)>& act);

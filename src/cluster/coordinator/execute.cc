@@ -106,6 +106,9 @@ Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& requ
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
+    if (model::is_hidden(key)) {
+        co_return model::reserved_key();
+    }
     const model::SlotId slot = model::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,
@@ -131,7 +134,10 @@ model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
 
 std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context,
                                                    std::span<const Op> ops) {
-    if (ops.empty() || std::ranges::any_of(ops, model::writes, &Op::action)) {
+    const auto is_slow = [](const Op& op) {
+        return model::writes(op.action) || model::is_hidden(op.key);
+    };
+    if (ops.empty() || std::ranges::any_of(ops, is_slow)) {
         return std::nullopt;
     }
     const Result<Route> where = route_read(context, model::slot_of(ops.front().key));
@@ -157,7 +163,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
 std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
                                                      model::SlotId slot, base::ByteView key) {
     const Result<Route> where = route_read(context, slot);
-    if (!where) {
+    if (!where || model::is_hidden(key)) {
         return std::nullopt;
     }
     const auto value = parts_.partitions.reads.get_now(

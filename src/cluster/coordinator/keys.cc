@@ -50,13 +50,14 @@ Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
 
 // Asks at all places at once, and joins the pages in order, while each reaches the end of its
 // partition. It waits only for those that it needs.
-Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Context context,
-                                                      std::vector<ScanPlace> starts,
-                                                      std::uint64_t keys_min) {
+Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
+                                                      std::vector<ScanPlace> starts) {
+    const std::uint64_t keys_min = first.keys_min;
     std::vector<std::optional<Result<ScanPage>>> pages(starts.size());
     world::Signal answered(parts_.world.scheduler());
     const auto ask = [&](std::size_t i) -> Task<void> {
-        model::Scan scan{.context = context, .from = starts[i], .keys_min = keys_min};
+        model::Scan scan = first;
+        scan.from = starts[i];
         if (i > 0) {
             scan.keys_min = std::min(keys_min, (2 * keys_min / starts.size()) + kKeysBeyondShare);
             scan.bytes_max = bytes_for_each(starts.size());
@@ -87,7 +88,8 @@ Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Context context,
 
 // A cursor within a partition shows that keys are many. Then that partition is asked alone.
 Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
-                                         std::uint64_t keys_min) {
+                                         std::uint64_t keys_min,
+                                         std::optional<model::Hidden> hidden) {
     CHECK(keys_min > 0);  // So a scan always advances.
     if (from.slot().value >= model::kSlots) {
         co_return base::fail(Errc::kInvalid, "invalid cursor");
@@ -98,11 +100,12 @@ Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
             later.push_back(ScanPlace::at(slots.from));
         }
     }
+    model::Scan scan{
+        .context = std::move(context), .from = from, .keys_min = keys_min, .hidden = hidden};
     if (!later.empty() && later.front() == from) {
-        co_return co_await scan_side_by_side(std::move(context), std::move(later), keys_min);
+        co_return co_await scan_side_by_side(std::move(scan), std::move(later));
     }
-    model::Scan alone{.context = std::move(context), .from = from, .keys_min = keys_min};
-    ScanPage page = CO_TRY(co_await scan_partition(std::move(alone)));
+    ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
     if (!page.next && !later.empty()) {
         page.next = later.front();
     }
@@ -117,8 +120,8 @@ Task<Result<ScanPage>> Coordinator::scan_around(model::Context context, SlotId f
     }
     std::ranges::rotate(starts, std::ranges::upper_bound(starts, ScanPlace::at(from)));
     starts.insert(starts.begin(), ScanPlace::at(from));
-    ScanPage page =
-        CO_TRY(co_await scan_side_by_side(std::move(context), std::move(starts), keys_min));
+    model::Scan scan{.context = std::move(context), .keys_min = keys_min};
+    ScanPage page = CO_TRY(co_await scan_side_by_side(std::move(scan), std::move(starts)));
     page.next.reset();
     co_return page;
 }

@@ -5,6 +5,7 @@
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
 #include "commands/words.h"
+#include "model/hidden.h"
 #include "storage/trim.h"
 
 namespace distkv::commands {
@@ -76,7 +77,7 @@ base::Rng& Workspace::rng() {
 }
 
 void Workspace::notify(char kind, ByteView event, ByteView key) {
-    if (notified_.contains(kind) || notified_.contains('A')) {
+    if ((notified_.contains(kind) || notified_.contains('A')) && !model::is_hidden(key)) {
         written_.messages.push_back({model::Event::Kind::kNotified, Bytes(key), Bytes(event)});
     }
 }
@@ -141,6 +142,9 @@ Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
 // ---- Loading
 
 Result<OpenKey*> Workspace::open(ByteView name) {
+    if (!sees_hidden_ && model::is_hidden(name)) {
+        return model::reserved_key();
+    }
     if (const auto found = keys_.find(name); found != keys_.end()) {
         return &found->second;
     }
@@ -319,7 +323,10 @@ Result<Written> Workspace::finish() {
 
 Result<OpReply> Workspace::run(const model::Op& op) {
     const auto* const words = std::get_if<model::Call>(&op.action);
+    const bool saw_hidden =
+        std::exchange(sees_hidden_, std::holds_alternative<model::Reap>(op.action));
     Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate_and_notify(op);
+    sees_hidden_ = saw_hidden;
     if (!reply) {
         return spoil(std::move(reply).error());
     }
@@ -416,7 +423,9 @@ Result<void> Workspace::run(const Command& command, Invocation& call) {
     const std::uint64_t steps = steps_;
     static_cast<void>(next_writer());
     const auto* const make = std::get_if<MakePlan>(&command.how);
+    const bool saw_hidden = std::exchange(sees_hidden_, (command.flags & flag::kHidden) != 0);
     Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
+    sees_hidden_ = saw_hidden;
     if (spoiled_ || (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps))) {
         source_.note_spoiled(call.words);
         return spoil(ran ? *spoiled_ : std::move(ran).error());

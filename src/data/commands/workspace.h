@@ -149,6 +149,7 @@ private:
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
     lua::Spent spent_by_scripts_;
+    bool sees_hidden_ = true;  // False while an action or command of a client runs.
     std::uint64_t steps_ = 0;  // Counts the steps that wrote something.
     std::uint64_t walked_ = 0;
     std::size_t read_bytes_ = 0;

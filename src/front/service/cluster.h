@@ -56,6 +56,7 @@ struct ScanFrom {
     std::size_t keys_max = 10;
     // Begin at a random place instead, and wrap around. Only an empty keyspace gives no key then.
     bool is_anywhere = false;
+    std::optional<model::Hidden> hidden = {};  // Finds the keys of that kind instead.
 };
 struct ScannedKey {
     base::Bytes key;

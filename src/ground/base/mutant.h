@@ -117,6 +117,13 @@
     X(txn_forgets_decisions, "a new leader does not finish what the last one decided")             \
     X(txn_convoy_ignores_watch, "a WATCH misses what an earlier request of the convoy wrote")      \
     X(txn_commit_ignores_reads, "a serializable COMMIT does not check what it has read")           \
+    X(txn_skips_commit_wait, "a write is answered before true time has passed its stamp")          \
+    X(commands_forget_idempotency, "a repeat of an idempotency key runs the command again")        \
+    X(commands_fence_takes_old_token,                                                              \
+      "a write passes its fence with the token of an earlier holder")                              \
+    X(commands_oversell, "a reservation that has expired can still be committed")                  \
+    X(ids_reuse_a_block, "a node hands out numbers of a block that it has not leased")             \
+    X(saga_repeats_a_step, "a step of a saga commits without its position")                        \
     X(resp_trusts_a_length, "a bulk is as long as its header says, whatever is allowed")           \
     X(resp_forgets_a_length, "a bulk whose bytes are not all there loses its header")              \
     X(http_takes_both_lengths, "a body may have a length and be chunked, and chunks win")          \

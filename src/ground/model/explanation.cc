@@ -61,6 +61,8 @@ std::string to_string(const Step& step) {
             return by_replica("waited for the node to raise its clock ceiling");
         case StepKind::kAwaitedStandby:
             return by_replica("waited for the standby to acknowledge the value");
+        case StepKind::kCommitWait:
+            return by_replica("waited until true time had passed the stamp");
         case StepKind::kYielded:
             return by_replica("yielded to other requests");
         case StepKind::kAwaitedLock:

@@ -31,6 +31,7 @@ enum class StepKind : std::uint8_t {
     kAwaitedStandby,
     kYielded,
     kAwaitedLock,
+    kCommitWait,
     kQueued,  // These five are the steps of a transaction's driver.
     kFetched,
     kPrepared,

@@ -48,6 +48,8 @@ struct Certificate {
     time::Hlc at;                                // The latest write that it covers.
     base::NodeId node;                           // The node that answered; 0 if none yet.
     std::optional<WriteLevel> write_level = {};  // For a write: who had it when it was answered.
+    // The clock of the client's node is this close to true time; nullopt if it has no such bound.
+    std::optional<std::uint64_t> epsilon_us = {};
 
     // Merges in another part of the same answer. The weaker part counts.
     void add(const Certificate& part);

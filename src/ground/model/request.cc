@@ -7,6 +7,7 @@
 #include "base/fields.h"
 #include "base/format.h"
 #include "base/limits.h"
+#include "model/hidden.h"
 #include "model/slot.h"
 
 namespace distkv::model {
@@ -120,11 +121,17 @@ Result<void> check(const Request& request) {
         if (watched.key.size() > limits::kKeyBytesMax) {
             return too_large("a watched key", watched.key.size(), limits::kKeyBytesMax);
         }
+        if (is_hidden(watched.key)) {
+            return reserved_key();
+        }
         bytes += kPartHeadBytesMax + watched.key.size();
     }
     for (const Op& op : request.ops) {
         if (op.key.size() > limits::kKeyBytesMax) {
             return too_large("a key", op.key.size(), limits::kKeyBytesMax);
+        }
+        if (is_hidden(op.key) && !std::holds_alternative<Reap>(op.action)) {
+            return reserved_key();
         }
         const auto [value, equals] = bytes_of(op.action);
         const std::size_t longest = std::max(value.size(), equals.size());

@@ -36,6 +36,8 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.field(scan.context.seen, "seen");
     f.number(scan.bytes_max, kScanBytesMax, "bytes");
     f.field(scan.epoch, "epoch");
+    f.maybe(scan.hidden, "is of hidden keys",
+            [](auto& f, auto& kind) { f.choice(kind, Hidden::kRunningSaga, "kind"); });
     f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
 }
 

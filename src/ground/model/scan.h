@@ -6,7 +6,8 @@
 // by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
 //     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least; byte
-//               level; varint greatest age; 8 bytes seen; varint bytes at most, epoch
+//               level; varint greatest age; 8 bytes seen; varint bytes at most, epoch;
+//               flag, of 1: byte kind of hidden keys
 //     answer:   byte version, 1; varint keys in the partition; flag, of 1: varint place; varint
 //               count, then of each: bytes key, byte type; 8 bytes stamp; varint expiring, bytes,
 //               evicted
@@ -19,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "model/context.h"
+#include "model/hidden.h"
 #include "model/key_name.h"
 #include "time/hlc.h"
 
@@ -53,7 +55,8 @@ struct Scan {
     ScanPlace from;
     std::uint64_t keys_min = 0;  // 0 asks only for the number of keys.
     std::uint64_t bytes_max = kScanBytesMax;
-    std::uint64_t epoch = 0;  // See Request::epoch.
+    std::uint64_t epoch = 0;            // See Request::epoch.
+    std::optional<Hidden> hidden = {};  // If set, it finds the keys of that kind, and no others.
     bool operator==(const Scan&) const = default;
 };
 

@@ -3,6 +3,8 @@
 #include <array>
 #include <cstddef>
 
+#include "model/hidden.h"
+
 namespace distkv::model {
 namespace {
 
@@ -57,6 +59,9 @@ std::uint16_t crc16(base::ByteView bytes) {
 }
 
 base::ByteView hashed_part(base::ByteView key) {
+    if (is_hidden(key)) [[unlikely]] {
+        key = name_in(key);
+    }
     const std::size_t open = key.find('{');
     if (open == base::ByteView::npos) {
         return key;

@@ -41,6 +41,7 @@ namespace distkv::world {
     X(kConvoy, kTransactions, "several requests shared one transaction")                          \
     X(kIntentAborted, kTransactions, "an owner learned from the primary that an attempt aborted") \
     X(kDecisionResumed, kTransactions, "a leader finished a decision that it had found")          \
+    X(kSagaResumed, kTransactions, "a leader took up a saga that it had found")                   \
     X(kWritesTakenBack, kRegions, "a branch rolled back its latest writes")                       \
     X(kCutGivenUp, kRegions, "a successor could not roll back the writes above its cut")
 

@@ -55,7 +55,9 @@ void StoreMachine::note_events(Staged& staged) {
         const base::Bytes* last = nullptr;
         for (const storage::KeyChange& change : set.changes.keys) {
             if (last == nullptr || *last != change.name.key) {
-                events_.changes.add(set.at, now, {.name = change.name.key, .text = set.writer});
+                if (!model::is_hidden(change.name.key)) {
+                    events_.changes.add(set.at, now, {.name = change.name.key, .text = set.writer});
+                }
             }
             last = &change.name.key;
         }

@@ -13,12 +13,6 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
-namespace {
-
-constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
-
-}  // namespace
-
 // An acknowledged transaction may still have intents, and a scan would miss its keys.
 Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
     for (;;) {
@@ -78,12 +72,12 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
     }
     TRY(check_slot(record.state, scan.from.slot()));
     TRY(check_branch(id, replica, scan.context, strong));
-    walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
+    walk.page.keys_there = static_cast<std::uint64_t>(record.counts.shown());
     walk.page.at = record.seen.newest();
     walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
                        .bytes = record.counts.size(),
                        .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
-    if (scan.keys_min == 0) {
+    if (scan.keys_min == 0 || (scan.hidden && record.counts.hidden == 0)) {
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
@@ -99,22 +93,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
         !replicas_.ceiling_covers(id, replica, **leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};
     }
-    storage::Range rows =
-        storage::slots(record.state.space(), {walk.slot(), record.state.slots.until});
-    if (!walk.at.empty()) {
-        rows.from = walk.at;
-    }
-    auto found = TRY(storage::scan_keys(store_.engine(), rows, walk.as_of, kLookAtOnce, nullptr));
-    bool full = false;
-    for (auto key = found.items.begin(); key != found.items.end() && !full; ++key) {
-        full = !walk.take(std::move(*key));
-    }
-    if (full || !found.next) {
-        return walk.end() ? Attempt{Scanned{}} : Attempt{Yield{}};
-    }
-    walk.at = *std::move(found.next);
-    return found.missing.from.empty() ? Attempt{Yield{}}
-                                      : Attempt{NeedsRows{{std::move(found.missing)}}};
+    return walk.go_on(store_.engine(), record.state.slots.until);
 }
 
 }  // namespace distkv::partition

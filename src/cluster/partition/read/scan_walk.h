@@ -1,7 +1,8 @@
-// Cuts the keys of a partition into pages of a scan (model/scan.h). Pure; private to the module.
+// Cuts the keys of a partition into pages of a scan (model/scan.h). Private to the module.
 #pragma once
 
 #include "model/scan.h"
+#include "partition/attempt.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
@@ -10,6 +11,9 @@ class ScanWalk {
 public:
     explicit ScanWalk(const model::Scan& scan)
         : scan_(scan), slot_(scan.from.slot()), finds_(scan.from.hash() != 0) {}
+
+    // Looks at some more keys of the slots below `until`. Returns Scanned if the page is complete.
+    base::Result<Attempt> go_on(storage::Engine& engine, model::SlotId until);
 
     // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
@@ -31,6 +35,7 @@ private:
     model::SlotId slot_;  // The slot of the last key.
     bool finds_;          // Still skipping keys, up to the one that ended the last page.
     std::size_t bytes_ = 0;
+    std::size_t others_ = 0;  // Keys that it has passed because they are of another kind.
 };
 
 }  // namespace distkv::partition

@@ -69,6 +69,7 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
     f(outcome.client.region);
     f.bytes(outcome.answer, kFrameBytesMax);
     f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
+    f(outcome.adds.hidden, outcome.adds.sagas);
     f.nested(
         outcome.set, kFrameBytesMax,
         [space](base::ByteView bytes) { return storage::decode_change_set(bytes, space); },

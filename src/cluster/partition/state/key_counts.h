@@ -4,7 +4,7 @@
 //
 // An expired key counts until it has been reaped, as in Redis.
 //
-//     signed varint  keys, expiring, bytes, evicted
+//     signed varint  keys, expiring, bytes, evicted, hidden, sagas
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,8 @@ struct KeyCounts {
     std::int64_t expiring = 0;  // Keys that need the reaper: they have an expiry, or debris.
     std::int64_t bytes = 0;     // The size of keys and values.
     std::int64_t evicted = 0;   // Keys evicted so far.
+    std::int64_t hidden = 0;    // Those of `keys` that no client sees (model/hidden.h).
+    std::int64_t sagas = 0;     // Those of `hidden` that stand for a running saga.
 
     bool operator==(const KeyCounts&) const = default;
 
@@ -27,6 +29,8 @@ struct KeyCounts {
         expiring += other.expiring;
         bytes += other.bytes;
         evicted += other.evicted;
+        hidden += other.hidden;
+        sagas += other.sagas;
         return *this;
     }
     KeyCounts& operator-=(const KeyCounts& other) {
@@ -34,12 +38,17 @@ struct KeyCounts {
         expiring -= other.expiring;
         bytes -= other.bytes;
         evicted -= other.evicted;
+        hidden -= other.hidden;
+        sagas -= other.sagas;
         return *this;
     }
     [[nodiscard]] std::uint64_t size() const {
         return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes);
     }
-    [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
+    [[nodiscard]] std::int64_t shown() const { return keys - hidden; }
+    [[nodiscard]] bool is_possible() const {
+        return expiring >= 0 && keys >= hidden && hidden >= 0;
+    }
 };
 
 // Returns what one key contributes: a count of one or zero.

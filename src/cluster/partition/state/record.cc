@@ -15,6 +15,7 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f.nested(record.mark, kMarkBytesMax, multiraft::decode_mark, multiraft::encode_mark);
     f(record.seen, record.state);
     f(record.counts.keys, record.counts.expiring, record.counts.bytes, record.counts.evicted);
+    f(record.counts.hidden, record.counts.sagas);
     f.check(record.counts.is_possible(), "a partition has a negative count of keys");
     f(record.remembered, record.followed.source, record.followed.index);
     auto& copying = record.copying;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/liveness.h"
+#include "model/hidden.h"
 #include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
 
@@ -93,7 +94,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         auto page = TRY(storage::scan_keys(store_.engine(), rows, replicas_.expiry_time(leading),
                                            kPage, nullptr));
         for (storage::ScannedKey& key : page.items) {
-            if (key.type != crdt::Type::kNone &&
+            if (key.type != crdt::Type::kNone && !model::is_hidden(key.name.key) &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
                 !leading.writes.is_pending(key.name) &&
                 !replicas_.holder_of(id, leading, store_.find(id)->now(), key.name.key)) {

@@ -13,6 +13,9 @@ using world::Task;
 
 // keyspace.cc
 Task<void> scan(Turn& turn);
+// Answers "NAME LIST [cursor] [MATCH pattern] [COUNT n]" with the next cursor, and the replies of
+// "NAME SHOW name" for the hidden keys of that kind. Null replies are left out.
+Task<void> list_hidden(Turn& turn, model::Hidden kind);
 Task<void> keys(Turn& turn);
 Task<void> dbsize(Turn& turn);
 Task<void> flushdb(Turn& turn);

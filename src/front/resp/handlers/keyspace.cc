@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "commands/scan.h"
 #include "resp/answer.h"
+#include "resp/command_table.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
@@ -98,7 +99,44 @@ Task<void> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) 
     }
 }
 
+Task<Result<void>> say_hidden(Turn& turn, model::Hidden kind) {
+    const base::ByteView from_start[] = {"list", "0"};
+    ScanWords scan = CO_TRY(scan_words(turn.words.size() > 2 ? turn.words.subspan(1) : from_start));
+    scan.from.hidden = kind;
+    const model::Context context = CO_TRY(context_of(turn));
+    const service::ScanPage page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
+    std::vector<model::Op> shows;
+    for (const service::ScannedKey& each : page.keys) {
+        const base::ByteView words[] = {turn.words[0], "show", model::name_in(each.key)};
+        if (fits(scan.options, {Bytes(words[2])}) &&
+            !turn.client.permit.check(command_table(), *command_table().row_for(words), words)) {
+            shows.push_back(commands::call_of(words, flag::kReadonly, commands::kKeyOfSubcommand,
+                                              turn.client.version));
+        }
+    }
+    std::vector<model::OpReply> shown;
+    for (Result<model::Done>& each : co_await turn.service.cluster().run_each(context, shows)) {
+        model::Done done = CO_TRY(std::move(each));
+        note_seen(turn, done.at);
+        const auto* const reply = std::get_if<model::MaybeBytes>(&done.reply.answer);
+        if (reply == nullptr || (*reply != "_\r\n" && *reply != "$-1\r\n")) {
+            shown.push_back(std::move(done.reply));
+        }
+    }
+    turn.out.array(2);
+    turn.out.bulk(std::to_string(page.next));
+    turn.out.array(shown.size());
+    for (model::OpReply& each : shown) {
+        commands::say::encoded({.of = {&each, 1}}, turn.out);
+    }
+    co_return Result<void>();
+}
+
 }  // namespace
+
+Task<void> list_hidden(Turn& turn, model::Hidden kind) {
+    said_error(turn, co_await say_hidden(turn, kind));
+}
 
 Task<void> scan(Turn& turn) {
     const auto scan = scan_words(turn.words);

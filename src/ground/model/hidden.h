@@ -1,0 +1,61 @@
+// Hidden keys hold the state of idempotency keys, locks, reservations, sequences and sagas. They
+// are stored, replicated and locked like other keys, and expire like them. But only commands with
+// commands::flag::kHidden open them, and no SCAN, DBSIZE, event or eviction includes them.
+//
+//     kHiddenPrefix, a byte for the kind, the name that the client has given
+//
+// A hidden key is in the slot of its name. So the operation that uses it names the client's name.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace distkv::model {
+
+enum class Hidden : std::uint8_t {
+    kIdempotency = 0,
+    kLock = 1,
+    kStock = 2,
+    kReservations = 3,  // These three belong to the stock of the same name.
+    kDeadlines = 4,
+    kFailures = 5,
+    kSequence = 6,
+    kSaga = 7,
+    kRunningSaga = 8,  // Exists until the saga of the same name has ended.
+};
+
+// No text begins like this, and no digest in practice.
+inline constexpr base::ByteView kHiddenPrefix =
+    "\xff\xff"
+    "distkv:";
+
+[[nodiscard]] inline bool is_hidden(base::ByteView key) {
+    return !key.empty() && key[0] == kHiddenPrefix[0] && key.size() > kHiddenPrefix.size() &&
+           key.starts_with(kHiddenPrefix);
+}
+
+// Returns nullopt for a client's key.
+[[nodiscard]] inline std::optional<Hidden> hidden_kind(base::ByteView key) {
+    return is_hidden(key) ? std::optional(static_cast<Hidden>(key[kHiddenPrefix.size()]))
+                          : std::nullopt;
+}
+
+// The key must be hidden.
+[[nodiscard]] inline base::ByteView name_in(base::ByteView key) {
+    return key.substr(kHiddenPrefix.size() + 1);
+}
+
+[[nodiscard]] inline base::Bytes hidden_key(Hidden kind, base::ByteView name) {
+    return base::Bytes(kHiddenPrefix).append(1, static_cast<char>(kind)).append(name);
+}
+
+// The kInvalid for a client that names a hidden key.
+inline std::unexpected<base::Error> reserved_key() {
+    return base::fail(base::Errc::kInvalid,
+                      R"(ERR keys that begin with "\xff\xffdistkv:" are reserved; use another)");
+}
+
+}  // namespace distkv::model
