@@ -43,6 +43,7 @@ public:
     // Returns what a new attempt must ask for to have all this in one round.
     [[nodiscard]] WantedKeys known() const;
     [[nodiscard]] std::vector<base::Bytes> names() const;
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,

@@ -40,6 +40,7 @@ public:
 
     [[nodiscard]] std::vector<base::Bytes> opened();
     [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
+    [[nodiscard]] std::size_t written_bytes() const { return keys_.written_bytes(); }
     // The last stamp of the rows so far.
     [[nodiscard]] model::Dot last() const { return keys_.writer().dot; }
 

@@ -25,6 +25,11 @@ public:
     // Returns the stamp of the commit. `checks_reads`: keys that it only read count too.
     world::Task<base::Result<time::Hlc>> commit(model::Context context, bool checks_reads);
 
+    // Returns about how much memory it holds.
+    [[nodiscard]] std::size_t bytes() const {
+        return fetched_.bytes() + written_bytes_ + (run_ ? run_->written_bytes() : 0);
+    }
+
 private:
     world::Task<base::Result<void>> fetch(time::Budget budget);
     world::Task<base::Result<void>> fetch_from(model::SlotId partition, WantedKeys keys,

@@ -84,6 +84,7 @@ public:
                                   std::uint64_t bytes_max);
 
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
+    [[nodiscard]] std::size_t written_bytes() const { return bytes_; }
     // Afterwards keys() are as the store will have them, and writer() has the last stamp.
     base::Result<Written> finish();
     [[nodiscard]] std::map<base::Bytes, OpenKey, std::less<>>& keys() { return keys_; }

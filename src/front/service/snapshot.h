@@ -30,6 +30,9 @@ public:
     // Returns the stamp of the commit. A conflict is kInvalid, with a text that begins CONFLICT.
     virtual world::Task<base::Result<time::Hlc>> commit(model::Context context,
                                                         Isolation isolation) = 0;
+
+    // Returns about how much memory it holds.
+    [[nodiscard]] virtual std::size_t bytes() const = 0;
 };
 
 }  // namespace distkv::service

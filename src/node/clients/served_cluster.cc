@@ -52,6 +52,7 @@ public:
     Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override {
         return snapshot_.commit(std::move(context), isolation == service::Isolation::kSerializable);
     }
+    [[nodiscard]] std::size_t bytes() const override { return snapshot_.bytes(); }
 
 private:
     txn::Snapshot snapshot_;
