@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/format.h"
 #include "base/mutant.h"
+#include "time/duration_text.h"
 #include "world/deadline.h"
 
 namespace distkv::clock {
@@ -193,6 +195,7 @@ void DurableClock::watch(const time::ClockReading& reading) {
         return;
     }
     world_.mark(Mark::kWallJumpSeen);
+    jumped_ = time::saturating_add(jumped_, std::chrono::abs(*jump));
     doubt_.jumped(*jump);
     if (doubt_.doubted()) {
         world_.mark(Mark::kWallDoubted);
@@ -207,6 +210,58 @@ void DurableClock::watch(const time::ClockReading& reading) {
 time::WallTime DurableClock::time_at(const time::ClockReading& reading) const {
     return lead_ ? time::WallTime(reading.mono.time_since_epoch() + *lead_)
                  : doubt_.stamping(reading.wall);
+}
+
+// ---- True time
+
+Task<void> DurableClock::read_bound(Task<Result<time::Epsilon>> reading) {
+    static_cast<void>(read_clocks());  // Notices the jumps so far.
+    const time::Duration jumped = jumped_;
+    bound_ = co_await std::move(reading);
+    jumped_before_ = jumped;
+    if (bound_) {
+        bound_->why.clear();  // Each use copies the bound.
+    }
+}
+
+Result<time::Duration> DurableClock::epsilon_at(const time::ClockReading& reading) const {
+    time::Epsilon bound = TRY(bound_);
+    bound.bound = time::saturating_add(bound.bound, jumped_ - jumped_before_);
+    const time::Duration epsilon = TRY(bound.at(reading.mono));
+    // A declared bound knows nothing of the wall. The other nodes may have proved it wrong.
+    const time::Duration off = std::chrono::abs(time::distance(time_at(reading), reading.wall));
+    if (!asks() && off > epsilon) {
+        return base::fail(Errc::kRetry, "it is off the cluster's time by " + time::to_text(off));
+    }
+    return epsilon;
+}
+
+Result<time::Interval> DurableClock::interval() {
+    const time::ClockReading reading = read_clocks();
+    const Result<time::Duration> epsilon = epsilon_at(reading);
+    if (!epsilon) {
+        return base::fail(
+            Errc::kRetry,
+            fmt::format("commit-wait needs a bound on the clock error of node {}: run chrony or "
+                        "ClockBound there, set its clock.error_ms, or set commit_wait=false ({})",
+                        world_.node(), epsilon.error().detail));
+    }
+    const time::Interval now = time::Interval::around(reading.wall, *epsilon);
+    earliest_ = now.earliest;
+    return now;
+}
+
+std::optional<time::Duration> DurableClock::epsilon() {
+    if (!bound_) {
+        return std::nullopt;
+    }
+    const Result<time::Interval> now = interval();
+    return now ? std::optional(now->width() / 2) : std::nullopt;
+}
+
+time::WallTime DurableClock::earliest() {
+    static_cast<void>(interval());
+    return earliest_;
 }
 
 }  // namespace distkv::clock

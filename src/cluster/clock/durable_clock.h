@@ -10,6 +10,7 @@
 
 #include "clock/ceiling_file.h"
 #include "time/agreed_time.h"
+#include "time/clock_sources.h"
 #include "time/clock_watch.h"
 #include "time/hlc_clock.h"
 #include "time/offset.h"
@@ -64,6 +65,16 @@ public:
     time::WallTime stamping_wall() { return time_at(read_clocks()); }
     [[nodiscard]] time::WallTime time_at(const time::ClockReading& reading) const;
 
+    // Runs `reading`, and takes its result as the bound on the error of the wall. Jumps of the wall
+    // since the reading began widen it.
+    world::Task<void> read_bound(world::Task<base::Result<time::Epsilon>> reading);
+    // Returns an interval that contains the true time. kRetry: there is none, and what would help.
+    base::Result<time::Interval> interval();
+    // Returns half the width of that interval, if there is one.
+    std::optional<time::Duration> epsilon();
+    // Returns a time that is certainly over: the `earliest` of the last interval that there was.
+    time::WallTime earliest();
+
     [[nodiscard]] time::Hlc last() const { return clock_.last(); }
     // The ceiling that this start found on the disk. Earlier starts stamped below it.
     [[nodiscard]] time::Hlc floor() const { return floor_; }
@@ -76,6 +87,7 @@ public:
 
 private:
     void watch(const time::ClockReading& reading);
+    [[nodiscard]] base::Result<time::Duration> epsilon_at(const time::ClockReading& reading) const;
     void settle(time::Standing standing, time::Duration ahead);
     world::Task<void> begin();
     world::Task<bool> raise(time::Hlc ceiling);
@@ -96,6 +108,11 @@ private:
     enum class Rest : std::uint8_t { kNotWanted, kWanted, kFound };
     Rest rest_ = Rest::kNotWanted;
     time::Duration strayed_{};  // How far our wall is from the agreed time.
+    base::Result<time::Epsilon> bound_ =
+        base::fail(base::Errc::kRetry, "no clock source has been read yet");
+    time::Duration jumped_{};         // All jumps of the wall, of either sign, added up.
+    time::Duration jumped_before_{};  // Those that `bound_` has seen.
+    time::WallTime earliest_{};
     world::Signal wanted_;
     world::Signal raised_;
 };
