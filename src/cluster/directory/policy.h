@@ -23,6 +23,7 @@ struct Policy {
     Protection protection = {};
     model::MemoryLimit limit = {};  // Each partition has an equal share.
     bool is_atomic = false;         // MSET, MGET, DEL and their kin are not split by partition.
+    bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
 
     bool operator==(const Policy&) const = default;
 };
@@ -50,6 +51,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
             io.choice(limit.eviction, model::Eviction::kVolatileLru, model::Eviction::kNone);
         });
         part(policy.is_atomic);
+        part(policy.commit_wait);
     });
     f(policy.replication_factor);
 }

@@ -44,9 +44,11 @@ struct PendingWrite {
     raft::Position at;  // Index 0: it needs no entry.
     std::uint64_t life = 0;
     std::uint64_t epoch = 0;
+    bool awaits_true_time = false;  // See commit_wait.h.
 };
 
-// The request is answered when the standbys have the writes up to the stamp of the reply.
+// The request is answered when the standbys have the writes up to the stamp of the reply, and with
+// commit-wait when true time has passed it.
 struct HeldBack {
     model::Reply reply;
 };

@@ -255,6 +255,14 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
     co_return Result<void>();
 }
 
+Task<Result<void>> LocalReplicas::await_true_time(GroupId id, const model::Context& context,
+                                                  time::Hlc stamp) {
+    const time::MonoTime began = world_.mono_now();
+    CO_TRY(co_await commit_wait_.await(stamp));
+    explain(id, context, began, {.kind = model::StepKind::kCommitWait, .at = stamp});
+    co_return Result<void>();
+}
+
 // One writer reads the disk. The others wait for it, and then try again.
 Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage::Range> rows) {
     if (!loading_.insert(id).second) {

@@ -11,6 +11,7 @@
 #include "clock/durable_clock.h"
 #include "multiraft/host.h"
 #include "partition/attempt.h"
+#include "partition/commit_wait.h"
 #include "partition/leading.h"
 #include "partition/machine/machine.h"
 #include "partition/state/entry.h"
@@ -119,6 +120,9 @@ public:
     // Waits for what the attempt needs before the next one.
     world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
                                          const model::Context& context);
+    // Commit-wait for an answer that shows the writes up to that stamp.
+    world::Task<base::Result<void>> await_true_time(base::GroupId id, const model::Context& context,
+                                                    time::Hlc stamp);
     // Adds a step to the explanation, if the client asked for one.
     void explain(base::GroupId id, const model::Context& context, time::MonoTime began,
                  model::Step step) const;
@@ -131,6 +135,7 @@ public:
     [[nodiscard]] multiraft::Host& host() const { return host_; }
     [[nodiscard]] Store& store() const { return store_; }
     [[nodiscard]] clock::DurableClock& clock() const { return clock_; }
+    [[nodiscard]] CommitWait& commit_wait() { return commit_wait_; }
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
@@ -146,6 +151,7 @@ private:
     base::IdMap<base::GroupId, Leading> leading_;
     Driver driver_;
     LockCounts lock_counts_;
+    CommitWait commit_wait_{world_, clock_};
     std::set<base::GroupId> loading_;  // Groups that are loading rows for eviction.
     world::Signal loaded_{world_.scheduler()};
 };

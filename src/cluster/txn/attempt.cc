@@ -103,13 +103,12 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
         asked.push_back(&owner);
     }
     co_await ask_all(asked, model::StepKind::kPrepared);
-    time::Hlc at;
     for (const Owner* const owner : asked) {
-        at = std::max(at, owner->reply.at);
+        shown_ = std::max(shown_, owner->reply.at);
     }
     for (Result<model::Reply>& reply : replies_) {
         if (reply) {
-            reply->at = reply->transacted = at;
+            reply->at = reply->transacted = shown_;
         }
     }
 }
@@ -221,6 +220,16 @@ Task<Result<void>> Attempt::await_decision() {
     for (Result<model::Reply>& reply : replies_) {
         reply->at = reply->transacted = decision_->at;  // Also for the members that only read.
     }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Attempt::await_true_time() {
+    const time::MonoTime began = parts_.world.mono_now();
+    const time::Hlc at = decision_ ? decision_->at : shown_;
+    if (const auto passed = co_await parts_.partitions.replicas.commit_wait().await(at); !passed) {
+        co_return base::fail(Errc::kUnknown, passed.error().detail);
+    }
+    explain(began, {.kind = model::StepKind::kCommitWait, .at = at});
     co_return Result<void>();
 }
 

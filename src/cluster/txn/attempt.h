@@ -49,6 +49,9 @@ public:
     world::Task<std::optional<Failure>> decide();
     // Waits until the decision is committed, and the standbys have it. Errors are kUnknown.
     world::Task<base::Result<void>> await_decision();
+    // The last step before the answers, if the keyspace has commit-wait. Errors are kUnknown.
+    [[nodiscard]] bool has_commit_wait() const { return has_commit_wait_; }
+    world::Task<base::Result<void>> await_true_time();
 
     // Frees the locks here, and returns the calls that tell the other owners.
     std::vector<partition::TxnCall> abort();
@@ -69,6 +72,7 @@ private:
 
     // evaluate.cc
     world::Task<void> evaluate();
+    base::Result<void> follow_true_time();
     bool run_convoy();
     [[nodiscard]] std::optional<model::SlotId> silent_among_missing() const;
     void cut_convoy(std::size_t size);
@@ -102,6 +106,7 @@ private:
     time::Hlc age_;
     model::SlotId primary_;  // The first slot of the primary's partition.
     bool is_strong_ = false;
+    bool has_commit_wait_ = false;
 
     std::map<model::SlotId, Owner> owners_;  // All that were asked, the primary too.
     FetchedKeys fetched_;
@@ -110,6 +115,8 @@ private:
     Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
     std::optional<Run> run_;
     std::vector<base::Result<model::Reply>> replies_;
+
+    time::Hlc shown_;  // No write that the replies show is later.
 
     std::optional<Failure> failure_;  // The first one.
     std::optional<partition::Decision> decision_;

@@ -202,13 +202,21 @@ Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*
 Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
     const std::vector<Member*>& convoy = attempt->convoy();
     const std::optional<partition::Decision>& decision = attempt->decision();
-    const Result<void> decided = decision ? co_await attempt->await_decision() : Result<void>();
+    std::optional<partition::CommitWait::Interval> interval;
+    if (decision && attempt->has_commit_wait()) {
+        interval.emplace(parts_.partitions.replicas.commit_wait());
+    }
+    Result<void> decided = decision ? co_await attempt->await_decision() : Result<void>();
     if (decided) {
         ++counts_.commits;
         retries_.succeeded();
     }
     if (decided && decision) {
         finisher_.finish(convoy[0]->primary, convoy[0]->request.context.keyspace, *decision);
+    }
+    // The keys need not stay locked meanwhile: each answer that shows them waits by itself.
+    if (decided && attempt->has_commit_wait()) {
+        decided = co_await attempt->await_true_time();
     }
     for (std::size_t i = 0; i < convoy.size(); ++i) {
         Member& member = *convoy[i];

@@ -27,6 +27,9 @@ constexpr time::Duration kSlowRun = std::chrono::milliseconds(100);
 
 Task<void> Attempt::evaluate() {
     WantedKeys known = std::exchange(convoy().front()->known, {});
+    if (Result<void> follows = follow_true_time(); !follows) {
+        fail_here(std::move(follows).error());
+    }
     while (!failure_) {
         const bool is_whole = run_convoy();
         WantedKeys missing = fetched_.take_missing();
@@ -41,6 +44,17 @@ Task<void> Attempt::evaluate() {
             co_await fetch(std::move(missing));
         }
     }
+}
+
+// The entries of all steps are stamped above the commit stamp, so only the driver needs a bound.
+Result<void> Attempt::follow_true_time() {
+    partition::LocalReplicas& replicas = parts_.partitions.replicas;
+    has_commit_wait_ = TRY(replicas.here(group_)).machine.now().state.commit_wait;
+    const auto writes = [](const Member* member) { return member->request.writes(); };
+    if (has_commit_wait_ && std::ranges::any_of(convoy(), writes)) {
+        floor_ = std::max(floor_, TRY(replicas.commit_wait().floor()));
+    }
+    return {};
 }
 
 // Returns false if the attempt has failed, or members have left and the others must run again.

@@ -112,7 +112,13 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context co
 Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Context context) {
     const KeyspaceId keyspace =
         CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
-    co_return std::make_unique<ServedSnapshot>(txn_, keyspace, std::max(now(), context.seen));
+    time::Hlc as_of = std::max(now(), context.seen);
+    // With commit-wait, every write that has been answered is stamped below the true time.
+    if (const directory::Keyspace* const found = copy_.state().find(keyspace);
+        found != nullptr && found->commit_wait) {
+        as_of = std::max(as_of, CO_TRY(txn_.partitions.replicas.commit_wait().floor()));
+    }
+    co_return std::make_unique<ServedSnapshot>(txn_, keyspace, as_of);
 }
 
 Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,

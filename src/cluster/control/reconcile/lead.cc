@@ -163,6 +163,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }
+    next.commit_wait = keyspace.commit_wait;
     next.follows = branch->follows;
     next.after = branch->after;
     next.sealed = (is_known && now.sealed) || branch->deposed != directory::Deposed::kNo;

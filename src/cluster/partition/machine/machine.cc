@@ -246,7 +246,7 @@ void StoreMachine::note_keys(const Staged& staged) {
         store_.tier().forget(staged.state.value_or(now_.state).slots);
         past_.forget();
     }
-    const bool by_key = now_.state.has_standbys && !staged.clears;
+    const bool by_key = (now_.state.has_standbys || now_.state.commit_wait) && !staged.clears;
     if (!by_key) {
         written_ = LastWrites(staged.seen.newest());
     }

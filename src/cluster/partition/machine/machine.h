@@ -161,7 +161,7 @@ private:
     Record now_;
     raft::Position rows_until_;  // The rows contain no entry beyond it.
     std::optional<std::pair<std::uint64_t, time::MonoTime>> asked_;  // To save that index, since.
-    LastWrites written_;  // Tells keys apart only where the keyspace has standbys.
+    LastWrites written_;  // Tells keys apart only with standbys or commit-wait.
     LastWrites transacted_;
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.

@@ -122,6 +122,9 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
     }
     page.epoch = record.state.epoch;
     page.is_from_home = record.state.is_home();
+    if (record.state.commit_wait && !page.events.empty()) {
+        CO_TRY(co_await replicas_.commit_wait().await(page.until));
+    }
     co_return page;
 }
 

@@ -80,6 +80,10 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
          replica->machine.last_written(key) > StandbyGate::acknowledged(**leading, record))) {
         return std::nullopt;
     }
+    if (CommitWait::holds_back(state, context) &&
+        replica->machine.last_written(key) > replicas_.commit_wait().passed()) {
+        return std::nullopt;
+    }
     // The long way waits for a transaction, and tells the session of one that it has not seen.
     if ((leading && !(*leading)->locks.empty() && (*leading)->locks.holder_of(key) != nullptr &&
          !MUTANT(partition_reads_past_locks)) ||
@@ -150,10 +154,17 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
             co_return std::move(answered->reply);
         }
         if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
-            const time::MonoTime waited_from = world_.mono_now();
-            CO_TRY(co_await await_held_back(id, held->reply.at, strong));
-            replicas_.explain(id, request.context, waited_from,
-                              {.kind = model::StepKind::kAwaitedStandby, .at = held->reply.at});
+            const GroupState& state = store_.find(id)->now().state;
+            const bool for_time = CommitWait::holds_back(state, request.context);
+            if (StandbyGate::holds_reads_back(state, request.context)) {
+                const time::MonoTime waited_from = world_.mono_now();
+                CO_TRY(co_await await_held_back(id, held->reply.at, strong));
+                replicas_.explain(id, request.context, waited_from,
+                                  {.kind = model::StepKind::kAwaitedStandby, .at = held->reply.at});
+            }
+            if (for_time) {
+                CO_TRY(co_await replicas_.await_true_time(id, request.context, held->reply.at));
+            }
             co_return std::move(held->reply);
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));

@@ -49,6 +49,9 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
         CO_TRY(co_await host_.outcome(id, {leading->proposals.last_index(), leading->tenure.term}));
     }
     CO_TRY(co_await standbys_.await_standbys(id, as_of));
+    if (CO_TRY(replicas_.here(id)).machine.now().state.commit_wait) {
+        CO_TRY(co_await replicas_.commit_wait().await(as_of));
+    }
     co_return as_of;
 }
 

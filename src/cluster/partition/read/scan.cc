@@ -47,8 +47,14 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
         if (std::holds_alternative<Scanned>(attempt.result)) {
             CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;
+            const bool for_time = CommitWait::holds_back(state, scan.context);
             if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, scan.context)) {
                 CO_TRY(co_await await_held_back(id, walk.page.at, strong));
+            }
+            if (for_time) {
+                // Operators count keys, and must be able to while the clock has no bound.
+                const Result<void> passed = co_await replicas_.commit_wait().await(walk.page.at);
+                CO_TRY(scan.keys_min > 0 ? passed : Result<void>());
             }
             co_return std::move(walk.page);
         }

@@ -153,14 +153,20 @@ bool StandbyGate::holds_reads_back(const GroupState& state, const model::Context
            !MUTANT(partition_shows_unacknowledged);
 }
 
-// Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
+// Ends a read. It is held back only if a key that it may have read has an unacknowledged write,
+// or one that is still in its commit-wait.
 Result<Attempt> StandbyGate::finish_read(GroupId id, const LocalReplica& here,
                                          const Request& request, Reply reply) {
     const Record& record = here.machine.now();
-    if (!holds_reads_back(record.state, request.context)) {
+    const bool for_standbys = holds_reads_back(record.state, request.context);
+    const bool for_time = CommitWait::holds_back(record.state, request.context);
+    if (!for_standbys && !for_time) {
         return Attempt{Answered{std::move(reply)}};
     }
-    const time::Hlc safe = acknowledged(*TRY(replicas_.lead(id, here)), record);
+    time::Hlc safe = for_time ? replicas_.commit_wait().passed() : time::kHlcMax;
+    if (for_standbys) {
+        safe = std::min(safe, acknowledged(*TRY(replicas_.lead(id, here)), record));
+    }
     if (safe < reply.at && std::ranges::none_of(request.ops, model::is_wide)) {
         reply.at = safe;
         for (const model::Op& op : request.ops) {

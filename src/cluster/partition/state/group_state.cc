@@ -55,7 +55,7 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     f.number(state.own_space, model::kSpaceIdMax, "space");
     f(state.origin, state.history_ms, state.follows);
     f(state.after.word, state.home_since);
-    f.bits(state.has_branches, state.has_standbys, state.needs_standby);
+    f.bits(state.has_branches, state.has_standbys, state.needs_standby, state.commit_wait);
     f(state.standbys_version);
     f.list(state.standbys, base::kUnbounded, "standby");
     f(state.limit.bytes);

@@ -7,8 +7,8 @@
 //     byte    1 sealed, else 0
 //     varint  own space, region, incarnation, history in milliseconds, group that it follows
 //     varint  stamp above which it writes, position from which on it is the home; byte 1 has
-//             branches + 2 has standbys + 4 needs one; varint version of the standbys, their
-//             number, each group
+//             branches + 2 has standbys + 4 needs one + 8 commit-wait; varint version of the
+//             standbys, their number, each group
 //     varint  memory limit in bytes; byte its policy
 #pragma once
 
@@ -50,6 +50,7 @@ struct GroupState {
     std::uint64_t standbys_version = 0;
     std::vector<base::GroupId> standbys;
     model::MemoryLimit limit = {};  // This partition's share.
+    bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
 
     bool operator==(const GroupState&) const = default;
 

@@ -30,6 +30,7 @@ GroupState with_everything() {
     state.standbys_version = 4;
     state.standbys = {{5}, {6}};
     state.limit = {300, model::Eviction::kAllkeysLru};
+    state.commit_wait = true;
     return state;
 }
 
@@ -47,7 +48,7 @@ base::Result<GroupState> decoded(base::ByteView bytes) {
 TEST(GroupState, GoldenBytes) {
     const Bytes bytes(
         "\x01\x03\x02\xac\x02\x05\x80\x01\x80\x80\x01\x01\x09\x02\x01\x0a\x0b\x0c\x0d"
-        "\x05\x04\x02\x05\x06\xac\x02\x04");
+        "\x0d\x04\x02\x05\x06\xac\x02\x04");
     EXPECT_EQ(encoded(with_everything()), bytes);
     EXPECT_EQ(decoded(bytes).value(), with_everything());
 }

@@ -43,11 +43,18 @@ std::size_t stamps_for(const Request& request) {
     return count;
 }
 
-Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
+// A request without an id is upkeep. No client hears of it, and it goes on without a clock bound.
+bool follows_true_time(const GroupState& state, const Request& request) {
+    return state.commit_wait && request.id.sequence != 0;
+}
+
+Attempt pending(const Leading& leading, const GroupState& state, const Request& request,
+                std::uint64_t index, Reply reply) {
     return {PendingWrite{.reply = std::move(reply),
                          .at = {index, leading.tenure.term},
                          .life = leading.tenure.life,
-                         .epoch = leading.tenure.epoch}};
+                         .epoch = leading.tenure.epoch,
+                         .awaits_true_time = follows_true_time(state, request)}};
 }
 
 Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
@@ -100,41 +107,6 @@ Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& reques
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
     co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
-}
-
-// Time may have passed since the write began, and its entry may be applied already.
-Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context,
-                                       PendingWrite& pending) {
-    const multiraft::GroupView* const group = host_.find(id);
-    if (group == nullptr || group->life != pending.life || group->reopening) {
-        co_return base::fail(Errc::kUnknown, "the replica was removed or restarted");
-    }
-    const raft::Position at = pending.at;
-    const bool is_applied = group->applied.at.index >= at.index;
-    if (is_applied ? at.index > 0 && !group->core.log().holds(at)
-                   : group->core.term() != at.term || !group->is_leader()) {
-        co_return base::fail(Errc::kUnknown, "the leader has changed");
-    }
-    if (!is_applied) {
-        const bool explains = context.explanation != nullptr;
-        const time::MonoTime began = explains ? world_.mono_now() : time::MonoTime{};
-        CO_TRY(co_await host_.outcome(id, at));
-        if (explains) {
-            replicas_.explain(id, context, began,
-                              {.kind = model::StepKind::kCommitted,
-                               .index = at.index,
-                               .term = at.term,
-                               .at = pending.reply.at});
-        }
-    }
-    const Result<LocalReplica> replica = replicas_.here(id);
-    if (!replica || replica->machine.now().state.epoch != pending.epoch) {
-        co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
-    }
-    if (const GroupState& state = replica->machine.now().state; state.has_branches) {
-        CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
-    }
-    co_return Result<void>();
 }
 
 // Returns the stamp above which the leader's next write will be.
@@ -220,9 +192,12 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
             return base::fail(Errc::kUnknown,
                               "the write was applied, but its reply was too large to keep");
         }
-        return pending(*leading, 0, TRY(decode_answer(*answer)));
+        return pending(*leading, state, request, 0, TRY(decode_answer(*answer)));
     }
     TRY(check_request_id(*leading, request));
+    if (follows_true_time(state, request)) {
+        leading->promises.raise_floor(TRY(replicas_.commit_wait().floor()));
+    }
     if (needs_room(request)) {
         TRY(check_disks(id));
     }
@@ -277,10 +252,9 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);
     }
-    Entry entry{
-        .header = header_of(leading, leading.proposals.state().value_or(here.machine.now().state),
-                            reply.at),
-        .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
+    const GroupState state = leading.proposals.state().value_or(here.machine.now().state);
+    Entry entry{.header = header_of(leading, state, reply.at),
+                .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
     // The keys that go were written before the Clear. For a missing key it is no write.
     if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
@@ -288,7 +262,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
     }
     leading.writes.removed_.add_all(reply.at);
     leading.writes.clear_index_ = TRY(append(id, leading, entry, request.id));
-    return pending(leading, leading.writes.clear_index_, std::move(reply));
+    return pending(leading, state, request, leading.writes.clear_index_, std::move(reply));
 }
 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
@@ -425,7 +399,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     const Result<std::uint64_t> index = append(id, leading, entry, request.id);
     std::swap(borrowed, plain_sets_.changes());
     plain_sets_.note_pending(TRY(index), leading.writes.overlay_);
-    return pending(leading, *index, std::move(reply));
+    return pending(leading, state, request, *index, std::move(reply));
 }
 
 // A request that changed nothing is answered at once if a read would be: it depends on no pending
@@ -446,7 +420,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
         host_.lease_index(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
-        return pending(leading, 0, std::move(reply));
+        return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
     const Entry entry = entry_of(std::move(header), record.state, request, reply,
                                  std::move(written), evaluation.adds());
@@ -455,7 +429,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         note_written(leading, record, evaluation);
     }
     note_pending(leading, index, evaluation);
-    return pending(leading, index, std::move(reply));
+    return pending(leading, evaluation.state(), request, index, std::move(reply));
 }
 
 void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {

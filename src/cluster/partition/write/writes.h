@@ -30,7 +30,10 @@ public:
     world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
                                                         const model::Request& request);
     world::Task<base::Result<void>> await_write(base::GroupId id, const model::Context& context,
-                                                PendingWrite& pending);
+                                                PendingWrite& pending) {
+        return pending.awaits_true_time ? await_entry_and_time(id, context, pending)
+                                        : await_entry(id, context, pending);
+    }
 
     // While a group has no room, requests that need more get kFull. Reads and removals continue, so
     // that users can make room, and so does the work that keeps the store itself small.
@@ -66,6 +69,13 @@ public:
                                            const WrittenKeys& written = {});
 
 private:
+    // await.cc
+    world::Task<base::Result<void>> await_entry(base::GroupId id, const model::Context& context,
+                                                PendingWrite& pending);
+    world::Task<base::Result<void>> await_entry_and_time(base::GroupId id,
+                                                         const model::Context& context,
+                                                         PendingWrite& pending);
+
     // write.cc
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
     [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
