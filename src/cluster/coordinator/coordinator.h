@@ -142,8 +142,7 @@ private:
     // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
     // Records the answer's level, age and node in the request's certificate, if it has one.
-    static void certify(const model::Request& request, base::NodeId node,
-                        const model::Reply& reply);
+    void certify(const model::Request& request, base::NodeId node, const model::Reply& reply);
     void forget_guess(base::GroupId group, base::NodeId tried);
 
     // sessions.cc

@@ -82,12 +82,17 @@ void Coordinator::certify(const model::Request& request, NodeId node, const mode
     const bool writes = request.writes();
     const bool strong = writes || context.level == model::Level::kStrong ||
                         (context.level != model::Level::kEventual && reply.age_us == 0);
+    const std::optional<time::Duration> epsilon = parts_.clock.epsilon();
+    const auto micros = [](time::Duration span) -> std::uint64_t {
+        return std::chrono::ceil<std::chrono::microseconds>(span).count();
+    };
     context.certificate->add(
         {.level = strong ? model::Level::kStrong : context.level,
          .age_us = strong ? 0 : reply.age_us,
          .at = reply.at,
          .node = node,
-         .write_level = writes ? std::optional(context.write_level) : std::nullopt});
+         .write_level = writes ? std::optional(context.write_level) : std::nullopt,
+         .epsilon_us = epsilon ? std::optional(micros(*epsilon)) : std::nullopt});
 }
 
 bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {

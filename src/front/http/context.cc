@@ -174,12 +174,15 @@ Json age_of(const model::Certificate& certificate) {
 
 Json json_of(const model::Certificate& certificate, Service& service, const HttpContext& context) {
     Cluster& cluster = service.cluster();
-    return Json::Object{{"level", std::string(name_of(certificate.level))},
-                        {"age_ms", age_of(certificate)},
-                        {"region", cluster.region_of(certificate.node)},
-                        {"node", certificate.node.value},
-                        {"time", to_string(certificate.at)},
-                        {"session", token_of(cluster, context)}};
+    const std::optional<std::uint64_t> epsilon = certificate.epsilon_us;
+    return Json::Object{
+        {"level", std::string(name_of(certificate.level))},
+        {"age_ms", age_of(certificate)},
+        {"region", cluster.region_of(certificate.node)},
+        {"node", certificate.node.value},
+        {"time", to_string(certificate.at)},
+        {"epsilon_ms", epsilon ? Json(static_cast<double>(*epsilon) / 1000) : Json()},
+        {"session", token_of(cluster, context)}};
 }
 
 }  // namespace distkv::http

@@ -137,12 +137,14 @@ constexpr base::ByteView kBodySchemas = R"json({
   "age_ms": {"type": ["number", "null"], "description": "A bound on the staleness, if known."},
   "latency_ms": {"type": "number"},
   "certificate": {"title": "Certificate", "type": "object",
-    "required": ["level", "age_ms", "region", "node", "time", "session"], "properties": {
+    "required": ["level", "age_ms", "region", "node", "time", "epsilon_ms", "session"],
+    "properties": {
     "level": {"type": "string", "enum": ["strong", "session", "bounded", "eventual"]},
     "age_ms": {"type": ["number", "null"]},
     "region": {"type": "string"},
     "node": {"type": "integer", "format": "int64"},
     "time": {"type": "string"},
+    "epsilon_ms": {"type": ["number", "null"], "description": "A bound on the clock error."},
     "session": {"type": "string"}}}}},
 
 "Stats": {"title": "Stats", "type": "object",

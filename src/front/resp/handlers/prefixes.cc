@@ -48,17 +48,21 @@ void say(const model::Certificate& certificate, Turn& turn) {
         turn.out.bulk(name);
         turn.out.bulk(value);
     };
-    turn.out.map(certificate.write_level ? 7 : 6);
+    const auto millis = [&turn](base::ByteView name, std::optional<std::uint64_t> micros) {
+        turn.out.bulk(name);
+        if (micros) {
+            turn.out.integer(static_cast<std::int64_t>(*micros + 999) / 1000);
+        } else {
+            turn.out.null();
+        }
+    };
+    turn.out.map(certificate.write_level ? 8 : 7);
     pair("level", name_of(certificate.level));
-    turn.out.bulk("age_ms");
-    if (certificate.age_us) {
-        turn.out.integer(static_cast<std::int64_t>(*certificate.age_us + 999) / 1000);
-    } else {
-        turn.out.null();
-    }
+    millis("age_ms", certificate.age_us);
     pair("region", cluster.region_of(certificate.node));
     pair("node", to_string(certificate.node));
     pair("time", to_string(certificate.at));
+    millis("epsilon_ms", certificate.epsilon_us);
     pair("session", access::to_token(cluster.signer(), turn.client.token()));
     if (certificate.write_level) {
         pair("write_level", service::word_for(*certificate.write_level));
