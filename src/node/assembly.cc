@@ -40,6 +40,8 @@ namespace {
 // Forward jumps of the wall clock up to this are believed at once.
 constexpr time::Duration kLeapBelieved = 500ms;
 
+constexpr time::Duration kReadClockBoundEvery = 2s;
+
 // Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
@@ -253,6 +255,13 @@ void tell_room(Running& running, Room now) {
          .is_short = now != Room::kEnough});
 }
 
+Task<void> keep_clock_bound(Running& running, ReadClockBound read) {
+    for (;; co_await running.world.sleep_for(kReadClockBoundEvery)) {
+        co_await running.clock.read_bound(read(running.world));
+        running.probes.gossip().set_lacks_clock_bound(!running.clock.epsilon());
+    }
+}
+
 Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users) {
     World& world = running.world;
     service::Users& users = running.service.users();
@@ -332,6 +341,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     const peer::Calls::Serving serving(storage.calls);
     world::Scope actors(world.scheduler());
     actors.spawn("clock", clock.keep());
+    if (options.read_clock_bound) {
+        actors.spawn("clock_bound", keep_clock_bound(running, options.read_clock_bound));
+    }
     actors.spawn("frames", storage.switchboard.run());
     actors.spawn("hangs", watch_for_hangs(running, storage.switchboard));
     actors.spawn(

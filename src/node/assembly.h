@@ -36,6 +36,9 @@ namespace distkv::node {
 using OpenEngine =
     std::function<world::Task<base::Result<std::unique_ptr<storage::Engine>>>(world::World&)>;
 
+// Returns a bound on the error of the machine's wall clock, or why there is none.
+using ReadClockBound = std::function<world::Task<base::Result<time::Epsilon>>(world::World&)>;
+
 struct AssemblyOptions {
     control::EnrolmentOptions enrolment;
     std::vector<control::Seat> contacts;  // Nodes to ask until the directory is here.
@@ -78,6 +81,8 @@ struct AssemblyOptions {
 
     // How often the replicas of each partition are compared.
     time::Duration audit_every = std::chrono::hours(1);
+
+    ReadClockBound read_clock_bound;  // Null: the node never has a bound.
 
     control::ReconcilerWatch watch;
 };

@@ -156,6 +156,24 @@ void write_locks(const Running& node, MetricsText& text) {
     text.sample({}, time::to_seconds(replicas.lock_counts().waited));
 }
 
+void write_commit_wait(const Running& node, MetricsText& text) {
+    const auto& counts = node.partitions.replicas.commit_wait().counts();
+    one(text, "distkv_commit_waits_total", Kind::kCounter,
+        "Answers that had to wait until true time had passed a stamp.", counts.waits);
+    text.family("distkv_commit_wait_seconds_total", Kind::kCounter,
+                "How long these waits took beyond replication, together.");
+    text.sample({}, time::to_seconds(counts.waited));
+    one(text, "distkv_commit_wait_refusals_total", Kind::kCounter,
+        "Attempts that failed because the clock had no error bound.", counts.refusals);
+    one(text, "distkv_commit_intervals_overlapping_max", Kind::kGauge,
+        "The most writes that were between their stamp and the end of their commit-wait at once.",
+        counts.intervals.most());
+    const std::optional<time::Duration> epsilon = node.clock.epsilon();
+    text.family("distkv_clock_epsilon_seconds", Kind::kGauge,
+                "The bound on the error of this node's clock; +Inf: none can be trusted.");
+    text.sample({}, epsilon ? time::to_seconds(*epsilon) : std::numeric_limits<double>::infinity());
+}
+
 // Writes the disk use of every keyspace that has partitions here.
 world::Task<void> write_disk_use(const Running& node, MetricsText& text) {
     std::vector<partition::GroupState> here;
@@ -271,6 +289,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_keyspaces(node, text);
     write_transactions(node, text);
     write_locks(node, text);
+    write_commit_wait(node, text);
     co_await write_disk_use(node, text);
     write_clocks(node, text);
     write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);

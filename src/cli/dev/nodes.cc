@@ -81,7 +81,8 @@ Result<void> DevNodes::start_node(std::size_t number) {
                                             .distance_share = std::min(plan_.wan, 1.0),
                                             .extra_delay = faults_.ways_from(plan_, settings),
                                             .wall_ahead = faults_.clock_of(settings),
-                                            .more_routes = routes}));
+                                            .more_routes = routes,
+                                            .shares_its_clock = true}));
     return {};
 }
 

@@ -8,6 +8,7 @@
 #include "access/tokens.h"
 #include "access/users.h"
 #include "base/version.h"
+#include "cli/server/clock_bound.h"
 #include "cli/server/enter.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
@@ -261,6 +262,9 @@ private:
         assembly.client_networks = settings.client_networks;
         assembly.client_limits = {settings.reply_bytes, settings.in_flight_bytes};
         assembly.own_hosts = node::own_hosts(settings);
+        assembly.read_clock_bound = options_.shares_its_clock
+                                        ? bound_of_shared_clock(options_.wall_ahead)
+                                        : bound_of_machine(settings);
         assembly.keeps_users = true;
         assembly.process = ask_process;
         return assembly;

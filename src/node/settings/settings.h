@@ -70,6 +70,7 @@ struct Settings {
     std::uint64_t cache_bytes = std::uint64_t{256} << 20;
     std::uint64_t keys_bytes = std::uint64_t{256} << 20;
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
+    std::uint64_t clock_error_ms = 0;  // The operator's bound on the clock error; 0: none.
     base::LogLevel log_level = base::LogLevel::kInfo;
     std::uint64_t connections = 10'000;  // Per listener for clients.
     std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.

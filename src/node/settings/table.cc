@@ -11,6 +11,7 @@
 #include "directory/region_names.h"
 #include "directory/words.h"
 #include "geo/geography.h"
+#include "time/clock_sources.h"
 #include "world/endpoint.h"
 
 namespace distkv::node {
@@ -40,6 +41,9 @@ static_assert(kPartitionsMax <= directory::kPartitionsMax &&
               2 * kPartitionsMax > directory::kPartitionsMax);
 
 constexpr std::uint64_t kIdleSecondsMax = std::uint64_t{30} * 24 * 3600;
+
+constexpr std::uint64_t kClockErrorMsMax =
+    time::EpsilonOptions{}.limit / std::chrono::milliseconds(1);
 
 bool is_path(std::string_view text) {
     return !text.empty() && text.size() <= kPathBytesMax &&
@@ -134,6 +138,7 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"memory.keys", When::kAfterRestart, Size{&S::keys_bytes, kTierBytesMin, "8 keys of 64KiB"}},
     {"disk.reserve", When::kAtOnce,
      Size{&S::reserve_bytes, kReserveBytesMin, "what is written before the log can be cut"}},
+    {"clock.error_ms", When::kAfterRestart, Whole{&S::clock_error_ms, 0, kClockErrorMsMax}},
     {"log.level", When::kAtOnce, Level{&S::log_level}},
     {"limits.connections", When::kAtOnce,
      Whole{&S::connections, 1, limits::kStreamsPerListenerMax}},

@@ -47,11 +47,15 @@ Task<void> AddressGossip::run() {
 bool AddressGossip::is_due(NodeId node) const {
     const auto sent = sent_.find(node);
     return sent == sent_.end() || sent->second.revision != addresses_.revision() ||
-           sent->second.hears != hears_() || world_.mono_now() - sent->second.at >= kTellEvery;
+           sent->second.lacks_clock_bound != lacks_clock_bound_ || sent->second.hears != hears_() ||
+           world_.mono_now() - sent->second.at >= kTellEvery;
 }
 
 News AddressGossip::own() const {
-    return {.disk = disk_, .hears = hears_(), .seats = addresses_.seats()};
+    return {.disk = disk_,
+            .hears = hears_(),
+            .seats = addresses_.seats(),
+            .lacks_clock_bound = lacks_clock_bound_};
 }
 
 const AddressGossip::Last* AddressGossip::last_of(NodeId node) const {
@@ -63,8 +67,10 @@ Task<void> AddressGossip::exchange(NodeId node) {
     CHECK(node != world_.node());
     CHECK(asked_.contains(node), "one exchange with a node at a time");
     const News news = own();
-    const Sent sent{
-        .revision = addresses_.revision(), .hears = news.hears, .at = world_.mono_now()};
+    const Sent sent{.revision = addresses_.revision(),
+                    .hears = news.hears,
+                    .lacks_clock_bound = news.lacks_clock_bound,
+                    .at = world_.mono_now()};
     const auto answer = co_await calls_.ask(world::control_address(node), peer::Service::kNews,
                                             encode(news), kGossipTimeout);
     if (auto theirs = answer ? decode_news(*answer) : std::unexpected(answer.error())) {

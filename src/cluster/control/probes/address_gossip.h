@@ -25,6 +25,7 @@ public:
     world::Task<void> run();
 
     void set_disk(const DiskUse& disk) { disk_ = disk; }
+    void set_lacks_clock_bound(bool lacks) { lacks_clock_bound_ = lacks; }
 
     // The latest news from a node, or from this one. last_of() is null if none came since startup.
     struct Last {
@@ -37,6 +38,7 @@ private:
     struct Sent {
         std::uint64_t revision = 0;  // The address book's revision.
         std::vector<base::NodeId> hears;
+        bool lacks_clock_bound = false;
         time::MonoTime at{};
     };
 
@@ -51,6 +53,7 @@ private:
     AddressBook& addresses_;
     std::function<std::vector<base::NodeId>()> hears_;
     DiskUse disk_;
+    bool lacks_clock_bound_ = true;
     std::map<base::NodeId, Last> last_;
     std::map<base::NodeId, Sent> sent_;
     std::set<base::NodeId> asked_;  // Nodes that have not answered yet.

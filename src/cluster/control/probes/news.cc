@@ -9,7 +9,8 @@ namespace distkv::control {
 
 void fields(auto& f, base::Like<News> auto& news) {
     f.version(1);
-    f(news.disk.used_bytes, news.disk.free_bytes, news.disk.is_short);
+    f(news.disk.used_bytes, news.disk.free_bytes);
+    f.bits(news.disk.is_short, news.lacks_clock_bound);
     f.list(news.hears, kSeatsMax, "node");
     f.check(std::ranges::adjacent_find(news.hears, std::greater_equal()) == news.hears.end(),
             "nodes are out of order");

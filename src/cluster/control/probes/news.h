@@ -1,9 +1,9 @@
 // The gossip between nodes, over peer::Calls (Service::kNews): the addresses of all nodes, the
-// nodes that the sender hears, and its disk. The answer is the receiver's news, in the same form:
+// nodes that the sender hears, its disk and its clock. The answer is the receiver's news:
 //
 //     byte    version, 1
 //     varint  bytes that the node's data take, bytes that its disk has left
-//     flag    it has too little room for writes
+//     byte    1 it has too little room for writes + 2 its clock has no error bound
 //     varint  count, then of each node that it has heard lately, ascending: varint
 //     varint  count, then of each seat: varint node, varint replica in the directory's group,
 //             8 bytes when the node said so, bytes endpoint
@@ -27,6 +27,7 @@ struct News {
     DiskUse disk;
     std::vector<base::NodeId> hears;
     std::vector<Seat> seats;
+    bool lacks_clock_bound = false;
 
     bool operator==(const News&) const = default;
 };

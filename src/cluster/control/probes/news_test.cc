@@ -10,10 +10,11 @@ using base::Bytes;
 
 const News kNews{.disk = {.used_bytes = 300, .free_bytes = 5, .is_short = true},
                  .hears = {{2}, {7}},
-                 .seats = {{.node = {1}, .replica = {4}, .endpoint = "a:1", .said = {3}}}};
+                 .seats = {{.node = {1}, .replica = {4}, .endpoint = "a:1", .said = {3}}},
+                 .lacks_clock_bound = true};
 
 TEST(News, GoldenBytes) {
-    EXPECT_EQ(encode(kNews), Bytes("\x01\xac\x02\x05\x01\x02\x02\x07\x01\x01\x04"
+    EXPECT_EQ(encode(kNews), Bytes("\x01\xac\x02\x05\x03\x02\x02\x07\x01\x01\x04"
                                    "\x03\0\0\0\0\0\0\0\x03",
                                    20) +
                                  "a:1");

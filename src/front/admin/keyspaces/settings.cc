@@ -181,6 +181,12 @@ constexpr Setting kKeyspaceSettings[] = {
      .show = [](const Policy& policy, const State&) {
          return Json(kAtomicIn[policy.is_atomic ? 1 : 0]);
      }},
+    {.name = "commit_wait", .type = kFlag, .example = "true", .by_default = "`false`",
+     .help = "Whether stamps follow true time. Every node needs a bound on its clock error.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kFlagValues, draft.policy.commit_wait);
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.commit_wait); }},
 };
 // clang-format on
 

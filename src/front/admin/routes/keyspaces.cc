@@ -8,6 +8,7 @@
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/handlers.h"
+#include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
 #include "directory/overview.h"
@@ -132,6 +133,11 @@ Result<void> check_sync(const directory::Policy& policy, const std::vector<Regio
     return {};
 }
 
+Result<void> check_clock_bounds(const Parts& parts) {
+    const std::string missing = missing_clock_bounds(gather_status(parts.state(), parts.probes));
+    return missing.empty() ? Result<void>() : fail(Errc::kInvalid, "commit_wait: " + missing);
+}
+
 Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request) {
     NewKeyspace wanted{.name = request.name};
     KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
@@ -162,6 +168,9 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
     command.policy = draft.policy;
     TRY(check_sync(command.policy, command.regions));
+    if (command.policy.commit_wait) {
+        TRY(check_clock_bounds(parts));
+    }
     return Commands{std::move(command)};
 }
 
@@ -242,6 +251,11 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         if (const auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
         }
+        if (const auto* const set = std::get_if<directory::SetPolicy>(&command);
+            set != nullptr && set->policy.commit_wait &&
+            !parts.state().find(set->keyspace)->commit_wait) {
+            TRY(check_clock_bounds(parts));
+        }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {
             return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
@@ -263,7 +277,9 @@ Routes keyspace_routes(const Parts& parts) {
             http::HttpRoute& one =
                 all.emplace_back(route(kChangeSetting, parts, change_setting, {.setting = name}));
             one.path.replace(one.path.rfind('{'), std::string::npos, name);
-            for (const auto word : std::views::split(name, '-')) {  // setKeyspaceMaxmemoryPolicy
+            const char between = name.contains('_') ? '_' : '-';
+            for (const auto word :
+                 std::views::split(name, between)) {  // setKeyspaceMaxmemoryPolicy
                 one.name += static_cast<char>(word.front() - 'a' + 'A');
                 one.name.append(word.begin() + 1, word.end());
             }

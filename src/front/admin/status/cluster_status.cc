@@ -247,6 +247,20 @@ std::string stopped_homes(const directory::State& state) {
     return "";
 }
 
+std::string stopped_commit_waits(const ClusterStatus& status) {
+    const std::string missing = missing_clock_bounds(status);
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (!missing.empty() && keyspace.commit_wait &&
+            keyspace.state == directory::KeyspaceState::kActive) {
+            return fmt::format(
+                "Keyspace '{}' has commit-wait and may refuse writes, because {}; or set "
+                "commit_wait=false.",
+                keyspace.name, missing);
+        }
+    }
+    return "";
+}
+
 // Counts the nodes that can be given replicas, once they are up and have joined.
 std::size_t takers(const ClusterStatus& status, directory::RegionId region = {}) {
     return those(status,
@@ -292,6 +306,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         NodeStatus& seen = status.nodes[node];
         const control::AddressGossip::Last* const last = probes.gossip().last_of(node);
         if (last != nullptr) {
+            seen.lacks_clock_bound = last->news.lacks_clock_bound;
             seen.disk = last->news.disk;
             // The sizes are gossip, and seconds old. Probes tell at once.
             seen.disk->is_short = probes.conditions_of(node).has(control::Condition::kDiskLow);
@@ -312,6 +327,16 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         }
     }
     return status;
+}
+
+std::string missing_clock_bounds(const ClusterStatus& status) {
+    const auto lacking = those(status, [&](NodeId node) {
+        return status.nodes.at(node).lacks_clock_bound && status.is_up(node);
+    });
+    return lacking.empty() ? ""
+                           : "the clock error of " + names_of(lacking) +
+                                 " has no bound within the limit: run chrony or ClockBound there, "
+                                 "or set clock.error_ms (`distkv clock` tells more)";
 }
 
 std::string why_it_stays(const ClusterStatus& status, NodeId node) {
@@ -341,7 +366,7 @@ Verdict verdict_on(const ClusterStatus& status) {
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
           lost_partitions(overview), replaced_nodes(status), silent_or_short(status),
           cut_links(status), troubled_nodes(status), stopped_homes(status.directory),
-          missing_replicas(status, overview)}) {
+          stopped_commit_waits(status), missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

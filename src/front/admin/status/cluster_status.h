@@ -19,6 +19,7 @@ struct NodeStatus {
     bool clock_is_off = false;
     bool disk_hangs = false;
     bool disk_is_full = false;  // It refuses even the directory's entries.
+    bool lacks_clock_bound = false;
 };
 
 struct ClusterStatus {
@@ -40,6 +41,9 @@ struct Verdict {
     std::string text;  // A sentence or two: what is wrong, and what to do.
 };
 Verdict verdict_on(const ClusterStatus& status);
+
+// Names the nodes that are up and cannot do commit-wait, and the remedy; empty if there are none.
+std::string missing_clock_bounds(const ClusterStatus& status);
 
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const ClusterStatus& status, base::NodeId node);
