@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "commands/coordination/sagas.h"
 #include "model/slot.h"
 #include "partition/write/gone_keys.h"
 #include "time/skew_guard.h"
@@ -70,6 +71,7 @@ bool Attempt::run_convoy() {
         // An endless script stalls the node, and may cost it the lead. It would be run again and
         // again if its error had to be confirmed.
         if (!replies_.back() && replies_.back().error().code == Errc::kInvalid &&
+            !commands::is_failed_step(replies_.back().error()) &&
             parts_.world.mono_now() - began >= kSlowRun) {
             fail_here(replies_.back().error());
             return false;

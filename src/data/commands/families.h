@@ -19,6 +19,7 @@ std::span<const Command> stream_delivery_commands();
 std::span<const Command> stream_admin_commands();
 std::span<const Command> bit_commands();
 std::span<const Command> hyperloglog_commands();
+std::span<const Command> saga_commands();
 std::span<const Command> script_commands();
 std::span<const Command> channel_commands();
 

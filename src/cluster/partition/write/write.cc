@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/coordination/sagas.h"
 #include "crdt/header.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"
@@ -376,6 +377,9 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         if (const auto holder = has_locks ? lock_on(name) : std::nullopt) {
             return Attempt{AwaitLock{name, *holder}};
         }
+    }
+    if (!ran && commands::is_failed_step(ran.error())) {
+        return Attempt{NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
     }
     static_cast<void>(TRY(ran));
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());

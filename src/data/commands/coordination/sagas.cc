@@ -1,0 +1,342 @@
+// The moves of a saga, at its partition. A move travels as these words, which no client can send:
+//
+//     SAGA RUN id begin saga steps
+//     SAGA RUN id advance changed
+//     SAGA RUN id fail changed error
+//     SAGA RUN id abandon
+//
+// Its answer is no RESP, but a flag "has moved" and the Saga; or nothing if there is no such saga.
+#include "commands/coordination/sagas.h"
+
+#include <utility>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/families.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+#include "model/hidden.h"
+#include "wire/resp/resp_reply.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using model::Hidden;
+using model::Op;
+using namespace flag;
+
+void fields(auto& f, base::Like<Saga> auto& saga) {
+    f.version(1);
+    f.choice(saga.state, Saga::State::kAbandoned, "state");
+    f.number(saga.steps, kSagaStepsMax, "steps");
+    f.number(saga.position, saga.steps, "position");
+    f.fixed(saga.changed.word);
+    f(saga.needs_room);
+    f.bytes(saga.digest, base::kUnbounded, "digest");
+    f.bytes(saga.user, base::kUnbounded, "user");
+    f.bytes(saga.step_error, kSagaTextBytesMax, "error");
+    f.bytes(saga.compensation_error, kSagaTextBytesMax, "error");
+    f.list(saga.replies, saga.steps, "reply", base::BytesUpTo{kSagaTextBytesMax});
+    f.check(saga.state != Saga::State::kRunning || saga.position < saga.steps, "no step is left");
+    f.check(saga.state != Saga::State::kCompensating || saga.position > 0, "no step has run");
+}
+
+void fields(auto& f, base::Like<SagaAnswer> auto& answer) {
+    f(answer.has_moved, answer.saga);
+}
+
+namespace {
+
+using SagaState = Saga::State;
+
+constexpr std::int64_t kEndedSagaMs = std::int64_t{24} * 3600 * 1000;
+constexpr ByteView kFailedStep = "STEPFAILED ";
+
+Op move_of(ByteView id, std::vector<Bytes> rest, bool needs_room = false) {
+    rest.insert(rest.begin(), {"saga", "run", Bytes(id)});
+    return {
+        Bytes(id),
+        model::Call{
+            .words = std::move(rest), .writes = true, .needs_room = needs_room, .is_wide = true}};
+}
+
+// A saga that has not ended, and the operations of a request that holds its steps: each command,
+// then its compensation. A Look stands for none.
+class RunningSaga {
+public:
+    static Result<RunningSaga> of(Workspace& keys, ByteView id, Saga saga, ByteView steps) {
+        std::vector<Op> ops = TRY(model::decode_request(steps)).ops;
+        if (ops.size() != 2 * saga.steps) {
+            return base::fail(base::Errc::kCorrupt, "a saga lacks some of its steps");
+        }
+        return RunningSaga(keys, id, std::move(saga), std::move(ops));
+    }
+
+    // A script may have written before it failed. Only a spoiled workspace drops that.
+    Result<void> advance() {
+        model::OpReply reply = TRY(keys_->run(next()));
+        if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+            return spoil(error->detail);
+        }
+        Bytes said = std::get<model::MaybeBytes>(std::move(reply.answer)).value_or("");
+        if (said.starts_with('-')) {
+            return spoil(ByteView(said).substr(1, said.find('\r') - 1));
+        }
+        pass(std::move(said));
+        return {};
+    }
+
+    void pass(Bytes reply) {
+        if (saga_.state == SagaState::kRunning) {
+            saga_.replies.push_back(reply.size() <= kSagaTextBytesMax ? std::move(reply)
+                                                                      : "+(too long)\r\n");
+            saga_.state = ++saga_.position == saga_.steps ? SagaState::kDone : saga_.state;
+        } else {
+            saga_.compensation_error.clear();
+            --saga_.position;
+            find_compensation();
+        }
+    }
+
+    // Returns false if that is known already: a compensation may fail for a long time.
+    bool fail(ByteView error) {
+        if (saga_.state == SagaState::kRunning) {
+            saga_.step_error = describe("step", saga_.position + 1, error);
+            saga_.state = SagaState::kCompensating;
+            find_compensation();
+            return true;
+        }
+        const Bytes text = describe("compensation", saga_.position, error);
+        return std::exchange(saga_.compensation_error, text) != text;
+    }
+
+    void abandon() { saga_.state = SagaState::kAbandoned; }
+
+    Result<SagaAnswer> store() {
+        model::Set set;
+        if (saga_.has_ended()) {
+            set.lifetime = {model::Lifetime::Kind::kFor, kEndedSagaMs};
+            TRY(keys_->act(model::hidden_key(Hidden::kRunningSaga, id_), model::Remove()));
+        }
+        saga_.needs_room = !saga_.has_ended() && model::needs_room(next().action);
+        saga_.changed = keys_->next_writer().dot.hlc;
+        set.value = encode(saga_);
+        TRY(keys_->act(model::hidden_key(Hidden::kSaga, id_), std::move(set)));
+        return SagaAnswer{std::move(saga_), true};
+    }
+
+private:
+    RunningSaga(Workspace& keys, ByteView id, Saga saga, std::vector<Op> ops)
+        : keys_(&keys), id_(id), saga_(std::move(saga)), ops_(std::move(ops)) {}
+
+    static Bytes describe(ByteView what, std::uint64_t number, ByteView error) {
+        return fmt::format("{} {}: {}", what, number, error).substr(0, kSagaTextBytesMax);
+    }
+
+    [[nodiscard]] const Op& next() const {
+        return ops_.at((2 * saga_.position) - (saga_.state == SagaState::kRunning ? 0 : 1));
+    }
+
+    std::unexpected<base::Error> spoil(ByteView error) {
+        return keys_->spoil(
+            {base::Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
+    }
+
+    void find_compensation() {
+        while (saga_.position > 0 && std::holds_alternative<model::Look>(next().action)) {
+            --saga_.position;
+        }
+        saga_.state = saga_.position == 0 ? SagaState::kCompensated : saga_.state;
+    }
+
+    Workspace* keys_;
+    ByteView id_;
+    Saga saga_;
+    std::vector<Op> ops_;
+};
+
+Result<model::MaybeBytes> part_of_saga(Workspace& keys, Hidden kind, ByteView id) {
+    return std::get<model::MaybeBytes>(
+        TRY(keys.act(model::hidden_key(kind, id), model::Get())).answer);
+}
+
+Result<SagaAnswer> begin_saga(Workspace& keys, ByteView id, ByteView saga, ByteView steps) {
+    RunningSaga running = TRY(RunningSaga::of(keys, id, TRY(decode_saga(saga)), steps));
+    TRY(keys.act(model::hidden_key(Hidden::kRunningSaga, id), model::Set{.value = Bytes(steps)}));
+    return running.store();
+}
+
+// `move` holds the words after the id.
+Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::RespArguments move) {
+    if (move[0] == "begin" && move.size() == 3 && TRY(decode_saga(move[1])).digest != saga.digest) {
+        return refuse(
+            fmt::format("MISMATCH the saga {} exists, and has other steps; send the same "
+                        "steps, or use another id",
+                        quoted(id)));
+    }
+    const bool is_current = move.size() > 1 && move[1] == std::to_string(saga.changed.word);
+    if (saga.has_ended() || !(is_current || move[0] == "abandon")) {
+        return SagaAnswer{std::move(saga)};
+    }
+    const Bytes steps = TRY(part_of_saga(keys, Hidden::kRunningSaga, id)).value_or("");
+    RunningSaga running = TRY(RunningSaga::of(keys, id, saga, steps));
+    if (move[0] == "advance") {
+        TRY(running.advance());
+        if (MUTANT(saga_repeats_a_step)) {
+            return SagaAnswer{std::move(saga)};
+        }
+    } else if (move[0] == "abandon") {
+        running.abandon();
+    } else if (MUTANT(saga_repeats_a_step) && move.back().empty()) {
+        running.pass("+OK\r\n");
+    } else if (!running.fail(move.back())) {
+        return SagaAnswer{std::move(saga)};
+    }
+    return running.store();
+}
+
+Result<void> saga_run(Invocation& call) {
+    const ByteView id = call.words[2];
+    const wire::RespArguments move = call.words.subspan(3);
+    // Both keys are brought in together.
+    static_cast<void>(call.keys.open(model::hidden_key(Hidden::kRunningSaga, id)));
+    if (const model::MaybeBytes stored = TRY(part_of_saga(call.keys, Hidden::kSaga, id))) {
+        call.out.encoded(
+            base::to_bytes(TRY(move_saga(call.keys, id, TRY(decode_saga(*stored)), move))));
+    } else if (move[0] == "begin" && move.size() == 3) {
+        call.out.encoded(base::to_bytes(TRY(begin_saga(call.keys, id, move[1], move[2]))));
+    }
+    return {};
+}
+
+// The client's node adds the user's name as a fourth word. SAGA LIST does not.
+Result<void> saga_show(Invocation& call) {
+    const model::MaybeBytes stored = TRY(part_of_saga(call.keys, Hidden::kSaga, call.words[2]));
+    if (!stored) {
+        call.out.null();
+        return {};
+    }
+    say_saga(call.words[2], TRY(decode_saga(*stored)),
+             call.words.size() > 3 ? std::optional(call.words[3]) : std::nullopt, call.out);
+    return {};
+}
+
+// RESP3 spells null in another way.
+void say_kept_reply(const wire::RespValue& value, wire::RespWriter& out) {
+    using Kind = wire::RespValue::Kind;
+    if (value.kind == Kind::kNull) {
+        out.null();
+    } else if (value.kind == Kind::kInteger) {
+        out.integer(value.integer);
+    } else if (value.kind == Kind::kArray) {
+        out.array(value.items.size());
+        for (const wire::RespValue& item : value.items) {
+            say_kept_reply(item, out);
+        }
+    } else {
+        out.bulk(value.text);
+    }
+}
+
+// For clients, rows of resp/command_table.cc replace these.
+// clang-format off: a table is read by its columns.
+constexpr Command kSagaCommands[] = {
+    {"saga", -2, 0, kNoKeys, "transactions", "-",
+     "A container for commands about sagas.", Container{}},
+    {"saga|run", -4, kWrite | kNoScript | kAnyKeys | kHidden, kKeyOfSubcommand, "transactions", "-",
+     "Makes one move of a saga.", saga_run},
+    {"saga|show", -3, kReadonly | kNoScript | kHidden, kKeyOfSubcommand, "transactions", "-",
+     "Describes a saga.", saga_show},
+};
+// clang-format on
+
+}  // namespace
+
+Bytes encode(const Saga& saga) {
+    return base::to_bytes(saga);
+}
+
+Result<Saga> decode_saga(ByteView bytes) {
+    return base::from_bytes<Saga>(bytes, "a saga");
+}
+
+Op saga_move::begin(ByteView id, ByteView digest, ByteView user, std::vector<SagaStep> steps) {
+    const Saga saga{.steps = steps.size(), .digest = Bytes(digest), .user = Bytes(user)};
+    model::Request all{.context = {.keyspace = {1}}};
+    for (SagaStep& step : steps) {
+        all.ops.push_back(std::move(step.command));
+        all.ops.push_back(std::move(step.compensation).value_or(Op{"", model::Look()}));
+    }
+    return move_of(id, {"begin", encode(saga), model::encode(all)}, true);
+}
+
+Op saga_move::look(ByteView id) {
+    return advance(id, {});  // No saga has changed at 0.
+}
+
+Op saga_move::advance(ByteView id, const Saga& seen) {
+    return move_of(id, {"advance", std::to_string(seen.changed.word)}, seen.needs_room);
+}
+
+Op saga_move::fail(ByteView id, const Saga& seen, ByteView error) {
+    error.remove_prefix(error.starts_with(kFailedStep) ? kFailedStep.size() : 0);
+    return move_of(id, {"fail", std::to_string(seen.changed.word), Bytes(error)});
+}
+
+Op saga_move::abandon(ByteView id) {
+    return move_of(id, {"abandon"});
+}
+
+Result<SagaAnswer> saga_answer_in(const model::OpReply& reply) {
+    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*error);
+    }
+    const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
+    if (bytes == nullptr || !*bytes || (*bytes)->empty()) {
+        return base::fail(base::Errc::kNotFound, "there is no such saga");
+    }
+    return base::from_bytes<SagaAnswer>(**bytes, "a saga");
+}
+
+bool is_failed_step(const base::Error& error) {
+    return error.code == base::Errc::kInvalid && error.detail.starts_with(kFailedStep);
+}
+
+void say_saga(ByteView id, const Saga& saga, std::optional<ByteView> user, wire::RespWriter& out) {
+    constexpr ByteView kStates[] = {"running", "compensating", "done", "compensated", "abandoned"};
+    const bool shows_replies = user == saga.user;
+    out.map(shows_replies ? 6 : 5);
+    out.bulk("name");
+    out.bulk(id);
+    out.bulk("state");
+    out.bulk(kStates[std::to_underlying(saga.state)]);
+    out.bulk("step");
+    out.integer(static_cast<std::int64_t>(saga.position));
+    out.bulk("steps");
+    out.integer(static_cast<std::int64_t>(saga.steps));
+    out.bulk("error");
+    const Bytes& error =
+        saga.compensation_error.empty() ? saga.step_error : saga.compensation_error;
+    error.empty() ? out.null() : out.bulk(error);
+    if (!shows_replies) {
+        return;
+    }
+    out.bulk("replies");
+    out.array(saga.replies.size());
+    for (const Bytes& reply : saga.replies) {
+        wire::RespReplyDecoder decoder({.depth_max = base::limits::kRespReplyDepthMax / 2});
+        decoder.feed(reply);
+        const std::optional<wire::RespValue> value = decoder.next().value_or(std::nullopt);
+        value ? say_kept_reply(*value, out) : out.bulk("(too long)");
+    }
+}
+
+std::span<const Command> saga_commands() {
+    return kSagaCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,79 @@
+// A saga is a list of steps, each a command with another that compensates it. It has two hidden
+// strings: kSaga holds a Saga, and kRunningSaga holds its steps until it has ended.
+//
+//     begin -> running -- the last step --> done
+//                 | a step fails
+//                 v
+//            compensating -- the last compensation --> compensated
+//
+// SAGA ABANDON ends a saga in either state. Each *move* is one request, which commits a step
+// together with the new position. A move names the Saga::changed that its sender has seen, and does
+// nothing if the saga has changed since. So a step takes effect once, whoever sends it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+inline constexpr std::size_t kSagaIdBytesMax = 1024;
+inline constexpr std::size_t kSagaStepsMax = 64;
+inline constexpr std::size_t kSagaBytesMax = std::size_t{1} << 20;  // Each move reads all steps.
+inline constexpr std::size_t kSagaTextBytesMax = 1024;              // Of a kept reply or error.
+
+struct Saga {
+    enum class State : std::uint8_t { kRunning, kCompensating, kDone, kCompensated, kAbandoned };
+    State state = State::kRunning;
+    std::uint64_t steps = 0;
+    std::uint64_t position = 0;  // The steps before it have run, and are not compensated.
+    time::Hlc changed;
+    bool needs_room = false;  // Whether its next command does.
+    base::Bytes digest;       // Of the steps, as the client has sent them.
+    base::Bytes user;         // Who has begun it. Nobody else sees the replies.
+    base::Bytes step_error;
+    base::Bytes compensation_error;    // Empty again once the compensation has succeeded.
+    std::vector<base::Bytes> replies;  // Of the steps that have run, in RESP2.
+
+    bool operator==(const Saga&) const = default;
+    [[nodiscard]] bool has_ended() const { return state >= State::kDone; }
+};
+base::Bytes encode(const Saga& saga);
+base::Result<Saga> decode_saga(base::ByteView bytes);
+
+// Both operations are model::Calls that speak RESP2.
+struct SagaStep {
+    model::Op command;
+    std::optional<model::Op> compensation;
+};
+
+// The moves. A saga that exists is not begun again; with another digest the answer is MISMATCH.
+namespace saga_move {
+model::Op begin(base::ByteView id, base::ByteView digest, base::ByteView user,
+                std::vector<SagaStep> steps);
+model::Op look(base::ByteView id);
+// Runs the next step or compensation. If that fails, so does the whole request, with kInvalid.
+model::Op advance(base::ByteView id, const Saga& seen);
+// Records why advance() has failed.
+model::Op fail(base::ByteView id, const Saga& seen, base::ByteView error);
+model::Op abandon(base::ByteView id);
+}  // namespace saga_move
+
+struct SagaAnswer {
+    Saga saga;
+    bool has_moved = false;  // This move has changed it.
+};
+// Reads the answer to a move. kNotFound: there is no such saga.
+base::Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
+
+// Whether a request has failed because a step of a saga has answered with an error. The saga is
+// compensated for that, so the error must come from a state that has existed.
+bool is_failed_step(const base::Error& error);
+
+// Writes the map of SAGA SHOW, as that user may see it.
+void say_saga(base::ByteView id, const Saga& saga, std::optional<base::ByteView> user,
+              wire::RespWriter& out);
+
+}  // namespace distkv::commands
