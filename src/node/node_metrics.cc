@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/status/held_keys.h"
+#include "node/clients/saga_resumer.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {
@@ -122,6 +123,20 @@ void write_transactions(const Running& node, MetricsText& text) {
         "Decisions whose finish had to be taken up again.", driven.resumed);
     one(text, "distkv_txn_abandoned_total", Kind::kCounter,
         "Intents that were aborted because their driver was gone.", driven.abandoned);
+}
+
+void write_sagas(const Running& node, MetricsText& text) {
+    const service::SagaCounts& sagas = node.service.sagas().counts();
+    one(text, "distkv_sagas_running", Kind::kGauge,
+        "Sagas that have not ended, in the partitions that this node leads.", running_sagas(node));
+    one(text, "distkv_sagas_done_total", Kind::kCounter, "Sagas whose last step this node has run.",
+        sagas.done);
+    one(text, "distkv_sagas_compensated_total", Kind::kCounter,
+        "Sagas that this node has compensated to the end.", sagas.compensated);
+    one(text, "distkv_sagas_abandoned_total", Kind::kCounter,
+        "Sagas that were abandoned through this node.", sagas.abandoned);
+    one(text, "distkv_sagas_resumed_total", Kind::kCounter,
+        "Sagas that this node has taken up because nobody moved them.", sagas.resumed);
 }
 
 void write_locks(const Running& node, MetricsText& text) {
@@ -287,6 +302,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_log(node, text);
     write_store(node, text);
     write_keyspaces(node, text);
+    write_sagas(node, text);
     write_transactions(node, text);
     write_locks(node, text);
     write_commit_wait(node, text);

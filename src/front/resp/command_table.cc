@@ -229,6 +229,18 @@ constexpr Row kCommands[] = {
      "Returns master: any node accepts writes.", answer::role},
     {"rollback", 1, kFast | kNoMulti, kNoKeys, "transactions", "-",
      "Discards the transaction that BEGIN has begun.", answer::rollback},
+    {"saga|abandon", 3, kWrite | kAdmin | kNoMulti, commands::kKeyOfSubcommand, "transactions", "-",
+     "Ends a saga where it stands, without further steps or compensations.", answer::saga_abandon},
+    {"saga|help", 2, 0, kNoKeys, "transactions", "-",
+     "Lists the subcommands.", answer::help},
+    {"saga|list", -2, kReadonly | kNoMulti, kNoKeys, "transactions", "-",
+     "Iterates over the sagas of the keyspace.", answer::saga_list},
+    {"saga|run", -4, kWrite | kNoMulti, commands::kKeyOfSubcommand, "transactions", "-",
+     "Runs steps once each, and compensates them if one fails.", answer::saga_run},
+    {"saga|show", 3, kReadonly, commands::kKeyOfSubcommand, "transactions", "-",
+     "Describes a saga.", answer::saga_show},
+    {"saga|status", 3, kReadonly, commands::kKeyOfSubcommand, "transactions", "-",
+     "The same as SAGA SHOW.", answer::saga_show},
     {"save", 1, kAdmin | kNoMulti, kNoKeys, "server", "1.0.0",
      "Does nothing: every acknowledged write is already on disk.", answer::say_ok},
     {"scan", -2, kReadonly | kNoMulti, kNoKeys, "generic", "2.8.0",
@@ -297,7 +309,7 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 constexpr base::ByteView kActs[] = {
     "acl|deluser",      "client|kill",  "client|unblock",  "config|resetstat", "config|set",
     "flushall",         "flushdb",      "function|delete", "function|flush",   "function|load",
-    "function|restore", "script|flush", "slowlog|reset"};
+    "function|restore", "saga|abandon", "script|flush",    "slowlog|reset"};
 
 // A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {

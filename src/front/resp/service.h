@@ -10,6 +10,7 @@
 #include "resp/scripting/libraries.h"
 #include "resp/scripting/script_cache.h"
 #include "resp/statistics.h"
+#include "service/sagas.h"
 #include "service/service.h"
 #include "wire/resp/resp_writer.h"
 
@@ -43,6 +44,7 @@ public:
         return libraries_;
     }
     [[nodiscard]] RespSessions& sessions() { return sessions_; }
+    [[nodiscard]] service::Sagas& sagas() { return sagas_; }
     [[nodiscard]] Waiters& waiters() { return waiters_; }
     [[nodiscard]] Channels& channels() { return channels_; }
     [[nodiscard]] Tracking& tracking() { return tracking_; }
@@ -61,6 +63,7 @@ private:
     ScriptCache scripts_;
     Libraries libraries_;
     RespSessions sessions_;
+    service::Sagas sagas_{world(), cluster()};
     Waiters waiters_;
     Channels channels_;
     Tracking tracking_;

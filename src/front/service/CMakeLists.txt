@@ -1,3 +1,3 @@
 distkv_module(service
   PUBLIC audit_log.h cluster.h consistency.h counters.h database.h feeds.h logins.h regions.h
-    server.h service.h session.h snapshot.h users.h)
+    sagas.h server.h service.h session.h snapshot.h users.h)

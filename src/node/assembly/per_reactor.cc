@@ -1,6 +1,7 @@
 #include "node/assembly/per_reactor.h"
 
 #include "control/directory_machine.h"
+#include "node/clients/saga_resumer.h"
 #include "node/orphan_parts.h"
 #include "orphans/worker.h"
 #include "partition/state/entry.h"
@@ -110,6 +111,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("auditor", auditor.run());
     actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
     actors.spawn("transactions", driver.recover());
+    actors.spawn("sagas", resume_sagas(running));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());

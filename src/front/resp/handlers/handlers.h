@@ -55,6 +55,12 @@ void script_exists(Turn& turn);
 void script_flush(Turn& turn);
 void script_kill(Turn& turn);
 
+// sagas.cc
+Task<void> saga_run(Turn& turn);
+Task<void> saga_abandon(Turn& turn);
+Task<void> saga_list(Turn& turn);
+base::Result<void> saga_show(const Turn& turn, Plan& plan);
+
 // functions.cc
 Task<void> function_load(Turn& turn);
 Task<void> function_delete(Turn& turn);

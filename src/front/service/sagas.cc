@@ -1,0 +1,95 @@
+#include "service/sagas.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+
+namespace distkv::service {
+
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using commands::Saga;
+using commands::SagaAnswer;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kSagaPauseMin = std::chrono::milliseconds(10);
+constexpr time::Duration kSagaPauseMax = std::chrono::seconds(2);
+constexpr time::Duration kSagaStall = std::chrono::seconds(1);
+
+}  // namespace
+
+Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
+    std::vector<model::Op> ops;
+    ops.push_back(std::move(move));
+    const model::Reply reply = CO_TRY(co_await cluster_.run(context, std::move(ops), {}));
+    context.seen = std::max(context.seen, reply.at);
+    SagaAnswer answer = CO_TRY(commands::saga_answer_in(reply.answers.front()));
+    if (answer.has_moved) {
+        counts_.done += answer.saga.state == Saga::State::kDone ? 1 : 0;
+        counts_.compensated += answer.saga.state == Saga::State::kCompensated ? 1 : 0;
+        counts_.abandoned += answer.saga.state == Saga::State::kAbandoned ? 1 : 0;
+    }
+    co_return answer;
+}
+
+// A kInvalid is the step's own error, or a limit that it has passed. If instead it blames the
+// session, the clock or the deadline, the second move is refused for the same reason.
+Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga) {
+    Result<SagaAnswer> answer = co_await send(context, commands::saga_move::advance(id, saga));
+    if (!answer && answer.error().code == Errc::kInvalid) {
+        answer = co_await send(context, commands::saga_move::fail(id, saga, answer.error().detail));
+    } else if (answer && MUTANT(saga_repeats_a_step)) {
+        answer = co_await send(context, commands::saga_move::fail(id, saga, ""));
+    }
+    co_return answer;
+}
+
+Task<Result<Saga>> Sagas::run(model::Context& context, ByteView id, Saga saga) {
+    time::Duration pause = kSagaPauseMin;
+    while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
+        Result<SagaAnswer> answer = co_await step(context, id, saga);
+        if (!answer && (answer.error().code == Errc::kNotFound ||
+                        model::is_lost_in_failover(answer.error()))) {
+            co_return std::unexpected(std::move(answer).error());
+        }
+        if (answer && answer->saga.digest != saga.digest) {
+            co_return base::fail(Errc::kNotFound, "the saga is gone, and another has its id");
+        }
+        if (answer) {
+            saga = std::move(answer->saga);
+        }
+        if (answer && (saga.has_ended() || saga.compensation_error.empty())) {
+            pause = kSagaPauseMin;
+            continue;
+        }
+        const time::Duration jittered(world_.rng().between(pause.count() / 2, pause.count()));
+        co_await world_.sleep_for(std::min(jittered, context.budget.left(world_.mono_now())));
+        pause = std::min(2 * pause, kSagaPauseMax);
+    }
+    co_return saga;
+}
+
+// If somebody else has moved the saga meanwhile, the first step does nothing.
+Task<void> Sagas::resume(model::Context& context, ByteView id) {
+    context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
+    Result<SagaAnswer> answer = co_await send(context, commands::saga_move::look(id));
+    co_await world_.sleep_for(kSagaStall);
+    for (bool is_first = true; answer && !answer->saga.has_ended(); is_first = false) {
+        context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
+        const Saga saga = std::move(answer->saga);
+        answer = co_await step(context, id, saga);
+        if (!answer || !answer->has_moved || !answer->saga.compensation_error.empty()) {
+            break;
+        }
+        if (is_first) {
+            ++counts_.resumed;
+            world_.mark(world::Mark::kSagaResumed);
+        }
+    }
+}
+
+}  // namespace distkv::service

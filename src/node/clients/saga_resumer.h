@@ -1,0 +1,14 @@
+// Resumes the sagas of the partitions whose home this node leads, if nobody else moves them.
+#pragma once
+
+#include "node/assembly.h"
+
+namespace distkv::node {
+
+// Runs until cancelled. It asks no partition that has no running saga.
+world::Task<void> resume_sagas(Running& node);
+
+// Counts the sagas of those partitions that have not ended.
+std::int64_t running_sagas(const Running& node);
+
+}  // namespace distkv::node
