@@ -28,6 +28,7 @@ namespace distkv::workloads {
     X(appends, run.transactions)               \
     X(bank, run.transactions)                  \
     X(sales, run.transactions)                 \
+    X(sagas, run.transactions)                 \
     X(twins, run.transactions&& run.branches)  \
     X(ambushes, run.transactions && !run.calm) \
     X(leftovers, run.transactions)

@@ -32,6 +32,8 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "sums checked",
                                "regions audited",
                                "sales checked",
+                               "done sagas checked",
+                               "compensated sagas checked",
                                "twins checked",
                                "ambushes",
                                "replicas without leftovers"};
@@ -74,6 +76,10 @@ TEST(PlantedBugs, ADecisionThatIsNotFinishedIsNoticed) {
 TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {
     expect_caught("txn_convoy_ignores_watch", "was sold twice", kTxnSeedsMax,
                   transact_in_one_region);
+}
+
+TEST(PlantedBugs, ASagaThatRepeatsAStepIsNoticed) {
+    expect_caught("saga_repeats_a_step", "does not match its saga", 1, transact_in_one_region);
 }
 
 #endif
