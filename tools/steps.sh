@@ -41,6 +41,7 @@ STEPS=(
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
+    "sagas         | waits | docs/guide/sagas.md, to the letter                | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
@@ -342,6 +343,11 @@ step_users() {
 
 step_transactions() {
     timeout 180 tests/system/try_page.sh docs/guide/transactions.md
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_sagas() {
+    timeout 120 tests/system/try_page.sh docs/guide/sagas.md
     echo "1 0 0" >"$COUNTS"
 }
 
