@@ -37,6 +37,7 @@ constexpr KeyUses kKeyUses[] = {
      "bitfield blmpop blpop brpop bzmpop bzpopmax bzpopmin decr decrby eval evalsha fcall getdel "
      "getex getset hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop setbit spop "
      "xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
+    {KeyUse::kReadWrite, KeyUse::kReadWrite, "reservation|stock reserve sequence"},
     {KeyUse::kReadWrite, KeyUse::kWrite, "blmove brpoplpush lmove rename renamenx rpoplpush smove"},
     {KeyUse::kReadWrite, KeyUse::kRead, "pfmerge"},
     {KeyUse::kRead, KeyUse::kWrite, "copy georadius georadiusbymember sort"},

@@ -85,12 +85,16 @@ Result<void> keep_matching(Workspace& keys, ByteView pattern, std::vector<Item>&
     for (const Item& item : items) {
         bytes += item.element.size() + 1;
     }
-    TRY(keys.count_walked(bytes * pattern.size() / kMatchStepsOfElement));
+    TRY(keys.count_walked(elements_to_match(pattern, bytes)));
     std::erase_if(items, [&](const Item& item) { return !matches(pattern, item.element); });
     return {};
 }
 
 }  // namespace
+
+std::uint64_t elements_to_match(ByteView pattern, std::uint64_t bytes) {
+    return bytes * pattern.size() / kMatchStepsOfElement;
+}
 
 Result<std::uint64_t> cursor_in(ByteView word) {
     const auto cursor = base::to_number<std::uint64_t>(word);

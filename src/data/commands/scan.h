@@ -31,6 +31,9 @@ struct ScanOptions {
 // Reads the words after the cursor. Only the scan of a keyspace takes TYPE.
 base::Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type);
 
+// Returns what it costs to match so many bytes, for Workspace::count_walked().
+std::uint64_t elements_to_match(base::ByteView pattern, std::uint64_t bytes);
+
 // Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.
 base::Result<void> scan_collection(Invocation& call, crdt::Type type);
 

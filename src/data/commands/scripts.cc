@@ -27,6 +27,7 @@ public:
     ScriptCommands(const Invocation& script, Caller caller)
         : keys_(script.keys),
           audiences_(script.audiences),
+          rights_(script.rights),
           caller_(caller),
           permit_(Permit::of_script(script.rights)) {}
 
@@ -54,7 +55,8 @@ private:
     void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
                 base::Bytes& reply) {
         wire::RespWriter out(reply, version);
-        Invocation call{.keys = keys, .words = words, .out = out, .audiences = audiences_};
+        Invocation call{
+            .keys = keys, .words = words, .out = out, .audiences = audiences_, .rights = rights_};
         if (const Result<void> ran = run_row(call); !ran) {
             reply.clear();
             out.error(ran.error().detail);
@@ -74,6 +76,7 @@ private:
 
     Workspace& keys_;
     std::span<const model::Audience> audiences_;
+    ByteView rights_;
     Caller caller_;
     Permit permit_;
     int lost_ = 0;

@@ -65,4 +65,11 @@ base::Result<crdt::KeyState> WholeKeys::element(const model::KeyName& name, crdt
     return cells;
 }
 
+std::unexpected<base::Error> needs_one_partition() {
+    return base::fail(base::Errc::kInvalid,
+                      "ERR scripts and MULTI can list or count keys only in a keyspace of one "
+                      "partition, and not after BEGIN or ASOF; send the command alone, or SELECT "
+                      "one of the databases 1 to 15");
+}
+
 }  // namespace distkv::commands

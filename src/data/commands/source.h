@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 
 #include "crdt/key_state.h"
@@ -9,6 +10,18 @@
 #include "model/key_name.h"
 
 namespace distkv::commands {
+
+// The visible keys of some slots.
+struct ListedKeys {
+    std::map<base::Bytes, crdt::Type> keys;
+    model::SlotId until{model::kSlots};  // The first slot after them.
+};
+struct CountedKeys {
+    std::int64_t keys = 0;
+    std::int64_t expiring = 0;
+};
+// The kInvalid of a source that cannot list or count all keys of its keyspace.
+std::unexpected<base::Error> needs_one_partition();
 
 // Errors: kRetry: it is not at hand, and the request is evaluated again when it is.
 class Source {
@@ -28,6 +41,12 @@ public:
                                                   base::ByteView /*element*/) {
         return std::nullopt;
     }
+    // These two include what the workspace has written. A list has whole slots from `from` on, with
+    // about `count` keys.
+    virtual base::Result<ListedKeys> list_keys(model::SlotId /*from*/, std::uint64_t /*count*/) {
+        return needs_one_partition();
+    }
+    virtual base::Result<CountedKeys> count_keys() { return needs_one_partition(); }
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.
@@ -39,7 +58,7 @@ public:
 base::Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core);
 
 // A source of keys that are in memory with all their cells.
-class WholeKeys final : public Source {
+class WholeKeys : public Source {
 public:
     using Find = std::function<base::Result<const crdt::KeyState*>(base::ByteView key)>;
     explicit WholeKeys(Find find, lua::Interpreter::Clock clock = {})

@@ -20,6 +20,9 @@ std::vector<Command> rows_of_all_families() {
     add(hash_commands());
     add(set_commands());
     add(key_commands());
+    add(all_keys_commands());
+    add(reservation_commands());
+    add(sequence_commands());
     add(bit_commands());
     add(hyperloglog_commands());
     add(list_commands());

@@ -11,6 +11,11 @@
 
 namespace distkv::commands {
 
+// The version of Redis whose commands are served. Clients decide by it what they may send.
+inline constexpr base::ByteView kRedisVersion = "7.2.0";
+// Begins the line of keys in a script's INFO, where Redis has "db3:".
+inline constexpr base::ByteView kSelectedDatabase = "selected:";
+
 inline constexpr base::ByteView kSyntaxError = "ERR syntax error";
 inline constexpr base::ByteView kNotAnInteger = "ERR value is not an integer or out of range";
 

@@ -131,7 +131,7 @@ constexpr Row kCommands[] = {
      "Sets the memory limit, notifications or the slow log.", answer::config_set},
     {"consistency", -1, kFast, kNoKeys, "connection", "-",
      "Returns or sets the connection's consistency level.", answer::consistency},
-    {"dbsize", 1, kReadonly | kFast | kNoMulti, kNoKeys, "server", "1.0.0",
+    {"dbsize", 1, kReadonly | kFast, kNoKeys, "server", "1.0.0",
      "Counts the keys of the keyspace.", answer::dbsize},
     {"discard", 1, kFast | kNotQueued, kNoKeys, "transactions", "2.0.0",
      "Discards a transaction.", answer::discard},
@@ -179,9 +179,11 @@ constexpr Row kCommands[] = {
      "Counts the libraries and functions.", answer::function_stats},
     {"hello", -1, kFast | kNoMulti, kNoKeys, "connection", "6.0.0",
      "Selects the protocol version, and logs in.", answer::hello},
-    {"info", -1, kNoMulti, kNoKeys, "server", "1.0.0",
+    {"id", 1, kReadonly | kFast | kNoMulti, kNoKeys, "coordination", "-",
+     "Returns an id that is unique in the cluster; ids sort by time.", answer::id},
+    {"info", -1, 0, kNoKeys, "server", "1.0.0",
      "Returns information and statistics about this node.", answer::info},
-    {"keys", 2, kReadonly | kNoMulti, kNoKeys, "generic", "1.0.0",
+    {"keys", 2, kReadonly, kNoKeys, "generic", "1.0.0",
      "Returns the keys that match a pattern, up to a size limit.", answer::keys},
     {"lastsave", 1, kFast, kNoKeys, "server", "1.0.0",
      "Returns the current time: every acknowledged write is on disk.", answer::lastsave},
@@ -223,6 +225,10 @@ constexpr Row kCommands[] = {
      "Makes the connection's reads strongly consistent.", answer::readwrite},
     {"region", -1, kFast, kNoKeys, "connection", "-",
      "Returns or sets the client's region.", answer::region},
+    {"reservation|help", 2, 0, kNoKeys, "coordination", "-",
+     "Lists the subcommands.", answer::help},
+    {"reservation|list", -2, kReadonly | kNoMulti, kNoKeys, "coordination", "-",
+     "Iterates over the stocks.", answer::reservation_list},
     {"reset", 1, kFast | kNotQueued, kNoKeys, "connection", "6.2.0",
      "Resets the connection.", answer::reset},
     {"role", 1, kFast, kNoKeys, "server", "2.8.12",
@@ -243,7 +249,7 @@ constexpr Row kCommands[] = {
      "The same as SAGA SHOW.", answer::saga_show},
     {"save", 1, kAdmin | kNoMulti, kNoKeys, "server", "1.0.0",
      "Does nothing: every acknowledged write is already on disk.", answer::say_ok},
-    {"scan", -2, kReadonly | kNoMulti, kNoKeys, "generic", "2.8.0",
+    {"scan", -2, kReadonly, kNoKeys, "generic", "2.8.0",
      "Iterates over the keys of the keyspace.", answer::scan},
     {"script", -2, 0, kNoKeys, "scripting", "2.6.0",
      "A container for commands about this node's script cache.", Container{}},
@@ -259,6 +265,12 @@ constexpr Row kCommands[] = {
      "Adds a script to this node's cache; returns its SHA-1.", answer::script_load},
     {"select", 2, kFast | kNoMulti, kNoKeys, "connection", "1.0.0",
      "Selects a keyspace by name or number.", answer::select},
+    {"sequence", 2, kWrite | kDenyOom | kNoMulti, commands::kOneKey, "coordination", "-",
+     "Returns a number that no other call gets.", answer::sequence},
+    {"sequences|help", 2, 0, kNoKeys, "coordination", "-",
+     "Lists the subcommands.", answer::help},
+    {"sequences|list", -2, kReadonly | kNoMulti, kNoKeys, "coordination", "-",
+     "Iterates over the sequences.", answer::sequences_list},
     {"session", -1, kFast, kNoKeys, "connection", "-",
      "Returns the session token, or resumes a session from one.", answer::session},
     {"slowlog", -2, 0, kNoKeys, "server", "2.2.12",
@@ -299,10 +311,13 @@ constexpr Row kCommands[] = {
 // clang-format on
 
 static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
-// Queued commands are executed together, without waiting in between.
+// Queued commands are executed together, without waiting in between. These four then run at the
+// partition (commands/keys/all_keys.cc).
+constexpr base::ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "scan"};
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) ||
-           (each.flags & (kNoMulti | kNotQueued)) != 0;
+           (each.flags & (kNoMulti | kNotQueued)) != 0 ||
+           std::ranges::count(kOnAllKeys, each.name) > 0;
 }));
 
 // ACL SETUSER and ACL LOG RESET note themselves.

@@ -9,6 +9,7 @@
 #include "resp/events/waiters.h"
 #include "resp/scripting/libraries.h"
 #include "resp/scripting/script_cache.h"
+#include "resp/sequences.h"
 #include "resp/statistics.h"
 #include "service/sagas.h"
 #include "service/service.h"
@@ -48,11 +49,13 @@ public:
     [[nodiscard]] Waiters& waiters() { return waiters_; }
     [[nodiscard]] Channels& channels() { return channels_; }
     [[nodiscard]] Tracking& tracking() { return tracking_; }
+    [[nodiscard]] Sequences& sequences() { return sequences_; }
     [[nodiscard]] Statistics& statistics() { return statistics_; }
 
     void count_errors(const wire::RespWriter& out) {
         for (const base::Bytes& code : out.error_codes()) {
             ++counters().errors;
+            counters().sold_out += code == "SOLDOUT" ? 1 : 0;
             statistics_.count_error(code);
         }
     }
@@ -67,6 +70,7 @@ private:
     Waiters waiters_;
     Channels channels_;
     Tracking tracking_;
+    Sequences sequences_{*this};
     Statistics statistics_;
 };
 

@@ -34,6 +34,12 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
         text.sample({{"protocol", "resp"}}, resp.*family.value);
         text.sample({{"protocol", "http"}}, http.*family.value);
     }
+    text.family("distkv_reservations_sold_out_total", Kind::kCounter,
+                "Reservations that were answered with SOLDOUT.");
+    text.sample({}, resp.sold_out);
+    text.family("distkv_sequence_blocks_leased_total", Kind::kCounter,
+                "Blocks of numbers that this node has leased for SEQUENCE.");
+    text.sample({}, resp.blocks_leased);
     text.family("distkv_http_answers_total", Kind::kCounter, "HTTP responses by status.");
     for (const auto& [status, answers] : http.answers) {
         text.sample({{"status", std::to_string(status)}}, answers);

@@ -24,6 +24,8 @@ struct Counters {
     std::uint64_t answered_at_once = 0;  // By read_now().
     std::uint64_t protocol_errors = 0;   // Clients disconnected for what they sent.
     std::uint64_t errors = 0;            // Answers that are an error.
+    std::uint64_t sold_out = 0;          // Of those, SOLDOUT.
+    std::uint64_t blocks_leased = 0;     // For SEQUENCE.
     metrics::Histogram reads;
     metrics::Histogram writes;
 

@@ -201,6 +201,9 @@ public:
                                        time::Budget /*budget*/) override {
         co_return settings_.change(changes);
     }
+    world::Task<base::Result<model::ProposalId>> new_id() override {
+        co_return model::ProposalId();
+    }
     base::ClusterId id() override { return {7}; }
     const model::Losses& losses() override {
         static const model::Losses none;

@@ -74,6 +74,9 @@ public:
     const model::SharedSettings& settings() override { return settings_; }
     world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                                     time::Budget budget) override;
+    world::Task<base::Result<model::ProposalId>> new_id() override {
+        co_return model::ProposalId{1, 7, next_dot().hlc.word};
+    }
     base::ClusterId id() override { return own_id; }
     time::Hlc now() override;
     const model::Losses& losses() override { return lost; }

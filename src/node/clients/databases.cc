@@ -27,6 +27,17 @@ constexpr time::Hlc kBeginning{1};
 
 constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
 
+// It lists nothing. That is right, because the reply of a request that has written is not used.
+class NoKeys final : public commands::WholeKeys {
+public:
+    using WholeKeys::WholeKeys;
+    Result<commands::ListedKeys> list_keys(model::SlotId /*from*/,
+                                           std::uint64_t /*count*/) override {
+        return commands::ListedKeys();
+    }
+    Result<commands::CountedKeys> count_keys() override { return commands::CountedKeys(); }
+};
+
 }  // namespace
 
 std::optional<KeyspaceId> Databases::known(KeyspaceId chosen) const {
@@ -91,8 +102,8 @@ std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              world::World& world) {
     const time::WallTime now = world.wall_now();
     const crdt::KeyState nothing;
-    commands::WholeKeys source([&nothing](base::ByteView) { return &nothing; },
-                               [&world] { return world.mono_now(); });
+    NoKeys source([&nothing](base::ByteView) { return &nothing; },
+                  [&world] { return world.mono_now(); });
     commands::Workspace keys(source);
     keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
     model::Reply reply{.at = kBeginning};

@@ -64,6 +64,7 @@ public:
     const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
     world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                                     time::Budget budget) override;
+    world::Task<base::Result<model::ProposalId>> new_id() override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
     time::Hlc now() override;
     const model::Losses& losses() override { return coordinator_.losses(); }

@@ -287,7 +287,7 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
             const auto holder = replicas_.holder_of(id, *replicas_.last_led(id), record, name);
             if (holder && (keys.size() > 1 || key.is_gone() || key.header.expires_ms ||
                            !progress.waits.has_met_another(*holder))) {
-                return Attempt{AwaitLock{name, *holder}};
+                return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
             }
         } else if (const Intent* const intent = record.transactions.intent_on(name);
                    intent != nullptr && intent->at <= until) {
@@ -333,6 +333,7 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     const std::uint64_t misses = store_.tier().counts().misses;
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
+    evaluation.allow_listing(here.machine.now().counts);
     evaluation.workspace().begin(now);
     evaluation.workspace().set_seed(progress.seed);
     Result<bool> ran = evaluation.open_keys(request);

@@ -18,6 +18,15 @@ Locks::Holder* Locks::holder_of(base::ByteView key) {
     return found == keys_.end() ? nullptr : find(found->second);
 }
 
+std::optional<base::Bytes> Locks::any_firm_key() const {
+    for (const auto& [attempt, holder] : holders_) {
+        if (holder.is_firm && !holder.keys.empty()) {
+            return holder.keys.front();
+        }
+    }
+    return std::nullopt;
+}
+
 Locks::Holder& Locks::add(const AttemptId& attempt, time::Hlc age) {
     const auto [place, is_new] = holders_.try_emplace(
         attempt, Holder{.attempt = attempt, .number = ++last_number_, .age = age});

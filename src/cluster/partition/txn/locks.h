@@ -10,6 +10,7 @@
 #include <chrono>
 #include <deque>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "partition/state/transactions.h"
@@ -46,6 +47,9 @@ public:
     // Both return null if there is none.
     [[nodiscard]] Holder* find(const AttemptId& attempt);
     [[nodiscard]] Holder* holder_of(base::ByteView key);
+
+    // Returns a key of a holder that is not loose, if there is one.
+    [[nodiscard]] std::optional<base::Bytes> any_firm_key() const;
 
     Holder& add(const AttemptId& attempt, time::Hlc age);
     // The key must be free.

@@ -145,7 +145,7 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
 }
 
 time::Hlc Evaluation::gone_since() {
-    time::Hlc last;
+    time::Hlc last = listed_gone_;
     for (const auto& [name, key] : keys_.keys()) {
         last = std::max(last, partition::gone_since(key.header, keys_.now()));
     }

@@ -32,6 +32,12 @@ public:
     }
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
 
+    // Lets the request list and count keys. The counts are those of the store, and are not copied.
+    void allow_listing(const KeyCounts& stored) { stored_counts_ = &stored; }
+    // Whether it has. It then depends on keys that it has not opened, and cannot run at a driver.
+    // So its AwaitLock names no holder (LockWaits).
+    [[nodiscard]] bool has_listed() const { return has_listed_; }
+
     // Removes a key that exists, and counts it as evicted.
     base::Result<model::OpReply> evict(base::ByteView key);
 
@@ -50,6 +56,10 @@ private:
     std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                           base::ByteView element) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
+    base::Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
+    base::Result<commands::CountedKeys> count_keys() override;
+    base::Result<void> begin_listing();
+    base::Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
     base::Result<crdt::KeyState> take(storage::Load load);
     [[nodiscard]] base::Result<void> check_room() const;
 
@@ -61,6 +71,10 @@ private:
     KeyCounts counted_before_;
     std::int64_t evicted_ = 0;
     std::size_t loaded_bytes_ = 0;
+    const KeyCounts* stored_counts_ = nullptr;
+    Overlay::Cores pending_;  // Filled by the first listing.
+    time::Hlc listed_gone_;   // As gone_since(), for the keys that listings have passed.
+    bool has_listed_ = false;
     bool rests_on_overlay_ = false;
     bool meets_others_ = false;  // It has met a key of another partition.
 };

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "storage/packed_state.h"
+#include "storage/version_key.h"
 
 namespace distkv::partition {
 
@@ -71,6 +72,21 @@ void Overlay::put(std::uint64_t index, ByteView prefix, const crdt::KeyState& ce
 
 void Overlay::put(std::uint64_t index, ByteView prefix, const crdt::Effect& only_cell) {
     tables_->put(index, prefix, only_cell);
+}
+
+base::Result<Overlay::Cores> Overlay::cores() const {
+    Cores all;
+    for (const Tables::Part& part : tables_->parts) {
+        const base::Bytes summary =
+            base::Bytes(part.prefix()) + static_cast<char>(crdt::Tag::kSummary);
+        if (!part.bytes.empty() && storage::key_extent(summary) == part.prefix_bytes) {
+            crdt::KeyState core;
+            core.whole = false;
+            storage::unpack(ByteView(part.bytes).substr(part.prefix_bytes), core);
+            all.emplace_back(TRY(storage::decode_version_key(summary)).name, std::move(core));
+        }
+    }
+    return all;
 }
 
 void Overlay::put(std::uint64_t index, const model::ProposalId& id) {

@@ -8,10 +8,13 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "crdt/key_state.h"
 #include "model/entry_header.h"
+#include "model/key_name.h"
 
 namespace distkv::partition {
 
@@ -27,6 +30,10 @@ public:
     [[nodiscard]] std::optional<base::ByteView> find(base::ByteView prefix) const;
     void put(std::uint64_t index, base::ByteView prefix, const crdt::KeyState& cells);
     void put(std::uint64_t index, base::ByteView prefix, const crdt::Effect& only_cell);
+
+    // Returns every pending key, with its core.
+    using Cores = std::vector<std::pair<model::KeyName, crdt::KeyState>>;
+    [[nodiscard]] base::Result<Cores> cores() const;
 
     // Records a pending request, so that a retry of it waits for it.
     void put(std::uint64_t index, const model::ProposalId& id);

@@ -6,6 +6,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "commands/coordination/sagas.h"
+#include "commands/coordination/sequences.h"
 #include "crdt/header.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"
@@ -180,7 +181,8 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     }
     TRY(standbys_.check_permission(id, replica));
     TRY(check_standby(state));
-    if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches) {
+    if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches &&
+        (request.ops.size() != 1 || !commands::is_lease(request.ops.front()))) {
         return base::fail(Errc::kInvalid,
                           "a strong write waits for a second region, and this keyspace has none; "
                           "add one, or write at the level quorum");
@@ -356,6 +358,7 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return append_plain_sets(id, leading, here, state, request);
     }
     Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    evaluation.allow_listing(record.counts);
     if (!TRY(evaluation.open_keys(request))) {
         return evaluation.needs();
     }
@@ -375,8 +378,11 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
     // not come from a key that a transaction has changed.
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         if (const auto holder = has_locks ? lock_on(name) : std::nullopt) {
-            return Attempt{AwaitLock{name, *holder}};
+            return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
         }
+    }
+    if (const auto key = evaluation.has_listed() ? leading.locks.any_firm_key() : std::nullopt) {
+        return Attempt{AwaitLock{*key}};  // A transaction's keys are in no overlay.
     }
     if (!ran && commands::is_failed_step(ran.error())) {
         return Attempt{NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.

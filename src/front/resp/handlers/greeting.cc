@@ -159,7 +159,7 @@ Task<void> hello(Turn& turn) {
     turn.out.bulk("server");
     turn.out.bulk("distkv");
     turn.out.bulk("version");
-    turn.out.bulk(kRedisVersion);
+    turn.out.bulk(commands::kRedisVersion);
     turn.out.bulk("proto");
     turn.out.integer(static_cast<std::int64_t>(hello->version));
     turn.out.bulk("id");

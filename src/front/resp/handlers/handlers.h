@@ -5,9 +5,6 @@
 
 namespace distkv::resp {
 
-// The version of Redis whose commands are served. Clients decide by it what they may send.
-inline constexpr base::ByteView kRedisVersion = "7.2.0";
-
 namespace answer {
 using world::Task;
 
@@ -126,6 +123,14 @@ void config_resetstat(Turn& turn);
 
 // info.cc
 Task<void> info(Turn& turn);
+// For EXEC. `counted` is what the partition has answered to the same words.
+void info_in_transaction(Turn& turn, const model::OpReply& counted);
+
+// ids.cc
+Task<void> id(Turn& turn);
+Task<void> sequence(Turn& turn);
+Task<void> sequences_list(Turn& turn);
+Task<void> reservation_list(Turn& turn);
 
 // server_facts.cc
 void time(Turn& turn);

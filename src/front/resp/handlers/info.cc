@@ -58,7 +58,7 @@ std::string size_lines(const std::string& name, std::uint64_t bytes) {
 
 std::string server(const Facts& facts) {
     RespService& service = facts.turn.service;
-    return line("redis_version", kRedisVersion) +
+    return line("redis_version", commands::kRedisVersion) +
            line("redis_mode", facts.turn.client.chooses_nodes ? "cluster" : "standalone") +
            line("distkv_version", facts.node.version) + line("node_id", facts.node.id.value) +
            line("availability_zone", service.cluster().region_of(facts.node.id)) +
@@ -231,17 +231,38 @@ Task<void> count_keys(Facts& facts) {
     }
 }
 
+std::string wanted_sections(const Facts& facts) {
+    std::string text;
+    for (const Section& section : kSections) {
+        if (is_wanted(facts.turn, section.name)) {
+            text += (text.empty() ? "# " : "\r\n# ") + std::string(section.name) + "\r\n" +
+                    section.text(facts);
+        }
+    }
+    return text;
+}
+
 }  // namespace
 
 Task<void> info(Turn& turn) {
     Facts facts{turn, turn.service.cluster().facts(), turn.service.process()};
     co_await count_keys(facts);
-    std::string text;
-    for (const Section& section : kSections) {
-        if (is_wanted(turn, section.name)) {
-            text += (text.empty() ? "# " : "\r\n# ") + std::string(section.name) + "\r\n" +
-                    section.text(facts);
-        }
+    turn.out.verbatim("txt", wanted_sections(facts));
+}
+
+// Only the keys of the selected database are counted. Their section is the last.
+void info_in_transaction(Turn& turn, const model::OpReply& counted) {
+    if (const auto* const refusal = std::get_if<base::Error>(&counted.answer)) {
+        turn.out.error(refusal->detail);
+        return;
+    }
+    std::string text =
+        wanted_sections({turn, turn.service.cluster().facts(), turn.service.process()});
+    const ByteView said = std::get<model::MaybeBytes>(counted.answer).value();
+    const auto number = service::database_named(turn.client.keyspace_name());
+    if (std::size_t at = said.find(commands::kSelectedDatabase); number && at != ByteView::npos) {
+        at += commands::kSelectedDatabase.size();
+        text += line(fmt::format("db{}", *number), said.substr(at, said.find('\r', at) - at));
     }
     turn.out.verbatim("txt", text);
 }

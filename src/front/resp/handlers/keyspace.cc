@@ -60,7 +60,8 @@ bool said_error(Turn& turn, const Result<T>& keyspace) {
 }
 
 Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
-    note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(std::move(context))));
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(context)));
+    turn.service.sequences().lapse_all(context.keyspace);
     co_return Result<void>();
 }
 

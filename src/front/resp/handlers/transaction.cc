@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/source.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -76,9 +77,28 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
         } else {
             words.assign(queued.words.begin(), queued.words.end());
             Turn part{turn.service, turn.client, *queued.command, words, turn.out};
-            std::get<AnswerNow>(queued.command->how)(part);
+            if (queued.answers == 0) {
+                std::get<AnswerNow>(queued.command->how)(part);
+            } else {
+                answer::info_in_transaction(part, answers.front());
+                answers = answers.subspan(1);
+            }
         }
     }
+}
+
+// Plans KEYS, SCAN, DBSIZE or INFO, which run at the partition as they do for a script.
+base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
+    const bool is_info = turn.command.name == "info";
+    const auto keyspace = keyspace_of(turn);
+    if (!is_info && keyspace && turn.service.cluster().partitions(*keyspace).size() > 1) {
+        return commands::needs_one_partition();
+    }
+    model::Op& op = queued.plan.ops.emplace_back(
+        commands::call_of(turn.words, turn.command.flags, turn.command.keys, turn.client.version));
+    std::get<model::Call>(op.action).rights = turn.client.permit.for_scripts();
+    queued.plan.say = is_info ? nullptr : commands::say::encoded;
+    return {};
 }
 
 }  // namespace
@@ -101,6 +121,12 @@ void queue(Turn& turn) {
         }
     } else {
         queued.words.assign(turn.words.begin(), turn.words.end());
+    }
+    if (std::holds_alternative<AnswerLater>(turn.command.how)) {
+        if (const auto planned = plan_on_all_keys(turn, queued); !planned) {
+            refuse_because(planned.error().detail);
+            return;
+        }
     }
     queued.answers = queued.plan.ops.size();
     transaction.bytes += bytes_of(turn.words);

@@ -48,7 +48,7 @@ TEST(Transaction, Errors) {
         {"GET", "(error) ERR wrong number of arguments for 'get' command"},
         {"EXEC", "(error) EXECABORT Transaction discarded because of previous errors."},
         {"MULTI", "OK"},
-        {"SCAN 0", "(error) ERR Command not allowed inside a transaction"},
+        {"FLUSHDB", "(error) ERR Command not allowed inside a transaction"},
         {"EXEC", "(error) EXECABORT Transaction discarded because of previous errors."},
         {"MULTI", "OK"},
         {"SET a word", "QUEUED"},

@@ -68,6 +68,32 @@ void talk(const std::function<Task<void>(Talk&)>& story) {
     EXPECT_PRED2([](const std::string& all, const char* one) { return all.contains(one); }, said, \
                  part)
 
+TEST(AllKeys, AreListedWithinARequestInOnePartition) {
+    talk([](Talk& talk) -> Task<void> {
+        const std::string count =
+            "local cursor, n = 0, 0 repeat local page = redis.call('scan', cursor, 'count', 1) "
+            "cursor, n = tonumber(page[1]), n + #page[2] until cursor == 0 return n";
+        EXPECT_SAYS(co_await talk.script(0, count, "a"), "SELECT one of the databases");
+        EXPECT_SAYS(co_await talk.say(0, "MULTI, DBSIZE"), "SELECT one of the databases");
+        EXPECT_SAYS(co_await talk.say(0, "EXEC"), "EXECABORT");
+        EXPECT_SAYS(co_await talk.say(0, "MULTI, INFO, GET a, EXEC"), "connected_clients");
+        EXPECT_SAYS(co_await talk.script(0, "return redis.call('info')", "a"), "redis_version:7");
+
+        EXPECT_EQ(co_await talk.say(0, "SELECT 1, MULTI, KEYS *, DBSIZE, EXEC"), "[[], 0]");
+        EXPECT_EQ(co_await talk.say(0, "MULTI, MSET a 1 b 2 c 3, DBSIZE, EXEC"), "[OK, 3]");
+        EXPECT_SAYS(co_await talk.say(0, "MULTI, INFO, EXEC"), "db1:keys=3,expires=0");
+        EXPECT_EQ(co_await talk.script(0, count, "a"), "3");
+
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER ann on >secret ~a ~b +@all, AUTH ann secret"),
+                  "OK");
+        EXPECT_EQ(co_await talk.say(0, "MULTI, KEYS *, EXEC"), R"([["a", "b"]])");
+        EXPECT_EQ(co_await talk.script(0, count, "a"), "2");
+        EXPECT_SAYS(co_await talk.say(0, "RESERVATION STOCK c 1"), "NOPERM");
+        EXPECT_SAYS(co_await talk.say(0, "SEQUENCE c"), "NOPERM");
+        EXPECT_EQ(co_await talk.say(0, "SEQUENCE a"), "1");
+    });
+}
+
 // ---- The table of anomalies in docs/guide/transactions.md. `begin` and `end` enclose a client's
 // commands. Each function returns whether the anomaly has shown.
 

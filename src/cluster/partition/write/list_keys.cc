@@ -1,0 +1,112 @@
+// Lists and counts the keys of a partition for a request. They are those of the store, as the
+// overlay and then the request itself have changed them.
+#include "crdt/liveness.h"
+#include "model/hidden.h"
+#include "partition/write/evaluation.h"
+#include "storage/scan.h"
+
+namespace distkv::partition {
+
+using base::Result;
+
+namespace {
+
+// Each page counts as full for the limit of the workspace: it does not tell how many deleted keys
+// it has passed.
+constexpr std::uint64_t kListedPageMin = 16;
+constexpr std::uint64_t kListedPageMax = 256;
+constexpr std::uint64_t kOpenKeysOfElement = 64;  // A look at so many costs about one in the store.
+
+}  // namespace
+
+Result<void> Evaluation::begin_listing() {
+    if (stored_counts_ == nullptr || !state_.holds({0}) || !state_.holds({model::kSlots - 1})) {
+        return commands::needs_one_partition();
+    }
+    if (!std::exchange(has_listed_, true) && overlay_ != nullptr) {
+        rests_on_overlay_ = rests_on_overlay_ || !overlay_->empty();
+        pending_ = TRY(overlay_->cores());
+    }
+    return keys_.count_walked((pending_.size() + keys_.keys().size()) / kOpenKeysOfElement);
+}
+
+Result<commands::ListedKeys> Evaluation::list_keys(model::SlotId from, std::uint64_t count) {
+    TRY(begin_listing());
+    commands::ListedKeys listed = TRY(list_stored(from, count));
+    const auto correct = [&](const model::KeyName& name, const crdt::KeyState& core) {
+        if (name.slot < from || name.slot >= listed.until || model::is_hidden(name.key)) {
+            return;
+        }
+        const crdt::Header header = crdt::header_of(core);
+        listed_gone_ = std::max(listed_gone_, partition::gone_since(header, keys_.now()));
+        if (const auto type = crdt::type_at(core, header, keys_.now()); type != crdt::Type::kNone) {
+            listed.keys[name.key] = type;
+        } else {
+            listed.keys.erase(name.key);
+        }
+    };
+    for (const auto& [name, core] : pending_) {
+        correct(name, core);
+    }
+    for (const auto& [name, key] : keys_.keys()) {
+        correct(key.name, key.core);
+    }
+    return listed;
+}
+
+Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::uint64_t count) {
+    commands::ListedKeys listed;
+    storage::Range rows = storage::slots(state_.space(), {from, listed.until});
+    const std::size_t at_once = std::clamp(count, kListedPageMin, kListedPageMax);
+    for (std::uint64_t passed = 0;;) {
+        TRY(keys_.count_walked(at_once));
+        auto page = TRY(
+            storage::scan_keys(store_.engine(), rows, keys_.now(), {at_once, at_once}, nullptr));
+        for (storage::ScannedKey& key : page.items) {
+            if (passed++ >= count && key.name.slot != from) {
+                listed.until = key.name.slot;
+                return listed;
+            }
+            from = key.name.slot;
+            TRY(keys_.count_read(key.name.key.size()));
+            if (key.expired) {
+                listed_gone_ =
+                    std::max(listed_gone_,
+                             partition::gone_since({.expires_ms = key.expires_ms}, keys_.now()));
+            } else if (!model::is_hidden(key.name.key)) {
+                listed.keys.emplace(std::move(key.name.key), key.type);
+            }
+        }
+        if (!page.missing.from.empty()) {
+            missing_.push_back(std::move(page.missing));
+            return base::fail(base::Errc::kRetry, "not in memory");
+        }
+        if (!page.next) {
+            return listed;
+        }
+        rows.from = *std::move(page.next);
+    }
+}
+
+// An expired key counts until it is reaped, as for a DBSIZE that comes alone.
+Result<commands::CountedKeys> Evaluation::count_keys() {
+    TRY(begin_listing());
+    KeyCounts counts = *stored_counts_;
+    if (overlay_ != nullptr) {
+        counts += adds();
+    }
+    for (const auto& [name, core] : pending_) {
+        // The others are looked at too, so that all that are missing are brought in together.
+        TRY(check_room());
+        if (const Result<crdt::KeyState> stored = take(TRY(store_.load(name)))) {
+            counts += counted(name.key, core);
+            counts -= counted(name.key, *stored);
+        }
+    }
+    if (!is_complete()) {
+        return base::fail(base::Errc::kRetry, "not in memory");
+    }
+    return commands::CountedKeys{.keys = counts.shown(), .expiring = counts.expiring};
+}
+
+}  // namespace distkv::partition

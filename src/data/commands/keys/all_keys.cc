@@ -1,0 +1,113 @@
+// KEYS, SCAN, DBSIZE and INFO in scripts and in MULTI. Only a source with all keys of the keyspace
+// can answer them. A node answers them itself when they come alone.
+#include "access/rights.h"
+#include "base/format.h"
+#include "commands/families.h"
+#include "commands/plan.h"
+#include "commands/replies.h"
+#include "commands/scan.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+#include "model/scan.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+using namespace flag;
+
+namespace {
+
+// Returns the names that fit the options, and that the user may read.
+Result<std::vector<base::Bytes>> names_to_show(Invocation& call, const ListedKeys& listed,
+                                               const ScanOptions& options) {
+    const access::Rights rights = access::parse_rights(call.rights).value_or(access::Rights());
+    std::vector<base::Bytes> names;
+    for (const auto& [name, type] : listed.keys) {
+        TRY(call.keys.count_walked(elements_to_match(options.pattern.value_or(""), name.size())));
+        if ((!options.pattern || matches(*options.pattern, name)) &&
+            (!options.type || type_name(std::to_underlying(type)) == *options.type) &&
+            (call.rights.empty() || access::may_see(rights, {}, name))) {
+            names.push_back(name);
+        }
+    }
+    return names;
+}
+
+Result<void> keys_in_request(Invocation& call) {
+    const ListedKeys all = TRY(call.keys.source().list_keys({0}, UINT64_MAX));
+    return say_bulks(call.out, TRY(names_to_show(call, all, {.pattern = call.words[1]})));
+}
+
+// The cursor is a slot, so it survives Lua's tonumber(). A cursor of a node's SCAN works too.
+Result<void> scan_in_request(Invocation& call) {
+    const std::uint64_t cursor = TRY(cursor_in(call.words[1]));
+    const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), true));
+    const model::SlotId from =
+        cursor < model::kSlots ? model::SlotId{cursor} : model::ScanPlace{cursor}.slot();
+    const ListedKeys page = TRY(call.keys.source().list_keys(from, options.count.value_or(10)));
+    call.out.array(2);
+    call.out.bulk(std::to_string(page.until.value % model::kSlots));
+    return say_bulks(call.out, TRY(names_to_show(call, page, options)));
+}
+
+Result<void> dbsize_in_request(Invocation& call) {
+    call.out.integer(TRY(call.keys.source().count_keys()).keys);
+    return {};
+}
+
+// A partition knows nothing of nodes, nor the number of its database.
+Result<void> info_in_request(Invocation& call) {
+    const auto names = [&call](ByteView section) {
+        return std::ranges::any_of(call.words.subspan(1),
+                                   [section](ByteView word) { return says(word, section); });
+    };
+    const bool wants_all =
+        call.words.size() == 1 || names("DEFAULT") || names("ALL") || names("EVERYTHING");
+    std::string text;
+    const auto add = [&text](ByteView section) {
+        text.append(text.empty() ? "" : "\r\n") += section;
+    };
+    if (wants_all || names("SERVER")) {
+        add(fmt::format("# Server\r\nredis_version:{}\r\nredis_mode:standalone\r\n",
+                        kRedisVersion));
+    }
+    if (wants_all || names("REPLICATION")) {
+        add("# Replication\r\nrole:master\r\nconnected_slaves:0\r\n");
+    }
+    if (wants_all || names("KEYSPACE")) {
+        const Result<CountedKeys> counted = call.keys.source().count_keys();
+        if (!counted && (names("KEYSPACE") || counted.error().code != base::Errc::kInvalid)) {
+            return std::unexpected(counted.error());
+        }
+        add("# Keyspace\r\n");
+        if (counted && counted->keys > 0) {
+            text += fmt::format("{}keys={},expires={},avg_ttl=0\r\n", kSelectedDatabase,
+                                counted->keys, std::min(counted->keys, counted->expiring));
+        }
+    }
+    call.out.verbatim("txt", text);
+    return {};
+}
+
+// For clients, rows of resp/command_table.cc replace all these.
+// clang-format off: a table is read by its columns.
+constexpr Command kAllKeysCommands[] = {
+    {"dbsize", 1, kReadonly | kFast, kNoKeys, "server", "1.0.0",
+     "Counts the keys of the keyspace.", dbsize_in_request},
+    {"info", -1, 0, kNoKeys, "server", "1.0.0",
+     "Returns the version, and counts the keys.", info_in_request},
+    {"keys", 2, kReadonly, kNoKeys, "generic", "1.0.0",
+     "Returns the keys that match a pattern.", keys_in_request},
+    {"scan", -2, kReadonly, kNoKeys, "generic", "2.8.0",
+     "Iterates over the keys of the keyspace.", scan_in_request},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Command> all_keys_commands() {
+    return kAllKeysCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,64 @@
+// ID and SEQUENCE, which this node answers, and the lists of sequences and of stocks.
+#include "base/format.h"
+#include "resp/answer.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "world/deadline.h"
+
+namespace distkv::resp::answer {
+
+namespace {
+
+// The client has no number or id, so for it nothing has happened.
+void say_no_number(Turn& turn, base::Error why) {
+    why.code = why.code == base::Errc::kUnknown ? base::Errc::kRetry : why.code;
+    say_failure(turn, std::move(why), true);
+}
+
+}  // namespace
+
+// A reactor's clock never repeats a stamp, unless the node starts on an older copy of its disk. The
+// random number of the start covers that.
+Task<void> id(Turn& turn) {
+    world::World& world = turn.service.world();
+    const auto made = co_await world::with_deadline(
+        world.scheduler(), turn.service.budget().deadline(), turn.service.cluster().new_id());
+    if (!made) {
+        say_no_number(turn, made.error());
+        co_return;
+    }
+    turn.out.bulk(fmt::format("{:016x}-{:04x}-{:02x}-{:08x}", made->sequence, made->coordinator,
+                              world.reactors().self().value, made->incarnation & UINT32_MAX));
+}
+
+Task<void> sequence(Turn& turn) {
+    if (turn.words[1].size() > Sequences::kNameBytesMax) {
+        turn.out.error(fmt::format("ERR the name of a sequence has at most {} bytes",
+                                   Sequences::kNameBytesMax));
+        co_return;
+    }
+    const auto context = context_of(turn);
+    if (!context) {
+        say_no_number(turn, context.error());
+        co_return;
+    }
+    const auto number =
+        co_await world::with_deadline(turn.service.world().scheduler(), context->budget.deadline(),
+                                      turn.service.sequences().next(*context, turn.words[1]));
+    if (!number) {
+        say_no_number(turn, number.error());
+        co_return;
+    }
+    turn.client.seen = std::max(turn.client.seen, number->leased_at);
+    turn.out.integer(number->value);
+}
+
+Task<void> sequences_list(Turn& turn) {
+    return list_hidden(turn, model::Hidden::kSequence);
+}
+
+Task<void> reservation_list(Turn& turn) {
+    return list_hidden(turn, model::Hidden::kStock);
+}
+
+}  // namespace distkv::resp::answer

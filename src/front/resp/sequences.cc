@@ -1,0 +1,90 @@
+#include "resp/sequences.h"
+
+#include "base/digits.h"
+#include "base/mutant.h"
+#include "commands/coordination/sequences.h"
+
+namespace distkv::resp {
+
+using base::Result;
+using world::Task;
+
+// Returns null if there is no room.
+Sequences::Block* Sequences::find_or_add(model::KeyspaceId keyspace, base::ByteView name) {
+    const time::MonoTime now = service_.world().mono_now();
+    if (now >= sweeps_from_) {
+        sweeps_from_ = now + kLapsesAfter;
+        std::erase_if(blocks_, [now](const auto& each) {
+            return each.second.callers == 0 && now >= each.second.lapses;
+        });
+    }
+    std::pair key(keyspace, base::Bytes(name));
+    if (blocks_.size() >= kBlocksMax && !blocks_.contains(key)) {
+        return nullptr;
+    }
+    return &blocks_.try_emplace(std::move(key), service_.world().scheduler()).first->second;
+}
+
+Task<Result<Sequences::Number>> Sequences::next(model::Context context, base::ByteView name) {
+    Block own(service_.world().scheduler());
+    Block* const shared = find_or_add(context.keyspace, name);
+    Block& block = shared != nullptr ? *shared : own;
+    struct Calling {
+        Block& block;
+        ~Calling() { --block.callers; }
+    };
+    ++block.callers;
+    const Calling calling{block};
+    while (block.left == 0 || service_.world().mono_now() >= block.lapses) {
+        if (block.is_leasing) {
+            co_await block.leased.wait();
+        } else {
+            CO_TRY(co_await renew(block, context, name));
+        }
+    }
+    --block.left;
+    co_return Number{block.last.value - static_cast<std::int64_t>(block.left),
+                     block.last.leased_at};
+}
+
+// A block that was used up in time is followed by one of twice its size.
+Task<Result<void>> Sequences::renew(Block& block, model::Context context, base::ByteView name) {
+    struct Leasing {
+        Block& block;
+        ~Leasing() {
+            block.is_leasing = false;
+            block.leased.wake_all();
+        }
+    };
+    block.is_leasing = true;
+    const Leasing leasing{block};
+    const bool was_quick = service_.world().mono_now() < block.lapses;
+    const std::uint64_t size =
+        std::min(std::max(was_quick ? 2 * block.size : 1, block.callers), kBlockSizeMax);
+    context.level = model::Level::kStrong;
+    context.write_level = model::WriteLevel::kStrong;
+    std::vector<model::Op> ops{commands::lease_of(name, size)};
+    const model::Reply reply =
+        CO_TRY(co_await service_.cluster().run(std::move(context), std::move(ops), {}));
+    const auto& answer = reply.answers.at(0).answer;
+    if (const auto* const refusal = std::get_if<base::Error>(&answer)) {
+        co_return std::unexpected(*refusal);
+    }
+    const base::ByteView line = std::get<model::MaybeBytes>(answer).value();  // ":12\r\n"
+    block.last = {base::to_number<std::int64_t>(line.substr(1, line.size() - 3)).value(), reply.at};
+    block.size = size;
+    block.left = MUTANT(ids_reuse_a_block) ? size + 1 : size;
+    block.lapses = service_.world().mono_now() + kLapsesAfter;
+    ++service_.counters().blocks_leased;
+    co_return Result<void>();
+}
+
+void Sequences::lapse_all(model::KeyspaceId keyspace) {
+    for (auto& [key, block] : blocks_) {
+        if (key.first == keyspace) {
+            block.lapses = {};
+        }
+    }
+}
+
+}  // namespace distkv::resp

@@ -1,0 +1,55 @@
+// The blocks of numbers that this node has leased, for SEQUENCE.
+//
+// A block is used only once its lease is acknowledged, by a second region too if there is one. So
+// a failure skips numbers, and never repeats them. A sequence has one lease in flight at a time.
+#pragma once
+
+#include <map>
+
+#include "service/service.h"
+#include "world/signal.h"
+
+namespace distkv::resp {
+
+class Sequences {
+public:
+    static constexpr std::size_t kNameBytesMax = 1024;
+    static constexpr std::size_t kBlocksMax = 4096;  // Further sequences lease number by number.
+    static constexpr std::uint64_t kBlockSizeMax = 16'384;
+    // So a node hands out no number long after others have passed it, or after a FLUSHDB.
+    static constexpr time::Duration kLapsesAfter = std::chrono::seconds(1);
+
+    struct Number {
+        std::int64_t value = 0;
+        time::Hlc leased_at;
+    };
+
+    explicit Sequences(service::Service& service) : service_(service) {}
+
+    // The caller sets the deadline: this may wait for the leases of others.
+    world::Task<base::Result<Number>> next(model::Context context, base::ByteView name);
+    void lapse_all(model::KeyspaceId keyspace);
+
+private:
+    struct Block {
+        explicit Block(world::Scheduler& scheduler) : leased(scheduler) {}
+
+        Number last;
+        std::uint64_t left = 0;
+        std::uint64_t size = 0;
+        time::MonoTime lapses;
+        std::uint64_t callers = 0;  // It stays in the map while there are some.
+        bool is_leasing = false;
+        world::Signal leased;
+    };
+
+    Block* find_or_add(model::KeyspaceId keyspace, base::ByteView name);
+    world::Task<base::Result<void>> renew(Block& block, model::Context context,
+                                          base::ByteView name);
+
+    service::Service& service_;
+    std::map<std::pair<model::KeyspaceId, base::Bytes>, Block> blocks_;
+    time::MonoTime sweeps_from_;
+};
+
+}  // namespace distkv::resp
