@@ -29,6 +29,8 @@ namespace distkv::workloads {
     X(bank, run.transactions)                  \
     X(sales, run.transactions)                 \
     X(sagas, run.transactions)                 \
+    X(stocks, run.transactions)                \
+    X(ids, run.transactions)                   \
     X(twins, run.transactions&& run.branches)  \
     X(ambushes, run.transactions && !run.calm) \
     X(leftovers, run.transactions)

@@ -34,6 +34,12 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "sales checked",
                                "done sagas checked",
                                "compensated sagas checked",
+                               "reservations committed",
+                               "reservations expired",
+                               "reservations sold out",
+                               "stocks audited",
+                               "ids checked",
+                               "numbers checked",
                                "twins checked",
                                "ambushes",
                                "replicas without leftovers"};
@@ -71,6 +77,14 @@ TEST(PlantedBugs, ACommitThatSkipsTheStandbysIsNoticed) {
 
 TEST(PlantedBugs, ADecisionThatIsNotFinishedIsNoticed) {
     expect_caught("txn_forgets_decisions", "do not add up", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, AnOversoldStockIsNoticed) {
+    expect_caught("commands_oversell", "is oversold", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, ANumberThatComesTwiceIsNoticed) {
+    expect_caught("ids_reuse_a_block", "handed out twice", kTxnSeedsMax, transact_in_one_region);
 }
 
 TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {

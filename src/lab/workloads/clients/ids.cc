@@ -1,0 +1,65 @@
+// Clients draw ids and numbers in bursts, at all nodes. None may come twice, not even after a
+// failover with loss.
+#include <set>
+
+#include "workloads/support/transactions.h"
+
+namespace distkv::workloads {
+
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t kDrawersPerMachine = 2;
+constexpr std::uint64_t kBurstMax = 8;
+
+class Ids final : public Transacting {
+public:
+    using Transacting::Transacting;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        for (std::uint64_t i = 0; i < kDrawersPerMachine; ++i) {
+            tasks.spawn("drawer", draw(world));
+        }
+    }
+
+private:
+    Task<void> draw(World& world) {
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, 1500ms)) {
+            if (!co_await stay_connected(world, client)) {
+                continue;
+            }
+            const bool wants_ids = world.rng().below(4) == 0;
+            const Words command = wants_ids
+                                      ? Words{"ID"}
+                                      : Words{"SEQUENCE", key_on(world.rng().below(2), "numbers")};
+            std::vector<Words> burst(1 + world.rng().below(kBurstMax), command);
+            for (const auto& reply : co_await ask(client, std::move(burst))) {
+                if (outcome_of(reply) != Outcome::kAnswered) {
+                    continue;
+                }
+                const std::string said =
+                    command.back() + " " + (reply ? to_string(*reply) : reply.error().detail);
+                if (!reply || !drawn_.insert(said).second) {
+                    violate(said + (reply ? " was handed out twice" : ""));
+                }
+                count(wants_ids ? "ids checked" : "numbers checked");
+            }
+        }
+    }
+
+    [[nodiscard]] bool is_excused() const override { return false; }
+
+    std::set<std::string> drawn_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_ids(Testbed& bed) {
+    return std::make_unique<Ids>(bed);
+}
+
+}  // namespace distkv::workloads
