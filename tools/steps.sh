@@ -42,6 +42,7 @@ STEPS=(
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
     "sagas         | waits | docs/guide/sagas.md, to the letter                | release"
+    "reservations  | waits | docs/guide/reservations.md and ids.md             | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
@@ -349,6 +350,12 @@ step_transactions() {
 step_sagas() {
     timeout 120 tests/system/try_page.sh docs/guide/sagas.md
     echo "1 0 0" >"$COUNTS"
+}
+
+step_reservations() {
+    timeout 120 tests/system/try_page.sh docs/guide/reservations.md
+    timeout 120 tests/system/try_page.sh docs/guide/ids.md
+    echo "2 0 0" >"$COUNTS"
 }
 
 step_consistency() {
