@@ -412,7 +412,8 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
     if (!ran) {
         reply.answer = std::move(ran).error();
     }
-    if (!call.is_wide) {
+    // The key that has the name of a hidden one says nothing of its version.
+    if (!call.is_wide && (command->flags & flag::kHidden) == 0) {
         reply.version = version_of(TRY(open(name))->core, now_);
     }
     return reply;

@@ -1,6 +1,7 @@
 // KEYS, SCAN and DBSIZE within a request, at a leader.
 #include <set>
 
+#include "model/hidden.h"
 #include "partition/leader_test.h"
 #include "wire/resp/resp_reply.h"
 
@@ -84,6 +85,12 @@ TEST(ListedKeys, ComeFromTheDisk) {
         };
         co_await lead(world, again, {.would_block_ppm = 1'000'000});
     });
+}
+
+TEST(LastWrites, KnowAHiddenKeyByItsName) {
+    LastWrites writes;
+    writes.add(model::hidden_key(model::Hidden::kStock, "seats"), time::Hlc{7});
+    EXPECT_EQ(writes.last_written("seats"), time::Hlc{7});
 }
 
 TEST(ListedKeys, CountForTheLimitsOfTheRequest) {
