@@ -61,6 +61,12 @@ Task<std::optional<Failure>> Attempt::decide() {
     const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
     if (!failure_ && !needs_entry()) {
         co_await confirm(run_->reads(partition));
+        // An endless script may cost its node the lead, and would then stall the next leader. So
+        // its error stands, unless an owner has said that it rests on a lock that was lost.
+        if (failure_ && failure_->kind != Failure::Kind::kConflict && has_stalled_ &&
+            !replies_.front()) {
+            failure_ = {Failure::Kind::kRefusal, replies_.front().error()};
+        }
     } else if (!failure_) {
         if (auto shares = run_->split(partition, primary_)) {
             co_await commit(*std::move(shares));

@@ -115,6 +115,7 @@ private:
     Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
     std::optional<Run> run_;
     std::vector<base::Result<model::Reply>> replies_;
+    bool has_stalled_ = false;  // The last request that ran has failed, after a long time.
 
     time::Hlc shown_;  // No write that the replies show is later.
 

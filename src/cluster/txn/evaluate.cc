@@ -7,6 +7,7 @@
 #include "commands/coordination/sagas.h"
 #include "model/slot.h"
 #include "partition/write/gone_keys.h"
+#include "partition/write/ticks.h"
 #include "time/skew_guard.h"
 #include "txn/attempt.h"
 
@@ -37,7 +38,14 @@ Task<void> Attempt::evaluate() {
         if (convoy().empty()) {
             fail_here({Errc::kRetry, "all requests have left"});
         } else if (is_whole && missing.empty()) {
-            co_return;
+            const Result<bool> stays = partition::stays_in_tick(start_.first.hlc, run_->last().hlc);
+            if (!stays) {
+                replies_.front() = std::unexpected(stays.error());
+            }
+            if (!replies_.front() || *stays) {
+                co_return;
+            }
+            floor_ = partition::end_of_tick(start_.first.hlc);
         } else if (is_whole) {
             if (owners_.contains(primary_) && options_.silent.empty()) {
                 missing.merge(std::exchange(known, {}));
@@ -68,14 +76,8 @@ bool Attempt::run_convoy() {
         const bool was_complete = fetched_.missing().empty();
         const time::MonoTime began = parts_.world.mono_now();
         replies_.push_back(run_->add(convoy()[i]->request));
-        // An endless script stalls the node, and may cost it the lead. It would be run again and
-        // again if its error had to be confirmed.
-        if (!replies_.back() && replies_.back().error().code == Errc::kInvalid &&
-            !commands::is_failed_step(replies_.back().error()) &&
-            parts_.world.mono_now() - began >= kSlowRun) {
-            fail_here(replies_.back().error());
-            return false;
-        }
+        has_stalled_ = !replies_.back() && !commands::is_failed_step(replies_.back().error()) &&
+                       parts_.world.mono_now() - began >= kSlowRun;
         if (const std::optional<SlotId> slot = silent_among_missing()) {
             Member& member = *convoy()[i];
             std::erase(options_.convoy, &member);

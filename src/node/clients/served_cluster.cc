@@ -8,6 +8,7 @@
 #include "directory/region_names.h"
 #include "directory/spread.h"
 #include "orphans/list.h"
+#include "partition/write/ticks.h"
 #include "service/database.h"
 #include "world/endpoint.h"
 
@@ -44,7 +45,7 @@ std::uint64_t copies_in(const directory::Branch& branch) {
 class ServedSnapshot final : public service::Snapshot {
 public:
     ServedSnapshot(const txn::Parts& parts, KeyspaceId keyspace, time::Hlc as_of)
-        : snapshot_(parts, keyspace, as_of) {}
+        : snapshot_(parts, keyspace, partition::end_of_tick(as_of)) {}
 
     Task<Result<Reply>> run(std::vector<Op> ops, time::Budget budget) override {
         return snapshot_.run(std::move(ops), budget);

@@ -10,6 +10,7 @@
 #include "crdt/header.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"
+#include "partition/write/ticks.h"
 #include "partition/write/writes.h"
 #include "time/skew_guard.h"
 
@@ -388,6 +389,10 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return Attempt{NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
     }
     static_cast<void>(TRY(ran));
+    if (!TRY(stays_in_tick(reply.at, evaluation.workspace().writer().dot.hlc))) {
+        leading.promises.raise_floor(end_of_tick(reply.at));
+        return Attempt{Yield{}};
+    }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));

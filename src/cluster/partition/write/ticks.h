@@ -1,0 +1,27 @@
+// A request with thousands of writes has stamps in several microseconds. But they all lie in one
+// *tick* of 256 microseconds, and BEGIN takes the end of a tick as its moment. So no snapshot shows
+// half of a request.
+#pragma once
+
+#include "base/result.h"
+#include "time/hlc.h"
+
+namespace distkv::partition {
+
+inline constexpr std::uint64_t kStampsOfTick = std::uint64_t{256} << time::Hlc::kCounterBits;
+
+constexpr time::Hlc end_of_tick(time::Hlc at) {
+    return {at.word | (kStampsOfTick - 1)};
+}
+
+// If this returns false, the request must run again, above the end of the tick of `first`.
+inline base::Result<bool> stays_in_tick(time::Hlc first, time::Hlc last) {
+    if (last.word - first.word >= kStampsOfTick / 2) {
+        return base::fail(
+            base::Errc::kInvalid,
+            "the request has more than " + std::to_string(kStampsOfTick / 2) + " writes; split it");
+    }
+    return last <= end_of_tick(first);
+}
+
+}  // namespace distkv::partition
