@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
 #include "model/slot.h"
@@ -37,9 +38,26 @@ struct Coordinator::Batch {
         std::optional<partition::PendingWrite> pending;
     };
 
+    // Whether it may use a partition besides that of its key. Nothing tells what a script will use.
+    static bool may_leave(const Op& op) {
+        if (!model::is_wide(op)) {
+            return false;
+        }
+        const auto& words = std::get<model::Call>(op.action).words;
+        const commands::Command* const row =
+            commands::row_for(std::vector<base::ByteView>(words.begin(), words.end()));
+        const auto is_elsewhere = [slot = model::slot_of(op.key)](base::ByteView key) {
+            return model::slot_of(key) != slot;
+        };
+        return row == nullptr || (row->flags & commands::flag::kAnyKeys) != 0 ||
+               std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+    }
+
+    // An operation that may leave its partition must keep its order with all others. So they become
+    // one request.
     void split() {
         places.reserve(ops.size());
-        const bool stay_together = std::ranges::any_of(ops, model::is_wide);
+        const bool stay_together = ops.size() > 1 && std::ranges::any_of(ops, may_leave);
         for (std::size_t i = 0; i < ops.size(); ++i) {
             const model::SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
             if (const Result<Route> where = owner.route(context.keyspace, slot)) {
