@@ -56,6 +56,9 @@ TEST(Reply, GoldenBytes) {
         EXPECT_EQ(encode(reply), front + Bytes(9, '\0'));
         EXPECT_EQ(decode_reply(encode(reply)).value(), reply);
     }
+    const Reply transacted{.transacted = {7}};
+    EXPECT_EQ(encode(transacted), "\1\10\7" + Bytes(16, '\0'));
+    EXPECT_EQ(decode_reply(encode(transacted)).value(), transacted);
 }
 
 TEST(Reply, EveryTruncationIsRefused) {

@@ -135,6 +135,14 @@ TEST(Request, GoldenBytesOfOneThatClears) {
     EXPECT_FALSE(decode_request(encode(request)));
 }
 
+TEST(Request, GoldenBytesOfAReplay) {
+    Request request = request_of({{"k", Remove{}}});
+    const Bytes plain = encode(request);
+    request.replay = {.seed = 2, .as_of = {3}, .digest = 4};
+    EXPECT_EQ(encode(request), plain + text("\1\2\3\0\0\0\0\0\0\0\4", 11));
+    EXPECT_EQ(decode_request(encode(request)).value(), request);
+}
+
 TEST(Request, WritesWhenOneOfItsOperationsDoes) {
     EXPECT_FALSE(request_of({}).writes());
     EXPECT_FALSE(request_of({{"a", Get{}}, {"b", Look{}}}).writes());

@@ -30,8 +30,9 @@ TEST(Scan, GoldenBytesOfAQuestion) {
     const Scan scan{
         .context = {.keyspace = {1}, .level = Level::kSession, .age_max_ms = 5, .seen = {6}},
         .bytes_max = 7,
-        .epoch = 1};
-    EXPECT_EQ(encode(scan), Bytes("\1\1\0\0\0\3\5\6\0\0\0\0\0\0\0\7\1", 17));
+        .epoch = 1,
+        .hidden = Hidden::kStock};
+    EXPECT_EQ(encode(scan), Bytes("\1\1\0\0\0\3\5\6\0\0\0\0\0\0\0\7\1\1\2", 19));
     EXPECT_EQ(decode_scan(encode(scan)).value(), scan);
 }
 

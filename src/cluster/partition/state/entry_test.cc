@@ -39,7 +39,7 @@ Entry changes_of_two() {
     Entry entry = changes();
     Outcome second = outcome();
     second.request.sequence = 301;
-    second.adds += {.bytes = -3, .evicted = 1};
+    second.adds += {.bytes = -3, .evicted = 1, .hidden = 2, .sagas = 1};
     second.client = {"shop", {2}};
     std::get<Changes>(entry.what).outcomes.push_back(std::move(second));
     return entry;
@@ -95,8 +95,8 @@ TEST(PartitionEntry, GoldenBytes) {
     } cases[] = {
         {changes_of_two(),
          Bytes("\x01\x01\x16\0\x10\0\0\0\0\0\0\x01\x03\x05\x05\x02", 16) +
-             Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01\0\0", 16) + set_with_length() +
-             Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01\x05\x02", 20) +
+             Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01\0\0\0\0", 18) + set_with_length() +
+             Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01\x05\x02\x04\x02", 22) +
              set_with_length()},
         {configure(), Bytes("\1\1\0\2\1\1\0\0\0\0\1\0\0\1\1\0\0\0\0\0\0\0\0\7", 24)},
         {joined(), Bytes("\x01\x01\0\x08\x04\x05\x01\0\0\0\x01", 11)},

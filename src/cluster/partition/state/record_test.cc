@@ -9,13 +9,14 @@ using base::Bytes;
 using base::Errc;
 
 Record example() {
-    Record record{.mark = {.at = {300, 3}, .membership = {}},
-                  .state = {.keyspace = {1}, .slots = {{0}, {1}}},
-                  .counts = {.keys = 2, .expiring = 1, .bytes = 5, .evicted = 1},
-                  .followed = {{7}, 20},
-                  .copying = {.as_of = {{7}, 30}, .attempt = 9, .next_piece = 2},
-                  .cuts = {.firm = {4}, .last_closed = {9}, .made = {{3, {5}}}},
-                  .rows_until = {301, 4}};
+    Record record{
+        .mark = {.at = {300, 3}, .membership = {}},
+        .state = {.keyspace = {1}, .slots = {{0}, {1}}},
+        .counts = {.keys = 2, .expiring = 1, .bytes = 5, .evicted = 1, .hidden = 2, .sagas = 1},
+        .followed = {{7}, 20},
+        .copying = {.as_of = {{7}, 30}, .attempt = 9, .next_piece = 2},
+        .cuts = {.firm = {4}, .last_closed = {9}, .made = {{3, {5}}}},
+        .rows_until = {301, 4}};
     record.seen.raise({time::Hlc{0x1000}, {{1}, 2}});
     record.remembered.add({1, 1, 7}, 0, time::Hlc{0x1000}, "a");
     record.reigns.add({3, {10}, {11}});
@@ -29,7 +30,7 @@ TEST(Record, GoldenBytes) {
         "\x01\x05\x01\xac\x02\x03\0"                              // Version, mark.
         "\x01\x01\x02\0\x10\0\0\0\0\0\0"                          // Seen.
         "\1\1\0\0\0\0\1\0\0\1\1\0\0\0\0\0\0\0\0\7"                // State.
-        "\x04\x02\x0a\x02"                                        // Counts.
+        "\x04\x02\x0a\x02\x04\x02"                                // Counts.
         "\x01\x01\x01\x01\0\0\x10\0\0\0\0\0\0\x01\x07\x01\x61\0"  // Remembered.
         "\x07\x14\x07\x1e\x09\x02"                                // Followed, copying.
         "\2\0\0\0\3\x0a\x0b"                                      // Reigns.

@@ -233,6 +233,31 @@ TEST(Participant, AClearTakesLooseLocksBarsNewOnesAndWaitsForIntents) {
     });
 }
 
+TEST(Participant, ReapingAndEvictionLeaveALockedKeyAlone) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const auto keys = [&leader] { return leader.store.find(kGroup)->now().counts.keys; };
+        const model::Lifetime soon{.kind = model::Lifetime::Kind::kFor, .ms = 500};
+        co_await serve_op(leader, {"expires", Set{.value = "v", .lifetime = soon}});
+        co_await serve_op(leader, {"large", Set{.value = base::Bytes(1000, 'v')}});
+        PlayedAttempt first{leader, 1};
+        PlayedAttempt second{leader, 2};
+        co_await first.prepare("expires", "w");
+        co_await second.prepare("large", "w");
+        GroupState state = state_of(0, model::kSlots);
+        state.limit = {.bytes = 100, .eviction = model::Eviction::kAllkeysLru};
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
+        world::Scope upkeep(leader.world.scheduler());
+        upkeep.spawn("reap", leader.partitions.upkeep.reap());
+        upkeep.spawn("trim", leader.partitions.upkeep.trim());
+        co_await leader.world.sleep_for(10s);
+        EXPECT_EQ(keys(), 2);
+        co_await first.ask(Abort{});
+        co_await second.ask(Abort{});
+        co_await leader.world.sleep_for(10s);
+        EXPECT_EQ(keys(), 0);
+    });
+}
+
 TEST(Participant, ScansAndTheJudgeOfOrphansWaitForAnIntent) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};

@@ -4,7 +4,9 @@
 #include "admin/api/failover.h"
 #include "admin/api/orphans.h"
 #include "admin/api/transactions.h"
+#include "model/slot.h"
 #include "scenario/failover/split_brain_test.h"
+#include "txn/snapshot.h"
 #include "wire/base64.h"
 
 namespace distkv::scenario::test {
@@ -135,6 +137,74 @@ TEST(HeldKeys, AnIntentShowsAndSoDoSilentNodes) {
         EXPECT_EQ(admin::to_json(list.unanswered).line(), "[2,3]");
     });
     shop.play();
+}
+
+// The standby gets the intent, and not the decision. The moment lies between the two.
+TEST(StepsOfTransactions, ASnapshotDoesNotShowADecisionThatTheStandbysLack) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kSync, 2);
+    shop.act(Shop::kSplit - 60ms, Shop::kOldHome,
+             [](Shopper one) -> Task<void> { EXPECT_FALSE(co_await Shop::transfer(one)); });
+    shop.act(Shop::kSplit - 50ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        const model::Context context = one.context(1s);
+        const time::Hlc moment = one.node.clock.stamp_now().value();
+        const auto is_read = [&](base::Bytes key) -> Task<bool> {
+            txn::Snapshot snapshot(one.node.driver.parts(), context.keyspace, moment);
+            std::vector<model::Op> get{{std::move(key), model::Get()}};
+            co_return (co_await snapshot.run(std::move(get), context.budget)).has_value();
+        };
+        EXPECT_TRUE(co_await is_read("{a}untouched"));
+        co_await one.node.world.sleep_for(100ms);
+        EXPECT_EQ(co_await Shop::metrics(one, {"decisions"}), "1");
+        EXPECT_FALSE(co_await is_read("a"));
+    });
+    shop.play();
+}
+
+TEST(StepsOfTransactions, CountAsTheWritesOfTheirRequestInTheRpo) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(Shop::kSplit, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_TRUE(co_await Shop::transfer(one));
+        co_await one.node.world.sleep_for(100ms);
+        const std::string shown = co_await Shop::get(one, "/v1/keyspaces");
+        EXPECT_TRUE(shown.contains(R"("rpo_writes":2)")) << shown;
+    });
+    shop.play();
+}
+
+// Each step waits for a standby, so some transaction is between two steps at any time.
+TEST(StepsOfTransactions, GoOnWhenTheHomeMoves) {
+    ThreeNodes planet(1, 60s, three_continents(), true);
+    planet.act(12s, 1, [](node::Running& node) {
+        return ThreeNodes::protect(node, Acknowledge::kSync, 5s);
+    });
+    planet.set_regions_at(22s, 3, {"eu-west", "us-east", "asia-pac"});
+    planet.act(20s, 3, [](node::Running& node) -> Task<void> {
+        const directory::State& state = node.directory.state();
+        const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+        const time::MonoTime until = node.world.mono_now() + 10s;
+        const auto count = [&](std::string own) -> Task<void> {
+            const std::vector<model::Op> ops{{"{a}" + own, model::Increment{1}},
+                                             {"{b}" + own, model::Increment{1}}};
+            for (std::int64_t n = 1; node.world.mono_now() < until; ++n) {
+                const auto budget = time::Budget::starting(node.world.mono_now(), 5s);
+                const auto reply = co_await node.coordinator.execute(
+                    {.context = {.keyspace = keyspace, .budget = budget}, .ops = ops});
+                EXPECT_EQ(std::get<std::int64_t>(reply.value().answers[0].answer), n);
+                EXPECT_EQ(std::get<std::int64_t>(reply.value().answers[1].answer), n);
+            }
+        };
+        world::Scope clients(node.world.scheduler());
+        for (int i = 0; i < 8; ++i, co_await node.world.sleep_for(37ms)) {
+            clients.spawn("client", count(std::to_string(i)));
+        }
+        co_await clients.join();
+        const directory::State& after = node.directory.state();
+        EXPECT_EQ(after.find(after.branch_of(keyspace, model::slot_of("b")).value())->region,
+                  after.region_named("eu-west"));
+    });
+    planet.play();
 }
 
 TEST(LostTransactions, AreListedTogetherAndNoRuleAppliesThem) {

@@ -77,5 +77,23 @@ TEST(RevokedRight, DoesNotReturnAtANodeThatRestartsCutOff) {
     planet.play();
 }
 
+// The node has the revocation from a peer alone, and its copy of the directory never changes.
+TEST(RevokedRight, IsSavedOnceTheDiskHasRoomAgain) {
+    Revocation planet;
+    planet.at(20s, [&](ThreeNodes&) { planet.troubled().disk().set_full(true); });
+    planet.at(32s, [&](ThreeNodes&) {
+        planet.cut({1}, {kTroubledNode});
+        planet.cut({2}, {kTroubledNode});
+        planet.troubled().disk().set_full(false);
+    });
+    planet.expect_directory_behind(39s);
+    planet.at(40s, [&](ThreeNodes&) {
+        planet.troubled().crash();
+        planet.troubled().start();
+    });
+    planet.expect_denied(48s);
+    planet.play();
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test

@@ -7,6 +7,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "model/slot.h"
+#include "partition/write/ticks.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -235,6 +236,45 @@ TEST(Snapshots, LargeCollectionsAreReadByParts) {
     });
 }
 
+// The first stamps of such a request lie just before the end of a tick now and then.
+TEST(Snapshots, ARequestOfManyWritesStaysInOneTick) {
+    talk([](Talk& talk) -> Task<void> {
+        node::Running& node = *talk.planet.running(1);
+        for (const char* const second : {"{a}2", "b"}) {
+            std::vector<model::Op> ops(5000, {"a", model::Increment{1}});
+            ops.push_back({second, model::Increment{1}});
+            const time::Hlc end = partition::end_of_tick(node.clock.stamp_now()->ahead_by(1s));
+            const model::Context context{
+                .keyspace = node.directory.state().keyspace_named("default").value(),
+                .seen = {end.word - time::Hlc::kCounterMax - 1},
+                .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
+            const auto reply = co_await node.coordinator.execute({.context = context, .ops = ops});
+            EXPECT_EQ(reply.value().answers.front().version.hlc, time::Hlc{end.word + 1}) << second;
+            co_await talk.world.sleep_for(2s);
+        }
+    });
+}
+
+// ---- Hidden keys
+
+TEST(HiddenKeys, NoCommandOfAClientReachesThem) {
+    talk([](Talk& talk) -> Task<void> {
+        const std::string key = model::hidden_key(model::Hidden::kLock, "a");
+        EXPECT_EQ(model::slot_of(key), model::slot_of("a"));
+        EXPECT_NE(co_await talk.say(0, "LOCK a 60000"), "(nil)");
+        for (const char* const line : {"GET {}", "DEL {}", "TYPE {}", "RENAME b {}", "COPY b {}",
+                                       "WATCH {}", "SUNION b {}", "MGET b {}", "VERSIONS {}"}) {
+            co_await talk.say(0, "SADD b m");
+            EXPECT_SAYS(co_await talk.say(0, fmt::format(fmt::runtime(line), key)), "reserved");
+        }
+        const TxnWords script{"EVAL", "return redis.call('DEL', ARGV[1])", "1", "a", key};
+        EXPECT_SAYS(co_await talk.ask(0, script), "reserved");
+        EXPECT_EQ(co_await talk.say(0, "KEYS *distkv*"), "[]");
+        EXPECT_EQ(co_await talk.say(1, "LOCK a 60000"), "(nil)");
+        EXPECT_EQ(co_await talk.say(2, "SELECT 3, LOCK a 60000, SET a 1, DBSIZE"), "1");
+    });
+}
+
 // ---- The driver
 
 TEST(Driver, TheRunsOfAnAttemptShareTheirTimeAndSeed) {
@@ -257,6 +297,17 @@ TEST(Driver, WhatIsTooLargeChangesNothing) {
                                          "a"),
                     "too large");
         EXPECT_EQ(co_await talk.say(1, "EXISTS a b c"), "0");
+    });
+}
+
+TEST(Driver, APipelineKeepsItsOrderAroundAScript) {
+    talk([](Talk& talk) -> Task<void> {
+        RespClient client(talk.world);
+        EXPECT_TRUE(co_await client.connect("node-1:6379", 1s));
+        std::vector<TxnWords> pipeline{
+            {"SET", "b", "1"}, {"EVAL", "return redis.call('INCR', 'b')", "1", "a"}, {"INCR", "b"}};
+        const auto replies = co_await client.ask_all(std::move(pipeline), 5s);
+        EXPECT_EQ(to_string(replies.at(1).value()) + to_string(replies.at(2).value()), "23");
     });
 }
 
@@ -298,6 +349,38 @@ TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
         co_await all_at_once(talk, scripts);
         EXPECT_LT(sum_of(talk.planet, &txn::Counts::attempts) - before, 20U);
         EXPECT_EQ(co_await talk.say(0, "GET b"), "\"399\"");
+    });
+}
+
+base::NodeId leader_of_key(node::Running& node, base::ByteView key) {
+    const directory::State& state = node.directory.state();
+    const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+    return node.probes.leader_of(state.branch_of(keyspace, model::slot_of(key)).value());
+}
+
+TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
+    talk([](Talk& talk) -> Task<void> {
+        node::Running& node = *talk.planet.running(1);
+        const base::NodeId driver = leader_of_key(node, "a");
+        std::string far = "b";
+        while (leader_of_key(node, far) == driver) {
+            far += 'b';
+        }
+        talk.planet.cut(driver, leader_of_key(node, far));
+        const auto transfer = [&]() -> Task<void> {
+            Talk own(talk.planet, talk.world);
+            co_await own.say(driver.value - 1, "MULTI, INCR a, INCR " + far + ", EXEC");
+        };
+        world::Scope clients(talk.world.scheduler());
+        for (int n = 0; n < 8; ++n) {
+            clients.spawn("client", transfer());
+        }
+        co_await talk.world.sleep_for(2s);  // The first attempt has found the silence.
+        for (int n = 1; n <= 20; ++n, co_await talk.world.sleep_for(50ms)) {
+            const time::MonoTime began = talk.world.mono_now();
+            EXPECT_EQ(co_await talk.say(driver.value - 1, "INCR a"), std::to_string(n));
+            EXPECT_LT(talk.world.mono_now() - began, 200ms);
+        }
     });
 }
 
