@@ -32,6 +32,7 @@ namespace distkv::workloads {
     X(stocks, run.transactions)                \
     X(ids, run.transactions)                   \
     X(twins, run.transactions&& run.branches)  \
+    X(true_time, run.transactions)             \
     X(ambushes, run.transactions && !run.calm) \
     X(leftovers, run.transactions)
 

@@ -111,6 +111,7 @@ TEST(ClusterRoutes, AKeyspaceHasAHistory) {
               R"("maxmemory":2048,"maxmemory-policy":"volatile-ttl")"},
              {"PUT", "/v1/keyspaces/default/atomic", R"({"atomic":"keyspace"})", 200, "true"},
              {"GET", "/v1/keyspaces/default", "", 200, R"("atomic":"keyspace")"},
+             {"PUT", "/v1/keyspaces/default/commit_wait", R"({"commit_wait":true})", 400, "chrony"},
              {"PUT", kHistory, R"({"history":"a day"})", 400, "24h or 30d"},
              {"PUT", kHistory, R"({"history":24})", 400, "history: must be a string"},
              {"PUT", kHistory, "24h", 400, ""},

@@ -41,6 +41,9 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "ids checked",
                                "numbers checked",
                                "twins checked",
+                               "timed writes",
+                               "timed transactions",
+                               "timed snapshots",
                                "ambushes",
                                "replicas without leftovers"};
     for (std::uint64_t seed = 1; !idle.empty(); ++seed) {
@@ -94,6 +97,10 @@ TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {
 
 TEST(PlantedBugs, ASagaThatRepeatsAStepIsNoticed) {
     expect_caught("saga_repeats_a_step", "does not match its saga", 1, transact_in_one_region);
+}
+
+TEST(PlantedBugs, AnAnswerBeforeItsStampIsNoticed) {
+    expect_caught("txn_skips_commit_wait", "before its time", kTxnSeedsMax, transact_in_one_region);
 }
 
 #endif
