@@ -108,6 +108,14 @@ def main():
     compare(table, Dev("--wan", "real", acknowledge="semi-sync").at("us-east"), [
         ("semi-sync: MULTI on 2, on 1: 1 client", 1 / 2.2, (multis, 1, APART), (multis, 1, TOGETHER)),
         ("semi-sync: BullMQ in database 0, in 1", 0.1, (jobs, 0), (jobs, 1))])
+    plain, timed = (Dev("--wan", "real", acknowledge="semi-sync").at("us-east") for _ in range(2))
+    try:
+        timed.ask("keyspace", "set", "default", "commit_wait=true")
+        table.compare("semi-sync: commit-wait, none: 1 client", 0.9,
+                      Loaded(timed, multis, 1, TOGETHER), Loaded(plain, multis, 1, TOGETHER))
+    finally:
+        timed.end()
+        plain.end()
     return 1 if table.missed else 0
 
 
