@@ -17,6 +17,8 @@ std::vector<Command> rows_of_all_families() {
     };
     add(channel_commands());
     add(plan_commands());
+    add(guard_commands());
+    add(lock_commands());
     add(hash_commands());
     add(set_commands());
     add(key_commands());

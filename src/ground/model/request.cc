@@ -121,7 +121,7 @@ Result<void> check(const Request& request) {
         if (watched.key.size() > limits::kKeyBytesMax) {
             return too_large("a watched key", watched.key.size(), limits::kKeyBytesMax);
         }
-        if (is_hidden(watched.key)) {
+        if (is_hidden(watched.key) && !request.replay) {  // A replay watches all that it opens.
             return reserved_key();
         }
         bytes += kPartHeadBytesMax + watched.key.size();

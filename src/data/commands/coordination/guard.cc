@@ -1,0 +1,343 @@
+// The words of the wrapping operation are:
+//
+//     guarded, a count, that many keys, the guard, the operations (as a model::Request)
+//
+// The keys are the guard's hidden keys and those that the operations name. So a transaction fetches
+// all of them in its first round. The reply is a byte for the Verdict, then the answers (as a
+// model::Reply) or the text of the error.
+#include "commands/coordination/guard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/coordination/locks.h"
+#include "commands/families.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+#include "model/hidden.h"
+#include "wire/digest.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using model::Hidden;
+using model::Op;
+using model::OpReply;
+
+namespace {
+
+constexpr std::size_t kFencesMax = 8;
+constexpr std::size_t kBodyDigestBytes = 16;
+// Each repeat writes the record again, to count itself.
+constexpr std::size_t kKeptAnswersBytesMax = std::size_t{256} << 10;
+constexpr model::Lifetime kRecordLifetime{.kind = model::Lifetime::Kind::kFor,
+                                          .ms = std::int64_t{24} * 60 * 60 * 1000};
+
+// The value of an idempotency key.
+struct FirstUse {
+    Bytes digest;
+    Bytes rights;  // A digest of the rules that its scripts had. Empty: they could do all.
+    Bytes command;
+    time::Hlc at;
+    std::int64_t repeats = 0;
+    std::int64_t refused = 0;
+    Bytes answers;
+};
+
+constexpr auto kFirstUseFields = [](auto& f, auto& use) {
+    f.version(1);
+    f.bytes(use.digest, kBodyDigestBytes);
+    f.bytes(use.rights, kBodyDigestBytes);
+    f.bytes(use.command, kNameBytesMax);
+    f(use.at, use.repeats, use.refused);
+    f.bytes(use.answers, kKeptAnswersBytesMax);
+};
+
+constexpr auto kGuardFields = [](auto& f, auto& guard) {
+    f.version(1);
+    f.maybe(guard.key, "key", base::BytesUpTo{kGuardNameBytesMax});
+    f.list(guard.fences, kFencesMax, "fence", [](auto& f, auto& fence) {
+        f.bytes(fence.lock, kGuardNameBytesMax);
+        f.bytes(fence.token, kGuardNameBytesMax);
+    });
+    f.bytes(guard.command, kNameBytesMax);
+    f.bytes(guard.digest, kBodyDigestBytes);
+};
+
+Bytes short_digest_of(ByteView bytes) {
+    const wire::Digest whole = wire::digest_of(bytes);
+    return {whole.begin(), whole.begin() + kBodyDigestBytes};
+}
+
+model::Request request_of(std::vector<Op> ops) {
+    return {.context = {.keyspace = {1}}, .ops = std::move(ops)};
+}
+
+// A node adds the number of receivers to PUBLISH, and the library to FCALL (scripts.cc).
+std::size_t words_of_node(ByteView name) {
+    return name.ends_with("publish") ? 1 : name.starts_with("fcall") ? 2 : 0;
+}
+
+// The rules that the scripts among the operations must obey. All have those of one user.
+Bytes rights_of_scripts(std::span<const Op> ops) {
+    for (const Op& op : ops) {
+        const auto* const call = std::get_if<model::Call>(&op.action);
+        Bytes rights = is_guarded(op)                            ? rights_of_scripts(ops_within(op))
+                       : call == nullptr || call->rights.empty() ? Bytes()
+                                                                 : short_digest_of(call->rights);
+        if (!rights.empty()) {
+            return rights;
+        }
+    }
+    return {};
+}
+
+Result<void> give_verdict(Invocation& call, Verdict verdict, ByteView rest) {
+    call.out.encoded(Bytes(1, static_cast<char>(verdict)).append(rest));
+    return {};
+}
+
+Result<std::optional<FirstUse>> first_use_of(Workspace& keys, ByteView key) {
+    const OpReply found = TRY(keys.act(model::hidden_key(Hidden::kIdempotency, key), model::Get{}));
+    const auto& value = std::get<model::MaybeBytes>(found.answer);
+    if (!value) {
+        return std::optional<FirstUse>();
+    }
+    return std::optional(TRY(base::from_bytes<FirstUse>(*value, {}, kFirstUseFields)));
+}
+
+Result<void> keep_use(Workspace& keys, ByteView key, const FirstUse& use,
+                      model::Lifetime lifetime) {
+    const model::Set set{.value = base::to_bytes(use, kFirstUseFields), .lifetime = lifetime};
+    static_cast<void>(TRY(keys.act(model::hidden_key(Hidden::kIdempotency, key), set)));
+    return {};
+}
+
+// The user has passed the gate with the same commands. But a script may use any key, so its answer
+// goes only to a user with the same rules, or with all rights.
+Result<void> answer_repeat(Invocation& call, const Guard& guard, ByteView rights, FirstUse use) {
+    const bool is_same = use.digest == guard.digest;
+    const bool may_know = rights.empty() || rights == use.rights;
+    ++(is_same && may_know ? use.repeats : use.refused);
+    TRY(keep_use(call.keys, *guard.key, use, {.kind = model::Lifetime::Kind::kKeeps}));
+    if (!is_same) {
+        return give_verdict(
+            call, Verdict::kMismatch,
+            fmt::format("MISMATCH nothing happened, the idempotency key {} was used for another "
+                        "request, or in another protocol; use a new key",
+                        quoted(*guard.key)));
+    }
+    return may_know ? give_verdict(call, Verdict::kRepeated, use.answers)
+                    : give_verdict(call, Verdict::kWithheld,
+                                   "NOPERM The script has already run under this idempotency key, "
+                                   "with other rights; its reply is withheld");
+}
+
+// Workspace::run() hides the guard's keys from the operations.
+Result<Bytes> run_within(Workspace& keys, std::span<const Op> ops) {
+    model::Reply reply;
+    std::size_t bytes = 0;
+    for (const Op& op : ops) {
+        OpReply& answer = reply.answers.emplace_back(TRY(keys.run(op)));
+        if (std::holds_alternative<model::Call>(op.action)) {
+            answer.version = {};  // COMMIT compares the replies of two runs, whose stamps differ.
+        }
+        bytes += model::bytes_max_of(answer);
+        if (bytes > base::limits::kRequestBytesMax) {
+            return keys.spoil({base::Errc::kInvalid, "ERR the reply is too long"});
+        }
+    }
+    return model::encode(reply);
+}
+
+Result<void> run_guarded(Invocation& call) {
+    const auto guard = TRY(base::from_bytes<Guard>(call.words.last(2)[0], {}, kGuardFields));
+    const std::vector<Op> ops = TRY(model::decode_request(call.words.back())).ops;
+    Bytes rights;
+    if (guard.key) {
+        rights = rights_of_scripts(ops);
+        std::optional<FirstUse> use = TRY(first_use_of(call.keys, *guard.key));
+        if (use && !MUTANT(commands_forget_idempotency)) {
+            return answer_repeat(call, guard, rights, *std::move(use));
+        }
+    }
+    for (const Guard::Fence& fence : guard.fences) {
+        if (!TRY(passes_fence(call.keys, fence.lock, fence.token))) {
+            return give_verdict(call, Verdict::kFenced,
+                                fmt::format("FENCED nothing happened, the lock {} is not held "
+                                            "with the token {}; take the lock again",
+                                            quoted(fence.lock), quoted(fence.token)));
+        }
+    }
+    const Bytes answers = TRY(run_within(call.keys, ops));
+    if (guard.key && answers.size() > kKeptAnswersBytesMax) {
+        return call.keys.spoil(
+            {base::Errc::kInvalid,
+             fmt::format("ERR nothing happened, an idempotency key keeps a reply of at most {} "
+                         "bytes; ask for less",
+                         kKeptAnswersBytesMax)});
+    }
+    if (guard.key) {
+        const FirstUse use{.digest = guard.digest,
+                           .rights = std::move(rights),
+                           .command = guard.command,
+                           .at = call.keys.now(),
+                           .answers = answers};
+        TRY(keep_use(call.keys, *guard.key, use, kRecordLifetime));
+    }
+    return give_verdict(call, Verdict::kRan, answers);
+}
+
+Result<void> idempotency_show(Invocation& call) {
+    const ByteView key = call.words[2];
+    const std::optional<FirstUse> use = TRY(first_use_of(call.keys, key));
+    if (!use) {
+        call.out.null();
+        return {};
+    }
+    call.out.map(6);
+    call.out.bulk("name");
+    call.out.bulk(key);
+    call.out.bulk("command");
+    call.out.bulk(use->command);
+    call.out.bulk("at");
+    call.out.bulk(time::to_string(use->at.physical()));
+    call.out.bulk("repeats");
+    call.out.integer(use->repeats);
+    call.out.bulk("refused");
+    call.out.integer(use->refused);
+    return say_expiry_of(call, model::hidden_key(Hidden::kIdempotency, key));
+}
+
+// clang-format off: a table is read by its columns.
+constexpr Command kGuardCommands[] = {
+    {kGuardedRow, -4, flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden,
+     {.find = keys_counted_by_first}, "generic", "-",
+     "Runs operations under a guard.", run_guarded},
+    {"idempotency", -2, 0, kNoKeys, "generic", "-",
+     "A container for commands about idempotency keys.", Container{}},
+    {"idempotency|show", 3, flag::kReadonly | flag::kFast | flag::kHidden, kKeyOfSubcommand,
+     "generic", "-",
+     "Describes the use of an idempotency key, and counts its repeats.", idempotency_show},
+};
+// clang-format on
+
+}  // namespace
+
+Result<wire::RespArguments> Guard::take(wire::RespArguments words) {
+    if (says(words[0], "IDEMPOTENT")) {
+        TRY(check_guard_name("an idempotency key", words[1]));
+        if (std::exchange(key, Bytes(words[1]))) {
+            return refuse("ERR a request has at most one idempotency key");
+        }
+        return words.subspan(2);
+    }
+    TRY(check_guard_name("the name of a lock", words[1]));
+    TRY(check_guard_name("a token", words[2]));
+    if (fences.size() == kFencesMax) {
+        return refuse(fmt::format("ERR a request has at most {} fences", kFencesMax));
+    }
+    fences.push_back({Bytes(words[1]), Bytes(words[2])});
+    return words.subspan(3);
+}
+
+// A stored reply is encoded already, so the version of RESP belongs to the body.
+Bytes digest_of_body(std::span<const Op> ops, ByteView more) {
+    base::Encoder body;
+    body.bytes(more);
+    for (const Op& op : ops) {
+        const auto* const call = std::get_if<model::Call>(&op.action);
+        if (call == nullptr || is_guarded(op)) {
+            body.varint(0);
+            body.bytes(call == nullptr ? model::encode(request_of({op}))
+                                       : digest_of_body(ops_within(op)));
+            continue;
+        }
+        const std::string name = lower_case(call->words.front());
+        const std::size_t count = call->words.size() - words_of_node(name);
+        body.varint(count);
+        body.varint(call->speaks_resp3 ? 3 : 2);
+        body.bytes(name);
+        for (std::size_t i = 1; i < count; ++i) {
+            body.bytes(call->words[i]);
+        }
+    }
+    return short_digest_of(body.view());
+}
+
+Result<Op> guarded(Guard guard, std::vector<Op> ops) {
+    CHECK(!guard.is_empty());
+    const model::Request within = request_of(std::move(ops));
+    TRY(model::check(within));
+    std::vector<Bytes> keys;
+    for (const Op& op : within.ops) {
+        std::ranges::transform(keys_named_by(op), std::back_inserter(keys),
+                               [](ByteView key) { return Bytes(key); });
+    }
+    if (keys.size() > base::limits::kCommandElementsMax) {
+        return refuse(fmt::format("ERR a guarded request names at most {} keys",
+                                  base::limits::kCommandElementsMax));
+    }
+    for (const Guard::Fence& fence : guard.fences) {
+        keys.push_back(model::hidden_key(Hidden::kLock, fence.lock));
+    }
+    if (guard.key) {
+        keys.push_back(model::hidden_key(Hidden::kIdempotency, *guard.key));
+        guard.digest = guard.digest.empty() ? digest_of_body(within.ops) : guard.digest;
+    }
+    model::Call call{
+        .words = {Bytes(kGuardedRow), std::to_string(keys.size())},
+        .writes = true,
+        .needs_room = guard.key || std::ranges::any_of(within.ops, model::needs_room, &Op::action),
+        .is_wide = true};
+    // Requests with the same first key run as a convoy, so it must be the client's.
+    const bool has_key = !within.ops.empty() && !within.ops.front().key.empty();
+    Bytes first(has_key ? within.ops.front().key : model::name_in(keys.back()));
+    std::ranges::move(keys, std::back_inserter(call.words));
+    call.words.push_back(base::to_bytes(guard, kGuardFields));
+    call.words.push_back(model::encode(within));
+    return Op{std::move(first), std::move(call)};
+}
+
+std::vector<Op> ops_within(const Op& op) {
+    Result<model::Request> within =
+        model::decode_request(std::get<model::Call>(op.action).words.back());
+    return within ? std::move(within->ops) : std::vector<Op>();
+}
+
+Verdict verdict_of(const OpReply& reply) {
+    const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
+    return bytes == nullptr || !*bytes || (*bytes)->empty()
+               ? Verdict::kFailed
+               : std::min(static_cast<Verdict>((*bytes)->front()), Verdict::kFailed);
+}
+
+Result<std::vector<OpReply>> answers_within(const OpReply& reply) {
+    const Verdict verdict = verdict_of(reply);
+    if (verdict == Verdict::kFailed) {
+        const auto* const error = std::get_if<base::Error>(&reply.answer);
+        return refuse(error != nullptr ? ByteView(error->detail) : "ERR the reply is unreadable");
+    }
+    const ByteView rest = ByteView(*std::get<model::MaybeBytes>(reply.answer)).substr(1);
+    if (verdict >= Verdict::kMismatch) {
+        return refuse(rest);
+    }
+    return TRY(model::decode_reply(rest)).answers;
+}
+
+void say::guarded_call(const Answers& answers, wire::RespWriter& out) {
+    const Result<std::vector<OpReply>> within = answers_within(answers.of.front());
+    within ? encoded({.of = *within, .at = answers.at}, out) : out.error(within.error().detail);
+}
+
+std::span<const Command> guard_commands() {
+    return kGuardCommands;
+}
+
+}  // namespace distkv::commands

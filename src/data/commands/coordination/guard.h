@@ -1,0 +1,70 @@
+// Guards: an idempotency key, and fences. A guard wraps the operations of a request in one
+// operation. That one checks the guard's hidden keys and runs the others in the same workspace, so
+// the check, the writes and the stored answers commit together.
+//
+// The idempotency key is checked first. A repeat gets its answers even if a fence is stale by now,
+// because FENCED would say that nothing has happened.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "commands/plan.h"
+
+namespace distkv::commands {
+
+// The row of the wrapping operation. Neither a client nor a script may name it.
+inline constexpr base::ByteView kGuardedRow = "guarded";
+
+struct Guard {
+    struct Fence {
+        base::Bytes lock;
+        base::Bytes token;
+    };
+    std::optional<base::Bytes> key;
+    std::vector<Fence> fences;
+    base::Bytes command;  // Its name, for IDEMPOTENCY SHOW.
+    base::Bytes digest;   // Tells a repeat from another request. Empty: that of the operations.
+
+    [[nodiscard]] bool is_empty() const { return !key && fences.empty(); }
+
+    // The words begin with "IDEMPOTENT key" or "FENCE lock token". Returns the words after those.
+    base::Result<wire::RespArguments> take(wire::RespArguments words);
+};
+
+// Covers what the client has sent, and nothing that its node has added. `more` is covered too.
+base::Bytes digest_of_body(std::span<const model::Op> ops, base::ByteView more = {});
+
+// The operation counts as a write, whatever it wraps. So only the home's leader answers it.
+// kInvalid: the operations exceed a limit.
+base::Result<model::Op> guarded(Guard guard, std::vector<model::Op> ops);
+
+[[nodiscard]] inline bool is_guarded(const model::Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    return call != nullptr && call->is_wide && !call->words.empty() &&
+           call->words.front() == kGuardedRow;
+}
+
+// `op` must come from guarded().
+std::vector<model::Op> ops_within(const model::Op& op);
+
+enum class Verdict : std::uint8_t {
+    kRan = 0,
+    kRepeated = 1,
+    kMismatch = 2,  // From here on the operations have not run, and there is an error.
+    kFenced = 3,
+    kWithheld = 4,  // A repeat, from a user whose script might have got another answer.
+    kFailed = 5,
+};
+
+// These take the answer to an operation that guarded() has made.
+Verdict verdict_of(const model::OpReply& reply);
+base::Result<std::vector<model::OpReply>> answers_within(const model::OpReply& reply);
+
+namespace say {
+void guarded_call(const Answers& answers, wire::RespWriter& out);  // Of a guard around one Call.
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,18 @@
+// Locks with a lease. A lock is a hidden key that expires. Its token is the stamp of the write that
+// took it, so tokens grow without a counter that a deletion could reset.
+#pragma once
+
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+// For an idempotency key, and for the name, the token and the holder of a lock.
+inline constexpr std::size_t kGuardNameBytesMax = 1024;
+base::Result<void> check_guard_name(base::ByteView what, base::ByteView name);
+
+// These are for a command with flag::kHidden.
+base::Result<bool> passes_fence(Workspace& keys, base::ByteView lock, base::ByteView token);
+// Writes the last pair of a SHOW.
+base::Result<void> say_expiry_of(Invocation& call, base::ByteView hidden_key);
+
+}  // namespace distkv::commands
