@@ -90,8 +90,17 @@ base::Result<CommandWords> words_of_line(std::string line) {
     }
 }
 
+// EXEC ends a transaction also behind IDEMPOTENT and FENCE.
 std::string_view command_name(const CommandWords& words) {
     const resp::Command* const row = row_of(words);
+    std::size_t at = 0;
+    while (at < words.size() &&
+           (commands::says(words[at], "IDEMPOTENT") || commands::says(words[at], "FENCE"))) {
+        at += commands::says(words[at], "FENCE") ? 3 : 2;
+    }
+    if (at + 1 == words.size() && commands::says(words[at], "EXEC")) {
+        return "exec";
+    }
     return row == nullptr ? "" : row->name;
 }
 

@@ -85,6 +85,11 @@ TEST(ShellCommands, EachSyntaxFitsTheArityOfItsCommand) {
     }
 }
 
+TEST(ShellCommands, ExecIsFoundBehindGuards) {
+    EXPECT_EQ(command_name({"fence", "l", "t", "idempotent", "k", "exec"}), "exec");
+    EXPECT_EQ(command_name({"idempotent", "k", "get", "exec"}), "idempotent");
+}
+
 TEST(ShellCommands, OptionsEndWhereTheCommandBegins) {
     std::vector<std::string> words{"cli", "--json", "--at", "a:1", "--user=b", "set", "--at", "-1"};
     EXPECT_EQ(with_blanks(take_shell_command(words)), "set --at -1");

@@ -261,7 +261,8 @@ Task<Result<void>> ShellSession::stop_listening(std::string command) {
 
 void ShellSession::note_effect(const CommandWords& words, const RespValue& reply) {
     const std::string_view name = command_name(words);
-    if (name == "exec" && is_in_multi_ && words.size() == 1) {
+    if (name == "exec" && is_in_multi_ &&
+        (words.size() == 1 || !commands::says(words[0], "EXEC"))) {
         is_in_multi_ = is_watching_ = false;
     }
     if (is_error(reply) || (is_in_multi_ && reply.text == "QUEUED")) {

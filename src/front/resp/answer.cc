@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "model/slot.h"
 #include "resp/error_text.h"
 #include "resp/losses.h"
@@ -47,6 +48,7 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
         remember(turn.client, writes ? reply->at : told_by(answer, reply->at, reply->transacted),
                  writes);
     }
+    count_guard(turn.service, plan.say, reply->answers);
     plan.say({.of = reply->answers, .at = reply->at}, turn.out);
 }
 
@@ -120,6 +122,12 @@ void learn(Connection& client, const model::Action& action, model::SlotId slot, 
         client.written.add(slot, done.at);
     } else {
         remember(client, writes ? done.at : told_by(done.reply, done.at, done.transacted), writes);
+    }
+}
+
+void count_guard(RespService& service, commands::SayAnswers say, std::span<const OpReply> answers) {
+    if (say == commands::say::guarded_call) {
+        service.counters().count_guard(answers.front());
     }
 }
 

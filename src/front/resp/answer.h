@@ -33,6 +33,10 @@ base::Result<model::Context> context_of(const Turn& turn, std::span<const model:
 void learn(Connection& client, const model::Action& action, model::SlotId slot,
            const model::Done& done);
 
+// Counts the verdict, if the answers are those of a guard.
+void count_guard(RespService& service, commands::SayAnswers say,
+                 std::span<const model::OpReply> answers);
+
 // For a client that chooses its nodes: returns "MOVED 3999 10.0.0.7:6479" if another node leads the
 // keys of the plan. Returns nullopt if this node handles the plan, wherever the keys are.
 std::optional<std::string> moved(const Turn& turn, const Plan& plan);

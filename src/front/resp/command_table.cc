@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "commands/coordination/guard.h"
 #include "resp/handlers/handlers.h"
 
 namespace distkv::resp {
@@ -153,6 +154,8 @@ constexpr Row kCommands[] = {
      "Calls a function in the partition of its keys.", answer::fcall},
     {"fcall_ro", -3, kReadonly | kNoScript, kScriptKeys, "scripting", "7.0.0",
      "Calls a read-only function.", answer::fcall},
+    {"fence", -4, kWrite, commands::kOneKey, "generic", "-",
+     "Runs a command only while a lock is held with that token.", answer::guard},
     {"flushall", -1, kWrite | kNoMulti, kNoKeys, "server", "1.0.0",
      "Removes all keys of the databases 0 to 15.", answer::flushall},
     {"flushdb", -1, kWrite | kNoMulti, kNoKeys, "server", "1.0.0",
@@ -181,12 +184,18 @@ constexpr Row kCommands[] = {
      "Selects the protocol version, and logs in.", answer::hello},
     {"id", 1, kReadonly | kFast | kNoMulti, kNoKeys, "coordination", "-",
      "Returns an id that is unique in the cluster; ids sort by time.", answer::id},
+    {"idempotency|list", -2, kReadonly | kNoMulti, kNoKeys, "generic", "-",
+     "Iterates over the idempotency keys.", answer::idempotency_list},
+    {"idempotent", -3, kWrite | kDenyOom, commands::kOneKey, "generic", "-",
+     "Runs a command once; a repeat with the same key gets the same reply.", answer::guard},
     {"info", -1, 0, kNoKeys, "server", "1.0.0",
      "Returns information and statistics about this node.", answer::info},
     {"keys", 2, kReadonly, kNoKeys, "generic", "1.0.0",
      "Returns the keys that match a pattern, up to a size limit.", answer::keys},
     {"lastsave", 1, kFast, kNoKeys, "server", "1.0.0",
      "Returns the current time: every acknowledged write is on disk.", answer::lastsave},
+    {"locks|list", -2, kReadonly | kNoMulti, kNoKeys, "generic", "-",
+     "Iterates over the locks that are held.", answer::locks_list},
     {"memory|help", 2, 0, kNoKeys, "server", "4.0.0",
      "Lists the subcommands.", answer::help},
     {"multi", 1, kFast | kNotQueued, kNoKeys, "transactions", "1.2.0",
@@ -335,7 +344,8 @@ std::vector<Command> all_rows() {
                         std::ranges::count(kActs, each.name) > 0});
     }
     for (const commands::Command& each : commands::table().all()) {
-        if (!std::ranges::binary_search(kCommands, each.name, {}, &Row::name)) {
+        if (each.name != commands::kGuardedRow &&
+            !std::ranges::binary_search(kCommands, each.name, {}, &Row::name)) {
             rows.push_back(
                 {{each.name, each.arity, each.flags, each.keys, each.group, each.since,
                   each.summary, std::visit([](auto how) { return How(how); }, each.how)}});

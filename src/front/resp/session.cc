@@ -9,6 +9,7 @@
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/error_text.h"
+#include "resp/handlers/guards.h"
 #include "resp/handlers/transaction.h"
 #include "resp/losses.h"
 #include "resp/rights.h"
@@ -176,6 +177,9 @@ Task<bool> RespSession::answer_all() {
             if (rights_version != client_.rights_version) {
                 command = admit(service_, client_, words);
             }
+        }
+        if (client_.transaction && command) {
+            command = admit_in_multi(service_, client_, **command, words);
         }
         if (!command && is_http(words)) {
             ++service_.counters().protocol_errors;

@@ -1,9 +1,18 @@
 #include "service/counters.h"
 
+#include "commands/coordination/guard.h"
+
 namespace distkv::service {
 
 using metrics::Kind;
 using metrics::MetricsText;
+
+void Counters::count_guard(const model::OpReply& reply) {
+    const commands::Verdict verdict = commands::verdict_of(reply);
+    repeats += verdict == commands::Verdict::kRepeated ? 1 : 0;
+    mismatches += verdict == commands::Verdict::kMismatch ? 1 : 0;
+    fenced += verdict == commands::Verdict::kFenced ? 1 : 0;
+}
 
 void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& text) {
     struct Family {
@@ -28,6 +37,12 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
          "Error replies; over HTTP, those with status 400 and above.", &Counters::errors},
         {"distkv_protocol_errors_total", Kind::kCounter,
          "Connections closed after a protocol error.", &Counters::protocol_errors},
+        {"distkv_idempotent_repeats_total", Kind::kCounter,
+         "Requests answered with the stored reply of their idempotency key.", &Counters::repeats},
+        {"distkv_idempotent_mismatches_total", Kind::kCounter,
+         "Requests refused because their idempotency key had another body.", &Counters::mismatches},
+        {"distkv_fenced_requests_total", Kind::kCounter,
+         "Requests refused because their fencing token was stale.", &Counters::fenced},
     };
     for (const Family& family : kFamilies) {
         text.family(family.name, family.kind, family.help);

@@ -8,6 +8,7 @@
 
 #include "metrics/histogram.h"
 #include "metrics/metrics_text.h"
+#include "model/op.h"
 #include "world/world.h"
 
 namespace distkv::service {
@@ -26,12 +27,18 @@ struct Counters {
     std::uint64_t errors = 0;            // Answers that are an error.
     std::uint64_t sold_out = 0;          // Of those, SOLDOUT.
     std::uint64_t blocks_leased = 0;     // For SEQUENCE.
+    std::uint64_t repeats = 0;           // These three are verdicts of guards.
+    std::uint64_t mismatches = 0;
+    std::uint64_t fenced = 0;
     metrics::Histogram reads;
     metrics::Histogram writes;
 
     // The limits of its servers.
     std::uint64_t connections_max = 0;
     time::Duration silence_max{};
+
+    // Takes the answer to an operation that commands::guarded() has made.
+    void count_guard(const model::OpReply& reply);
 };
 
 struct HttpCounters : Counters {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "commands/table.h"
 #include "model/slot.h"
 #include "resp/session.h"
@@ -65,6 +66,10 @@ void Tracking::note_tracked_reads(const Connection& client, std::span<const mode
     for (const model::Op& op : ops) {
         if (!model::is_wide(op)) {
             note(op.key, model::writes(op.action));
+            continue;
+        }
+        if (commands::is_guarded(op)) {
+            note_tracked_reads(client, commands::ops_within(op));
             continue;
         }
         const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;

@@ -24,6 +24,11 @@ Task<void> asof(Turn& turn);
 Task<void> explain(Turn& turn);
 Task<void> with(Turn& turn);
 
+// guards.cc
+base::Result<void> guard(const Turn& turn, Plan& plan);
+Task<void> idempotency_list(Turn& turn);
+Task<void> locks_list(Turn& turn);
+
 // freshness.cc
 void readonly(Turn& turn);
 void readwrite(Turn& turn);

@@ -26,6 +26,9 @@ Result<void> check_in_snapshot(const Command& command, const OpenSnapshot& open)
         return refuse(fmt::format("ERR {} is not allowed between BEGIN and COMMIT",
                                   commands::upper_case(command.name)));
     }
+    if (command.name == "lock") {
+        return refuse("ERR LOCK is not allowed between BEGIN and COMMIT; take the lock before");
+    }
     return {};
 }
 
@@ -45,6 +48,7 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
     // It may have waited through a failover, and a new home may lack what the snapshot has shown.
     if (!tells_loss(turn)) {
         turn.client.seen = std::max(turn.client.seen, reply.at);
+        count_guard(turn.service, plan.say, reply.answers);
         plan.say({.of = reply.answers, .at = reply.at}, turn.out);
     }
     co_return Result<void>();

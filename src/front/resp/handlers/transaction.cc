@@ -8,9 +8,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "commands/source.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
+#include "resp/handlers/guards.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
 #include "resp/words.h"
@@ -72,6 +74,7 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
         if (!queued.refusal.empty()) {
             turn.out.error(queued.refusal);
         } else if (queued.plan.say != nullptr) {
+            count_guard(turn.service, queued.plan.say, answers);
             queued.plan.say({.of = answers.first(queued.answers), .at = reply.at}, turn.out);
             answers = answers.subspan(queued.answers);
         } else {
@@ -99,6 +102,17 @@ base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
     std::get<model::Call>(op.action).rights = turn.client.permit.for_scripts();
     queued.plan.say = is_info ? nullptr : commands::say::encoded;
     return {};
+}
+
+void say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
+    turn.service.counters().count_guard(reply.answers.at(0));
+    auto answers = commands::answers_within(reply.answers.at(0));
+    if (!answers) {
+        turn.out.error(error_text(answers.error(), true));
+        return;
+    }
+    CHECK(answers->size() == transaction.ops, "equal digests mean equal operations");
+    say_replies(turn, transaction, {.answers = *std::move(answers), .at = reply.at});
 }
 
 }  // namespace
@@ -182,6 +196,14 @@ Task<void> exec(Turn& turn) {
         co_return;
     }
     std::vector<model::Op> ops = ops_of(transaction);
+    place_keyless(ops, watched);
+    const bool has_guard = turn.words.size() > 1;
+    if (const auto made =
+            has_guard ? guard_transaction(turn, transaction, ops) : base::Result<void>();
+        !made) {
+        turn.out.error(error_text(made.error(), false));
+        co_return;
+    }
     if (ops.empty() && watched.empty()) {
         say_replies(turn, transaction, {});
         co_return;
@@ -189,7 +211,6 @@ Task<void> exec(Turn& turn) {
     if (ops.empty()) {
         ops.push_back({watched.front().key, model::Look{}});  // Only to learn whether it changed.
     }
-    place_keyless(ops, watched);
     const bool writes =
         std::ranges::any_of(ops, [](const model::Op& op) { return model::writes(op.action); });
     turn.service.tracking().note_reads(turn.client, ops);
@@ -209,6 +230,9 @@ Task<void> exec(Turn& turn) {
         say_failure(turn, reply.error(), writes);
     } else if (reply->watched_changed) {
         turn.out.null_array();
+    } else if (has_guard) {
+        turn.client.seen = std::max(turn.client.seen, reply->at);
+        say_guarded_replies(turn, transaction, *reply);
     } else {
         turn.client.seen = std::max(turn.client.seen, reply->at);
         CHECK(reply->answers.size() >= transaction.ops);
