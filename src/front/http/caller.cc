@@ -132,8 +132,11 @@ HttpReply HttpCaller::deny(const Denial& denial) {
 }
 
 std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::RespArguments words) {
-    static const commands::Table<commands::Command> kScan(
-        {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}}});
+    // The commands that a node answers or plans itself.
+    static const commands::Table<commands::Command> kOfNodes(
+        {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
+         {"fence", -3, commands::flag::kWrite, commands::kOneKey, "generic", {}, {}, {}},
+         {"idempotent", -2, commands::flag::kWrite, commands::kOneKey, "generic", {}, {}, {}}});
     const access::Rights& rights = login_.user().rights;
     if (std::ranges::none_of(rights, [&](const auto& grant) { return grant.covers(keyspace); })) {
         return deny({Denial::Reason::kKeyspace, std::string(keyspace)});
@@ -141,7 +144,7 @@ std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::Resp
     if (words.empty()) {
         return std::nullopt;
     }
-    const auto& table = words[0] == "scan" ? kScan : commands::table();
+    const auto& table = kOfNodes.find(words[0]) != nullptr ? kOfNodes : commands::table();
     const commands::Command* const row = table.row_for(words);
     CHECK(row != nullptr && row->takes(words.size()));
     const auto denial = commands::Permit(rights, keyspace).check(table, *row, words);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "http/guards.h"
 #include "http/problem.h"
 #include "http/server.h"
 #include "time/duration_text.h"
@@ -202,6 +203,9 @@ std::optional<HttpReply> HttpSession::find_route(const HttpRequest& head) {
     route_ = *found;
     if (is_foreign(head)) {
         return http_problem(Problem::kForeignOrigin, "Origin must name the same address as Host");
+    }
+    if (auto refusal = check_guard_headers(head, *route_)) {
+        return refusal;
     }
     if (head.framing.length.value_or(0) > route_->body_bytes_max ||
         (head.framing.has_body() && route_->body_bytes_max == 0)) {

@@ -163,7 +163,7 @@ TEST(HttpStories, WhatIsAnsweredIsWhatIsTold) {
         ++stories;
         base::expect_file_holds(entry.path(), told_again(base::file_text(entry.path())));
     }
-    EXPECT_EQ(stories, 5U);
+    EXPECT_EQ(stories, 6U);
 }
 
 }  // namespace

@@ -59,6 +59,8 @@ constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {{"UNKNOWN ", Problem:
                                                            {"LOST ", Problem::kLostInFailover},
                                                            {"OOM ", Problem::kNoRoom},
                                                            {"WRONGTYPE ", Problem::kWrongType},
+                                                           {"FENCED ", Problem::kFenced},
+                                                           {"MISMATCH ", Problem::kMismatch},
                                                            {"NOPERM ", Problem::kForbidden}};
 
 std::optional<Bytes> word_in(const Json& word) {
@@ -208,6 +210,12 @@ Result<CommandBatch> parse_batch(ByteView body) {
         batch.commands.push_back(std::move(words));
     }
     return batch;
+}
+
+void CommandBatch::guard_with(std::span<const ByteView> words) {
+    std::vector<Bytes>& command = is_single ? commands.front() : exec;
+    command.insert(command.begin(), words.begin(), words.end());
+    is_atomic = is_atomic || (!is_single && !words.empty());
 }
 
 http::HttpReply command_problem(ByteView error) {

@@ -1,6 +1,7 @@
 // Commands and their replies as JSON, for commands_route.h. docs/reference/http.md has the rules.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "http/route.h"
@@ -16,6 +17,10 @@ struct CommandBatch {
     std::vector<std::vector<base::Bytes>> commands;  // None is empty.
     bool is_single = false;
     bool is_atomic = false;
+    std::vector<base::Bytes> exec = {"EXEC"};  // The command that ends an atomic batch.
+
+    // Takes the words of guards (http/guards.h). With a guard, several commands are atomic.
+    void guard_with(std::span<const base::ByteView> words);
 };
 base::Result<CommandBatch> parse_batch(base::ByteView body);
 

@@ -7,6 +7,7 @@
 #include "commands/words.h"
 #include "http/caller.h"
 #include "http/context.h"
+#include "http/guards.h"
 #include "http/problem.h"
 #include "node/clients/command_json.h"
 #include "resp/rights.h"
@@ -70,7 +71,10 @@ public:
         for (const std::vector<Bytes>& each : batch.commands) {
             wire::append_resp_request(commands_, std::vector<ByteView>(each.begin(), each.end()));
         }
-        commands_ += batch.is_atomic ? "EXEC\r\n" : "";
+        if (batch.is_atomic) {
+            wire::append_resp_request(commands_,
+                                      std::vector<ByteView>(batch.exec.begin(), batch.exec.end()));
+        }
         // The replies are read as one array, so that the limits hold for their sum.
         decoder_.feed(fmt::format("*{}\r\n", batch.commands.size() + (batch.is_atomic ? 2 : 0)));
     }
@@ -127,6 +131,7 @@ Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& t
         const resp::Command* const row = TRY(row_in_a_request(command));
         request.only_reads = request.only_reads && (row->flags & resp::flag::kReadonly) != 0;
     }
+    request.batch.guard_with(TRY(http::guard_words(turn.request.fields)));
     request.keyspace = TRY(service.cluster().find_keyspace(context.keyspace_name));
     const http::HttpView view =
         TRY(http::http_read_options(turn, service.world().wall_now(), context));
@@ -250,7 +255,7 @@ http::HttpRoute commands_route(resp::RespService& service) {
             .body_bytes_max = kBatchBytesMax,
             .name = "runCommands",
             .query = {"level", "max_staleness", "on_lag", "write_level", "certificate"},
-            .headers = http::context_headers({"X-DistKV-Certificate"}),
+            .headers = http::guard_headers({"X-DistKV-Certificate"}),
             .body = "CommandRequest",
             .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
             .schemas = command_schemas,

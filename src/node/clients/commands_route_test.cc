@@ -64,6 +64,22 @@ void play_commands(const std::function<Task<void>(CommandStage&)>& story) {
     })) << "the story has no end";
 }
 
+TEST(CommandsRoute, AGuardCoversTheWholeRequest) {
+    play_commands([](CommandStage& stage) -> Task<void> {
+        const std::string both = R"({"commands":[["INCR","a"],["INCR","b"]]})";
+        const std::string first = R"(200 {"results":[{"result":1},{"result":1}]})";
+        const std::string one = R"({"command":["INCR","a"]})";
+        co_await stage.expect({{both, first}, {both, first}, {one, "/v1/problems/mismatch"}},
+                              {{"Idempotency-Key", "k"}});
+        co_await stage.expect({{one, R"({"result":2})"}, {one, R"({"result":2})"}},
+                              {{"Idempotency-Key", "j"}});
+        const std::string taken = co_await stage.post(R"({"command":["LOCK","l",60000]})");
+        const std::string token = taken.substr(taken.find(':') + 2, 16);
+        co_await stage.expect({{both, "409 "}, {one, "409 "}}, {{"X-DistKV-Fence", "l old"}});
+        co_await stage.expect({{one, R"({"result":3})"}}, {{"X-DistKV-Fence", "l " + token}});
+    });
+}
+
 TEST(CommandsRoute, EveryKindOfReplyBecomesJson) {
     play_commands([](CommandStage& stage) {
         return stage.expect({

@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "commands/plan.h"
 #include "http/context.h"
+#include "http/guards.h"
 #include "http/problem.h"
 #include "http/query.h"
 #include "http/routes/condition.h"
@@ -35,6 +36,8 @@ struct Asked {
     HttpContext context;
     const Bytes& key;
     HttpCondition condition;
+    wire::HttpFields fields;
+    commands::Guard guard;  // Empty for GET.
     bool removes = false;
     // For GET:
     HttpView view = {};
@@ -82,7 +85,18 @@ OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
     if (!condition) {
         return std::unexpected(http_problem(condition.error(), false));
     }
-    Asked asked{.context = *std::move(context), .key = key, .condition = *std::move(condition)};
+    const base::ByteView method = turn.request.method;
+    auto guard = method == "PUT"      ? http_guard(turn, keyspace, "set")
+                 : method == "DELETE" ? http_guard(turn, keyspace, "del")
+                                      : commands::Guard();
+    if (!guard) {
+        return std::unexpected(guard.error());
+    }
+    Asked asked{.context = *std::move(context),
+                .key = key,
+                .condition = *std::move(condition),
+                .fields = turn.request.fields,
+                .guard = *std::move(guard)};
     if (const auto read = take_rest(service, turn, asked); !read) {
         return std::unexpected(http_problem(read.error(), false));
     }
@@ -205,31 +219,38 @@ std::optional<HttpReply> refused(const Asked& asked, const model::Version& now) 
 
 // Looks at the key, and writes on the condition that it has not changed since. Starts over if
 // another writer came first.
+//
+// A guard has the last word even if the condition fails: the write that has changed the key may be
+// this one. It then wraps a single Look, whose answer stands for the refusal.
 Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
     constexpr int kTriesMax = 10;
+    const std::vector<Op> look{{asked.key, model::Look{}}};
     for (int i = 0; i < kTriesMax; ++i) {
-        const auto seen = co_await http_read(service, asked.context, {{asked.key, model::Look{}}});
+        const auto seen = co_await http_read(service, asked.context, look);
         if (!seen) {
             co_return std::unexpected(http_failure(service, asked.context, seen.error(), false));
         }
         note_seen(asked.context, seen->at);
         const model::Version version = seen->answers.at(0).version;
-        if (auto refusal = refused(asked, version)) {
+        auto refusal = refused(asked, version);
+        if (refusal && asked.guard.is_empty()) {
             co_return std::unexpected(*std::move(refusal));
         }
         std::vector<model::Watched> watched = {{.key = asked.key, .version = version}};
         if (MUTANT(http_forgets_the_condition)) {
             watched.clear();
         }
-        auto done =
-            co_await service.cluster().run(asked.context, ops_of(asked), std::move(watched));
-        if (!done) {
-            co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
+        auto done = co_await http_write(service, asked.context, asked.guard,
+                                        refusal ? look : ops_of(asked), std::move(watched));
+        if (done && done->watched_changed) {
+            continue;
         }
-        note_seen(asked.context, done->at);
-        if (!done->watched_changed) {
-            co_return *std::move(done);
+        if (done && done->answers.size() == 1 &&
+            std::holds_alternative<KeyInfo>(done->answers[0].answer)) {
+            const model::Version& then = done->answers[0].version;
+            co_return std::unexpected(refused(asked, then).value_or(condition_failed(then)));
         }
+        co_return done;
     }
     co_return std::unexpected(
         http_problem({.code = base::Errc::kRetry,
@@ -237,16 +258,23 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
                      true));
 }
 
+// Returns the condition as text: it belongs to the body that an idempotency key stands for.
+Bytes condition_text(wire::HttpFields fields) {
+    Bytes text;
+    for (const base::ByteView name : {"If-Match", "If-None-Match"}) {
+        text.append(wire::find_field(fields, name).value_or("")).append("\n");
+    }
+    return text;
+}
+
 Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
-    if (!asked.condition.is_empty()) {
-        co_return co_await write_if(service, asked);
+    if (asked.condition.is_empty()) {
+        return http_write(service, asked.context, asked.guard, ops_of(asked));
     }
-    auto done = co_await service.cluster().run(asked.context, ops_of(asked), {});
-    if (!done) {
-        co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
+    if (asked.guard.key) {
+        asked.guard.digest = commands::digest_of_body(ops_of(asked), condition_text(asked.fields));
     }
-    note_seen(asked.context, done->at);
-    co_return *std::move(done);
+    return write_if(service, asked);
 }
 
 // Answers 204 rather than 200 when there was a value before: the fields say all there is to say.
@@ -329,7 +357,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .measured = service::Measured::kWrite,
          .name = "putKey",
          .query = {"ttl", "ttl_ms", "write_level"},
-         .headers = context_headers({"If-Match", "If-None-Match"}),
+         .headers = guard_headers({"If-Match", "If-None-Match"}),
          .body = "Bytes",
          .answers = {{201, {}, found}, {204, {}, found}}},
         {.method = "DELETE",
@@ -340,7 +368,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .measured = service::Measured::kWrite,
          .name = "deleteKey",
          .query = {"write_level"},
-         .headers = context_headers({"If-Match", "If-None-Match"}),
+         .headers = guard_headers({"If-Match", "If-None-Match"}),
          .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session"}}}}};
 }
 

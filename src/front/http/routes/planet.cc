@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "commands/plan.h"
 #include "http/context.h"
+#include "http/guards.h"
 #include "http/problem.h"
 #include "http/routes/read.h"
 #include "wire/base64.h"
@@ -139,10 +140,15 @@ public:
         if (const auto taken = http_write_options(turn, *context); !taken) {
             co_return http_problem(taken.error(), true);
         }
-        const auto done = co_await service_.cluster().run(
-            *context, {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}}, {});
+        const auto guard = http_guard(turn, service::kDefaultKeyspace, "set");
+        if (!guard) {
+            co_return guard.error();
+        }
+        const auto done =
+            co_await http_write(service_, *context, *guard,
+                                {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}});
         if (!done) {
-            co_return http_failure(service_, *context, done.error(), true);
+            co_return done.error();
         }
         if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
             co_return http_problem(*error, true);
@@ -155,7 +161,6 @@ public:
                                 {"version", to_string(done->answers[0].version)},
                                 {"region", shown(regions_.here())},
                                 {"latency_ms", millis(service_.world().mono_now() - began)}});
-        note_seen(*context, done->at);
         add_session(reply, service_, *context);
         co_return reply;
     }
@@ -230,7 +235,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .measured = service::Measured::kWrite,
              .name = "write",
              .query = {"write_level"},
-             .headers = context_headers(),
+             .headers = guard_headers(),
              .body = "WriteRequest",
              .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
              .json = R"({"key":"user:123","value":"data"})"},

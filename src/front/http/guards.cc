@@ -1,0 +1,117 @@
+#include "http/guards.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "http/caller.h"
+#include "http/problem.h"
+
+namespace distkv::http {
+
+using base::ByteView;
+using base::Result;
+using commands::Verdict;
+
+namespace {
+
+constexpr ByteView kIdempotencyHeader = "Idempotency-Key";
+constexpr ByteView kFenceHeader = "X-DistKV-Fence";
+
+Problem problem_of(Verdict refusal) {
+    return refusal == Verdict::kFenced     ? Problem::kFenced
+           : refusal == Verdict::kMismatch ? Problem::kMismatch
+                                           : Problem::kCommandFailed;
+}
+
+}  // namespace
+
+std::vector<ByteView> guard_headers(std::vector<ByteView> more) {
+    more.insert(more.begin(), {kIdempotencyHeader, kFenceHeader});
+    return context_headers(std::move(more));
+}
+
+// A GET needs no idempotency key, so it may have one.
+std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head,
+                                             const HttpRoute& route) {
+    for (const ByteView name : {kFenceHeader, kIdempotencyHeader}) {
+        if ((name == kFenceHeader || route.method != "GET") &&
+            wire::find_field(head.fields, name) && std::ranges::count(route.headers, name) == 0) {
+            return http_problem(Problem::kMalformed,
+                                fmt::format("{} {} does not support {}; leave it out, or use "
+                                            "POST /v1/commands/{{keyspace}}",
+                                            route.method, route.path, name));
+        }
+    }
+    return std::nullopt;
+}
+
+Result<std::vector<ByteView>> guard_words(wire::HttpFields fields) {
+    std::vector<ByteView> words;
+    for (const wire::HttpField& field : fields) {
+        const ByteView value = field.value;
+        if (wire::same_name(field.name, kIdempotencyHeader)) {
+            const bool is_quoted = value.size() > 1 && value.front() == '"' && value.back() == '"';
+            words.insert(words.end(),
+                         {"idempotent", is_quoted ? value.substr(1, value.size() - 2) : value});
+        } else if (wire::same_name(field.name, kFenceHeader)) {
+            const std::size_t blank = value.rfind(' ');
+            if (blank == ByteView::npos) {
+                return base::fail(base::Errc::kInvalid,
+                                  "X-DistKV-Fence needs the name of a lock, a blank and a token");
+            }
+            words.insert(words.end(), {"fence", value.substr(0, blank), value.substr(blank + 1)});
+        }
+    }
+    return words;
+}
+
+std::expected<commands::Guard, HttpReply> http_guard(const HttpTurn& turn, ByteView keyspace,
+                                                     ByteView command) {
+    const Result<std::vector<ByteView>> words = guard_words(turn.request.fields);
+    if (!words) {
+        return std::unexpected(http_problem(words.error(), false));
+    }
+    commands::Guard guard{.command = base::Bytes(command)};
+    for (wire::RespArguments rest = *words; !rest.empty();) {
+        if (auto refusal = turn.caller->check_command(keyspace, rest)) {
+            return std::unexpected(*std::move(refusal));
+        }
+        const Result<wire::RespArguments> taken = guard.take(rest);
+        if (!taken) {
+            return std::unexpected(http_problem(taken.error(), false));
+        }
+        rest = *taken;
+    }
+    return guard;
+}
+
+world::Task<std::expected<model::Reply, HttpReply>> http_write(
+    service::Service& service, HttpContext& context, const commands::Guard& guard,
+    std::vector<model::Op> ops, std::vector<model::Watched> watched) {
+    if (!guard.is_empty()) {
+        Result<model::Op> one = commands::guarded(guard, std::exchange(ops, {}));
+        if (!one) {
+            co_return std::unexpected(http_problem(one.error(), false));
+        }
+        ops.push_back(*std::move(one));
+    }
+    auto done = co_await service.cluster().run(context, std::move(ops), std::move(watched));
+    if (!done) {
+        co_return std::unexpected(http_failure(service, context, done.error(), true));
+    }
+    note_seen(context, done->at);
+    if (!guard.is_empty() && !done->watched_changed) {
+        const model::OpReply& outer = done->answers.at(0);
+        service.http_counters().count_guard(outer);
+        auto answers = commands::answers_within(outer);
+        if (!answers) {
+            co_return std::unexpected(
+                http_problem(problem_of(commands::verdict_of(outer)), answers.error().detail));
+        }
+        done->answers = *std::move(answers);
+    }
+    co_return *std::move(done);
+}
+
+}  // namespace distkv::http

@@ -1,0 +1,35 @@
+// The headers that guard a write (commands/coordination/guard.h). A route that honours them lists
+// them among its headers. All other routes refuse them.
+//
+//     Idempotency-Key: key           as IDEMPOTENT; the key may stand in quotes
+//     X-DistKV-Fence: lock token     as FENCE; it may be repeated
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <vector>
+
+#include "commands/coordination/guard.h"
+#include "http/context.h"
+
+namespace distkv::http {
+
+// For HttpRoute::headers: those of a context and of a guard, followed by `more`.
+std::vector<base::ByteView> guard_headers(std::vector<base::ByteView> more = {});
+
+// Returns the refusal if the request has a guard that the route would ignore.
+std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head, const HttpRoute& route);
+
+// Returns the words that would stand before a command over RESP. They are views of the fields.
+base::Result<std::vector<base::ByteView>> guard_words(wire::HttpFields fields);
+
+// The caller must be allowed IDEMPOTENT and FENCE with those names. An error is the answer.
+std::expected<commands::Guard, HttpReply> http_guard(const HttpTurn& turn, base::ByteView keyspace,
+                                                     base::ByteView command);
+
+// Runs the operations under the guard, which may be empty, and adds the write to the session.
+world::Task<std::expected<model::Reply, HttpReply>> http_write(
+    service::Service& service, HttpContext& context, const commands::Guard& guard,
+    std::vector<model::Op> ops, std::vector<model::Watched> watched = {});
+
+}  // namespace distkv::http
