@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "model/hidden.h"
 #include "orphans/fates.h"
 #include "orphans/rule.h"
 
@@ -146,6 +147,10 @@ private:
             }
         }
         if (order_.discards || rule_ == directory::OrphanRule::kReview) {
+            co_return Result<void>();
+        }
+        if (model::is_hidden(some.front().key)) {  // It cannot be read, and gets no repair.
+            decide(rule_, false, {.has_other_type = true}, orphans);
             co_return Result<void>();
         }
         std::vector<model::Op> get{{some.front().key, model::Get{}}};

@@ -139,8 +139,9 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
                           "hand, then discard this entry");
     }
     if (!insists && std::ranges::any_of(orphans, &Orphan::unsure)) {
-        return leave_open(orphans,
-                          "a lost write to this key may have been retried at the new home");
+        return leave_open(
+            orphans,
+            "a lost write to this key may have been retried at the new home, or had a fence");
     }
     const Orphan& first = *orphans.front();
     if (!present.value && first.key_existed && !insists && last_of(orphans).kind != Kind::kDelete) {

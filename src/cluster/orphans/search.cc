@@ -11,6 +11,7 @@
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/header.h"
+#include "model/hidden.h"
 #include "storage/version_walk.h"
 #include "time/skew_guard.h"
 
@@ -111,6 +112,21 @@ std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& 
     return orphan;
 }
 
+// Whether the writes are right only together with a hidden key. Alone they could pass a fence, or
+// run twice.
+bool rests_on_hidden_keys(const partition::Outcome& outcome) {
+    return outcome.hints.is_guarded ||
+           std::ranges::any_of(outcome.set.keys, [](const storage::KeyChange& change) {
+               return model::is_hidden(change.name.key);
+           });
+}
+
+// These change only together with the stock or the saga of their name, or say that nothing happened.
+bool is_bookkeeping(model::Hidden kind) {
+    using enum model::Hidden;
+    return kind == kDeadlines || kind == kFailures || kind == kRunningSaga;
+}
+
 std::pair<Part, partition::AttemptId> part_of(const partition::Outcome& outcome) {
     if (!outcome.commits()) {
         return {};
@@ -145,7 +161,15 @@ Search::Search(const partition::Record& branch, time::Hlc cutoff,
       failovers_(std::move(failovers)),
       reached_(cutoff) {}
 
+// A hidden key is listed once for each request, without its value. No rule applies to kElements.
 void Search::add(Orphan orphan) {
+    if (const auto hidden = model::hidden_kind(orphan.key)) {
+        if (orphan.number > 0 || is_bookkeeping(*hidden)) {
+            return;
+        }
+        orphan.kind = Kind::kElements;
+        orphan.value.clear();
+    }
     orphan.write.reign = reigns_.at(orphan.write.at).epoch;
     orphan.write.cutoff = cutoff_;
     bytes_ += sizeof orphan + orphan.key.size() + orphan.value.size();
@@ -233,6 +257,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
     std::map<base::ByteView, std::uint64_t> numbers;
     std::set<base::ByteView> replaced;
     auto increment = outcome.hints.increments.begin();
+    const bool is_for_review = rests_on_hidden_keys(outcome);
     for (std::size_t place = 0; place < outcome.set.keys.size(); ++place) {
         const storage::KeyChange& change = outcome.set.keys[place];
         auto described = describe(change.name, change.effects, replaced.contains(change.name.key));
@@ -264,6 +289,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
             orphan.unsure =
                 orphan.unsure || orphan.is_of_an_owner() || outcome.request == transaction;
         }
+        orphan.unsure = orphan.unsure || is_for_review;
         orphan.write.request = outcome.request;
         orphan.number = numbers[change.name.key]++;
         orphan.client = outcome.client;

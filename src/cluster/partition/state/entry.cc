@@ -81,7 +81,8 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     bool has_messages = !outcome.messages.empty();
     bool has_steps = !outcome.steps.empty();
-    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps);
+    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps,
+           outcome.hints.is_guarded);
     f.list(outcome.hints.increments, kUnbounded, "increment",
            [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
     f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {

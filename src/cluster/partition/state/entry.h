@@ -69,6 +69,7 @@ struct Hints {
     bool skips_standbys = false;  // The request is acknowledged without them.
     bool is_strong = false;       // It is acknowledged as one that survives the loss of a region.
     std::vector<crdt::Summary> summaries = {};  // What each summary of the change set replaces.
+    bool is_guarded = false;                    // The request has an idempotency key or a fence.
 
     bool operator==(const Hints&) const = default;
 };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "commands/coordination/sagas.h"
 #include "commands/coordination/sequences.h"
 #include "crdt/header.h"
@@ -79,6 +80,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
         }
         hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
         hints.is_strong = request.context.write_level == model::WriteLevel::kStrong;
+        hints.is_guarded = std::ranges::any_of(request.ops, commands::is_guarded);
     }
     return entry;
 }

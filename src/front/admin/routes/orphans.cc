@@ -8,6 +8,7 @@
 #include "admin/routes/handlers.h"
 #include "admin/status/held_keys.h"
 #include "http/caller.h"
+#include "model/hidden.h"
 #include "orphans/resolve.h"
 
 namespace distkv::admin {
@@ -18,6 +19,11 @@ using base::Result;
 using world::Task;
 
 namespace {
+
+// For a hidden key, the name that the client has given.
+base::ByteView name_of_key(const orphans::Orphan& one) {
+    return model::is_hidden(one.key) ? model::name_in(one.key) : one.key;
+}
 
 OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one) {
     constexpr const char* kWrites[] = {"set",   "delete", "increment", "expire",
@@ -36,8 +42,17 @@ OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one
     if (const directory::Keyspace* const keyspace = state.find(one.keyspace)) {
         info.keyspace = keyspace->name;
     }
+    if (const auto hidden = model::hidden_kind(one.key)) {
+        using enum model::Hidden;
+        info.write = hidden == kIdempotency ? "idempotency"
+                     : hidden == kLock      ? "lock"
+                     : hidden == kStock     ? "stock"
+                     : hidden == kSequence  ? "sequence"
+                     : hidden == kSaga      ? "saga"
+                                            : "reservation";
+    }
     if (one.has_key()) {
-        show_bytes(one.key, info.key, info.key_base64);
+        show_bytes(name_of_key(one), info.key, info.key_base64);
     } else {
         info.first_slot = one.slot.value;
     }
@@ -95,8 +110,9 @@ Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& req
         join_transactions(all);
         for (orphans::Listed& one : all) {
             const directory::Keyspace* const its = parts.state().find(one.keyspace);
-            const bool is_hidden = one.has_key() && !call.turn.caller->may_see(
-                                                        its == nullptr ? "" : its->name, one.key);
+            const bool is_hidden =
+                one.has_key() &&
+                !call.turn.caller->may_see(its == nullptr ? "" : its->name, name_of_key(one));
             if (is_hidden || (request.id && *request.id != one.id()) ||
                 (request.transaction && *request.transaction != id_text(one.transaction))) {
                 continue;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "admin/keyspaces/new_keyspace.h"
+#include "commands/coordination/guard.h"
 #include "wire/json.h"
 
 namespace distkv::scenario::test {
@@ -186,6 +187,37 @@ TEST_P(SplitBrainLong, DivergedCounters) {
                   if_async("3 applied; 4 applied", "3 discarded; 4 discarded"));
     });
     expect_everywhere(shop, "views", if_async("127", "120"));
+    shop.play();
+}
+
+// Alone, the first would be counted again by its retry, and the second would pass its fence.
+TEST(SplitBrainGuardsLong, NoRuleAppliesAGuardedWrite) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    std::string token;
+    const auto lock = [](const char* name) {
+        return model::Call{.words = {"lock", name, "600000"}, .writes = true};
+    };
+    shop.act(Split::kBefore, Split::kOldHome, [&](Shopper till) -> Task<void> {
+        token = (co_await till.ask("job", lock("job"))).substr(5, 16);
+    });
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper till) -> Task<void> {
+        const model::Op once =
+            commands::guarded({.key = "k"}, {{"paid", model::Increment{1}}}).value();
+        const model::Op fenced =
+            commands::guarded({.fences = {{"job", token}}}, {{"done", model::Increment{1}}})
+                .value();
+        co_await till.ask(once.key, once.action);
+        co_await till.ask(fenced.key, fenced.action);
+        co_await till.ask("other", lock("other"));
+        co_await till.add("views", 1);
+    });
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "write", "value", "state"}),
+                  "paid increment 1 open; k idempotency open; done increment 1 open; "
+                  "other lock open; views increment 1 applied");
+        EXPECT_TRUE((co_await clerk.resolve(R"({"keyspace":"shop","rule":"discard"})"))
+                        .contains(R"("discarded":4)"));
+    });
     shop.play();
 }
 
