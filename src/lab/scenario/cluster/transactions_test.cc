@@ -31,6 +31,9 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "watched transfers",
                                "sums checked",
                                "regions audited",
+                               "retried payments checked",
+                               "fenced writes checked",
+                               "stale holders checked",
                                "sales checked",
                                "done sagas checked",
                                "compensated sagas checked",
@@ -88,6 +91,16 @@ TEST(PlantedBugs, AnOversoldStockIsNoticed) {
 
 TEST(PlantedBugs, ANumberThatComesTwiceIsNoticed) {
     expect_caught("ids_reuse_a_block", "handed out twice", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, APaymentThatCountsTwiceIsNoticed) {
+    expect_caught("commands_forget_idempotency", "is not counted once", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+TEST(PlantedBugs, AWriteOfAStaleHolderIsNoticed) {
+    expect_caught("commands_fence_takes_old_token", "the stale holder", kTxnSeedsMax,
+                  transact_in_one_region);
 }
 
 TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {

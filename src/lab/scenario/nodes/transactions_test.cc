@@ -95,6 +95,59 @@ TEST(AllKeys, AreListedWithinARequestInOnePartition) {
     });
 }
 
+// ---- Guards
+
+TEST(Guards, AKeyIsFoundWhereverItsCommandGoes) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "IDEMPOTENT c INCR a"), "1");
+        EXPECT_EQ(co_await talk.say(1, "IDEMPOTENT c INCR a"), "1");
+        EXPECT_SAYS(co_await talk.say(2, "IDEMPOTENT c INCR b"), "MISMATCH");
+        EXPECT_SAYS(co_await talk.say(2, "IDEMPOTENCY LIST 0 COUNT 10000"), R"("repeats", 1)");
+        EXPECT_SAYS(co_await talk.say(0, "EXPLAIN IDEMPOTENT d INCR a"), "the decision");
+        const std::string alone = co_await talk.say(0, "EXPLAIN IDEMPOTENT {a}1 INCR a");
+        EXPECT_FALSE(alone.contains("the decision")) << alone;
+        EXPECT_EQ(co_await talk.say(1, "MGET a b"), "[\"3\", (nil)]");
+    });
+}
+
+TEST(Guards, CommitChecksThemAgain) {
+    talk([](Talk& talk) -> Task<void> {
+        const std::string token = (co_await talk.say(0, "LOCK c 60000")).substr(1, 16);
+        const std::string write = "BEGIN SNAPSHOT, FENCE c " + token + " INCR a";
+        EXPECT_EQ(co_await talk.say(0, write + ", IDEMPOTENT d INCR b, COMMIT"), "OK");
+        EXPECT_EQ(co_await talk.say(0, write), "2");
+        EXPECT_EQ(co_await talk.say(1, "UNLOCK c " + token), "1");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "CONFLICT");
+        EXPECT_EQ(co_await talk.say(0, "BEGIN, IDEMPOTENT e INCR b"), "2");
+        EXPECT_EQ(co_await talk.say(1, "IDEMPOTENT e INCR b"), "2");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "CONFLICT");
+        EXPECT_EQ(co_await talk.say(2, "IDEMPOTENT d INCR b"), "1");
+        EXPECT_EQ(co_await talk.say(2, "MGET a b"), R"(["1", "2"])");
+        EXPECT_SAYS(co_await talk.say(2, "BEGIN, LOCK c 5"), "take the lock before");
+    });
+}
+
+// The writes and the UNLOCK race. The last write that lands must be there when UNLOCK is answered.
+TEST(Guards, NoWriteLandsAfterItsLockHasGone) {
+    talk([](Talk& talk) -> Task<void> {
+        for (int round = 0; round < 20; ++round) {
+            const std::string token = (co_await talk.say(0, "LOCK c 60000")).substr(1, 16);
+            const auto write = [&]() -> Task<void> {
+                const std::string line = "FENCE c " + token + " INCR a";
+                while (!(co_await talk.say(1, line)).contains("FENCED")) {
+                }
+            };
+            world::Scope writer(talk.world.scheduler());
+            writer.spawn("writer", write());
+            co_await talk.world.sleep_for(20ms + (round * 370us));
+            const std::string then = co_await talk.say(0, "UNLOCK c " + token + ", GET a");
+            co_await writer.join();
+            EXPECT_EQ(co_await talk.say(0, "GET a"), then) << "round " << round;
+        }
+        EXPECT_NE(co_await talk.say(0, "GET a"), "(nil)");
+    });
+}
+
 // ---- The table of anomalies in docs/guide/transactions.md. `begin` and `end` enclose a client's
 // commands. Each function returns whether the anomaly has shown.
 
