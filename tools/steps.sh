@@ -43,6 +43,7 @@ STEPS=(
     "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
     "sagas         | waits | docs/guide/sagas.md, to the letter                | release"
     "reservations  | waits | docs/guide/reservations.md and ids.md             | release"
+    "guards        | waits | docs/guide/idempotency.md and locks.md            | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
@@ -340,6 +341,12 @@ step_readme() {
 step_users() {
     timeout 120 tests/system/try_page.sh docs/guide/users.md
     timeout 180 tests/system/users.py
+}
+
+step_guards() {
+    timeout 120 tests/system/try_page.sh docs/guide/idempotency.md
+    timeout 120 tests/system/try_page.sh docs/guide/locks.md
+    echo "2 0 0" >"$COUNTS"
 }
 
 step_transactions() {
