@@ -135,8 +135,15 @@ std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::Resp
     // The commands that a node answers or plans itself.
     static const commands::Table<commands::Command> kOfNodes(
         {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
-         {"fence", -3, commands::flag::kWrite, commands::kOneKey, "generic", {}, {}, {}},
-         {"idempotent", -2, commands::flag::kWrite, commands::kOneKey, "generic", {}, {}, {}}});
+         {"fence", -3, commands::flag::kWrite, commands::kOneKey, "coordination", {}, {}, {}},
+         {"idempotent",
+          -2,
+          commands::flag::kWrite,
+          commands::kOneKey,
+          "coordination",
+          {},
+          {},
+          {}}});
     const access::Rights& rights = login_.user().rights;
     if (std::ranges::none_of(rights, [&](const auto& grant) { return grant.covers(keyspace); })) {
         return deny({Denial::Reason::kKeyspace, std::string(keyspace)});

@@ -218,12 +218,12 @@ Result<void> idempotency_show(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kGuardCommands[] = {
     {kGuardedRow, -4, flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden,
-     {.find = keys_counted_by_first}, "generic", "-",
+     {.find = keys_counted_by_first}, "coordination", "-",
      "Runs operations under a guard.", run_guarded},
-    {"idempotency", -2, 0, kNoKeys, "generic", "-",
+    {"idempotency", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands about idempotency keys.", Container{}},
     {"idempotency|show", 3, flag::kReadonly | flag::kFast | flag::kHidden, kKeyOfSubcommand,
-     "generic", "-",
+     "coordination", "-",
      "Describes the use of an idempotency key, and counts its repeats.", idempotency_show},
 };
 // clang-format on

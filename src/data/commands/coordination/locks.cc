@@ -111,13 +111,15 @@ Result<void> locks_show(Invocation& call) {
 
 // clang-format off: a table is read by its columns.
 constexpr Command kLockCommands[] = {
-    {"lock", -3, flag::kWrite | flag::kDenyOom | flag::kFast | flag::kHidden, kOneKey, "generic",
-     "-", "Takes or renews a lock for some milliseconds; returns its fencing token.", take_lock},
-    {"locks", -2, 0, kNoKeys, "generic", "-",
+    {"lock", -3, flag::kWrite | flag::kDenyOom | flag::kFast | flag::kHidden, kOneKey,
+     "coordination", "-",
+     "Takes or renews a lock for some milliseconds; returns its fencing token.", take_lock},
+    {"locks", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands that describe locks.", Container{}},
-    {"locks|show", 3, flag::kReadonly | flag::kFast | flag::kHidden, kKeyOfSubcommand, "generic",
-     "-", "Returns the token, the holder and the remaining lease of a lock.", locks_show},
-    {"unlock", 3, flag::kWrite | flag::kFast | flag::kHidden, kOneKey, "generic", "-",
+    {"locks|show", 3, flag::kReadonly | flag::kFast | flag::kHidden, kKeyOfSubcommand,
+     "coordination", "-",
+     "Returns the token, the holder and the remaining lease of a lock.", locks_show},
+    {"unlock", 3, flag::kWrite | flag::kFast | flag::kHidden, kOneKey, "coordination", "-",
      "Releases a lock, unless the token is stale.", release_lock},
 };
 // clang-format on
