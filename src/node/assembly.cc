@@ -16,6 +16,8 @@
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
 #include "node/clients/commands_route.h"
+#include "node/clients/coordination_routes.h"
+#include "node/clients/http_transactions.h"
 #include "node/clients/redirect_clients.h"
 #include "node/clients/served_regions.h"
 #include "node/hang_watch.h"
@@ -117,6 +119,13 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
     }
 }
 
+std::string http_address_of(const Running& running, NodeId node) {
+    const auto& members = running.directory.state().contents().members;
+    const auto found = members.find(node);
+    return found == members.end() || found->second.is_removed() ? ""
+                                                                : found->second.info.endpoints.http;
+}
+
 // The servers for clients, each started only if it has an endpoint.
 class Front {
 public:
@@ -124,13 +133,16 @@ public:
         : running_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
+          transactions_(running.service,
+                        [&running](NodeId node) { return http_address_of(running, node); }),
           resp_(running.service, options.resp),
           cluster_(running.service, options.cluster, resp::Clients::kClusterAware),
           http_(running.service, options.http,
                 {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running, tls = options.tls] { return warning(running, tls); },
                  .add_metrics =
-                     [&running, &watch, tls = options.tls](metrics::MetricsText& text) {
+                     [this, &running, &watch, tls = options.tls](metrics::MetricsText& text) {
+                         transactions_.write_metrics(text);
                          write_expiry(tls, text);
                          return write_metrics(running, watch, text);
                      }},
@@ -183,6 +195,8 @@ private:
                                         admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
         all.push_back(commands_route(running.service));
+        std::ranges::move(transactions_.routes(), std::back_inserter(all));
+        std::ranges::move(coordination_routes(running.service), std::back_inserter(all));
         std::ranges::move(
             admin::routes({running.world, running.clock, running.directory, running.probes,
                            running.failovers, running.coordinator, running.service, watch,
@@ -202,6 +216,7 @@ private:
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
+    HttpTransactions transactions_;
     resp::RespServer resp_;
     resp::RespServer cluster_;
     http::HttpServer http_;

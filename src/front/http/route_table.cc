@@ -41,6 +41,9 @@ bool answers(const HttpRoute& route, ByteView method) {
 }
 
 void append_method(Bytes& list, ByteView method) {
+    if (list.contains(method)) {
+        return;
+    }
     list += list.empty() ? "" : ", ";
     list += method;
     list += method == "GET" ? ", HEAD" : "";

@@ -53,17 +53,23 @@ constexpr const char* kPairsTag = "$pairs";
 constexpr const char* kErrorTag = "$error";
 
 // Any other code of an error is kCommandFailed.
-constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {{"UNKNOWN ", Problem::kUnknownOutcome},
-                                                           {"TRYAGAIN ", Problem::kNothingHappened},
-                                                           {"LAGGING ", Problem::kLagging},
-                                                           {"LOST ", Problem::kLostInFailover},
-                                                           {"OOM ", Problem::kNoRoom},
-                                                           {"WRONGTYPE ", Problem::kWrongType},
-                                                           {"FENCED ", Problem::kFenced},
-                                                           {"MISMATCH ", Problem::kMismatch},
-                                                           {"NOPERM ", Problem::kForbidden}};
+constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {
+    {"UNKNOWN ", Problem::kUnknownOutcome},
+    {"TRYAGAIN ", Problem::kNothingHappened},
+    {"LAGGING ", Problem::kLagging},
+    {"LOST ", Problem::kLostInFailover},
+    {"OOM ", Problem::kNoRoom},
+    {"WRONGTYPE ", Problem::kWrongType},
+    {"NOPERM ", Problem::kForbidden},
+    {"CONFLICT ", Problem::kConflict},
+    {"FENCED ", Problem::kFenced},
+    {"MISMATCH ", Problem::kMismatch},
+    {"SOLDOUT ", Problem::kSoldOut},
+    {"EXPIRED ", Problem::kExpired},
+    {"NOTFOUND ", Problem::kNoSuchName},
+};
 
-std::optional<Bytes> word_in(const Json& word) {
+std::optional<Bytes> bytes_in_word(const Json& word) {
     if (word.text() != nullptr) {
         return *word.text();
     }
@@ -77,24 +83,6 @@ std::optional<Bytes> word_in(const Json& word) {
     return ByteView("-0123456789").contains(text.front()) ? std::optional(text) : std::nullopt;
 }
 
-Result<std::vector<Bytes>> words_in(const Json& command, const std::string& where) {
-    if (command.items() == nullptr || command.items()->empty()) {
-        return base::fail(Errc::kInvalid, where + R"( must be a list like ["GET","greeting"])");
-    }
-    std::vector<Bytes> words;
-    for (const Json& each : *command.items()) {
-        std::optional<Bytes> word = word_in(each);
-        if (!word) {
-            return base::fail(
-                Errc::kInvalid,
-                fmt::format(R"({}[{}] must be a string, a number, or bytes like {{"{}":"/w=="}})",
-                            where, words.size(), kBinaryTag));
-        }
-        words.push_back(*std::move(word));
-    }
-    return words;
-}
-
 Json problem_json(ByteView error) {
     return *wire::parse_json(command_problem(error).body);
 }
@@ -103,8 +91,6 @@ Json text_json(ByteView bytes) {
     return wire::is_text(bytes) ? Json(bytes)
                                 : Json(Json::Object{{kBinaryTag, wire::to_base64(bytes)}});
 }
-
-Json reply_json(const RespValue& reply);
 
 // A map is an object if no key is lost or misread that way.
 Json map_json(const std::vector<RespValue>& items) {
@@ -128,6 +114,40 @@ Json map_json(const std::vector<RespValue>& items) {
         members.emplace_back(kPairsTag, std::move(pairs));
     }
     return members;
+}
+
+bool is_error(const RespValue& reply) {
+    return reply.kind == RespValue::Kind::kError;
+}
+
+// An initializer list would copy the value, which may be large.
+Json object_of(const char* name, Json value) {
+    Json::Object members;
+    members.emplace_back(name, std::move(value));
+    return members;
+}
+
+}  // namespace
+
+Result<Bytes> word_in(const Json& word, const std::string& where) {
+    if (std::optional<Bytes> bytes = bytes_in_word(word)) {
+        return *std::move(bytes);
+    }
+    return base::fail(Errc::kInvalid,
+                      fmt::format(R"({} must be a string, a number, or bytes like {{"{}":"/w=="}})",
+                                  where, kBinaryTag));
+}
+
+Result<std::vector<Bytes>> words_in(const Json& command, const std::string& where) {
+    if (command.items() == nullptr || command.items()->empty()) {
+        return base::fail(Errc::kInvalid, where + R"( must be a list like ["GET","greeting"])");
+    }
+    std::vector<Bytes> words;
+    for (const Json& each : *command.items()) {
+        Bytes word = TRY(word_in(each, fmt::format("{}[{}]", where, words.size())));
+        words.push_back(std::move(word));
+    }
+    return words;
 }
 
 Json reply_json(const RespValue& reply) {
@@ -165,19 +185,6 @@ Json reply_json(const RespValue& reply) {
     std::ranges::transform(reply.items, std::back_inserter(items), reply_json);
     return items;
 }
-
-bool is_error(const RespValue& reply) {
-    return reply.kind == RespValue::Kind::kError;
-}
-
-// An initializer list would copy the value, which may be large.
-Json object_of(const char* name, Json value) {
-    Json::Object members;
-    members.emplace_back(name, std::move(value));
-    return members;
-}
-
-}  // namespace
 
 Result<CommandBatch> parse_batch(ByteView body) {
     const Json json = TRY(wire::parse_json(body));

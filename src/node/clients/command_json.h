@@ -2,6 +2,7 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <vector>
 
 #include "http/route.h"
@@ -13,6 +14,8 @@ namespace distkv::node {
 struct CommandBatch {
     // The replies of all commands are in memory at once.
     static constexpr std::size_t kCommandsMax = 1000;
+    // Kept small: a body is parsed whole before any other client is served.
+    static constexpr std::size_t kBodyBytesMax = std::size_t{1} << 20;
 
     std::vector<std::vector<base::Bytes>> commands;  // None is empty.
     bool is_single = false;
@@ -23,6 +26,13 @@ struct CommandBatch {
     void guard_with(std::span<const base::ByteView> words);
 };
 base::Result<CommandBatch> parse_batch(base::ByteView body);
+
+// `where` names the value in errors.
+base::Result<base::Bytes> word_in(const wire::Json& word, const std::string& where);
+base::Result<std::vector<base::Bytes>> words_in(const wire::Json& command,
+                                                const std::string& where);
+
+wire::Json reply_json(const wire::RespValue& reply);
 
 // Returns the problem for an error reply, such as "WRONGTYPE Operation against ...".
 http::HttpReply command_problem(base::ByteView error);

@@ -1,15 +1,14 @@
 #include "node/clients/commands_route.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "base/format.h"
 #include "commands/words.h"
 #include "http/caller.h"
-#include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
-#include "node/clients/command_json.h"
 #include "resp/rights.h"
 #include "resp/session.h"
 #include "world/deadline.h"
@@ -26,8 +25,6 @@ using world::Task;
 
 namespace {
 
-// Kept small: a body is parsed whole before any other client is served.
-constexpr std::size_t kBatchBytesMax = std::size_t{1} << 20;
 // For all replies of a request together. The largest value fits.
 constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{.reply_bytes_max =
                                                                base::limits::kRespBulkBytesMax};
@@ -50,7 +47,7 @@ Result<const resp::Command*> row_in_a_request(const std::vector<Bytes>& command)
     const char* const instead =
         row->name.ends_with("subscribe") ? "subscribe over RESP"
         : row->name.ends_with("watch")   ? "compare and write in a script, with EVAL"
-        : row->group == "transactions"   ? R"(send the commands with "atomic":true)"
+        : row->group == "transactions"   ? R"(send the commands with "atomic":true, or use /v1/txn)"
         : row->group == "connection"
             ? "the path names the keyspace, and headers give the user, region, session and level"
             : nullptr;
@@ -123,15 +120,20 @@ struct BatchRequest {
     bool only_reads = true;
 };
 
+bool is_read(const std::vector<Bytes>& command) {
+    const std::vector<ByteView> words(command.begin(), command.end());
+    const resp::Command* const row = resp::command_table().row_for(words);
+    return row != nullptr && (row->flags & resp::flag::kReadonly) != 0;
+}
+
 Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& turn,
-                                   http::HttpContext& context) {
+                                   http::HttpContext& context, CommandBatch batch) {
     BatchRequest request;
-    request.batch = TRY(parse_batch(turn.request.body));
-    for (const std::vector<Bytes>& command : request.batch.commands) {
-        const resp::Command* const row = TRY(row_in_a_request(command));
-        request.only_reads = request.only_reads && (row->flags & resp::flag::kReadonly) != 0;
+    request.batch = std::move(batch);
+    request.only_reads = std::ranges::all_of(request.batch.commands, is_read);
+    if (turn.request.method != "GET" && turn.request.method != "HEAD") {
+        request.batch.guard_with(TRY(http::guard_words(turn.request.fields)));
     }
-    request.batch.guard_with(TRY(http::guard_words(turn.request.fields)));
     request.keyspace = TRY(service.cluster().find_keyspace(context.keyspace_name));
     const http::HttpView view =
         TRY(http::http_read_options(turn, service.world().wall_now(), context));
@@ -184,7 +186,8 @@ Task<void> run_session(resp::RespService& service, resp::RespSession& session,
     session.cancel = [] {};
 }
 
-HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch) {
+HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch,
+                      const BatchAnswer& answer) {
     const auto& replies = stream.replies();
     if (!replies) {
         return http::http_problem(
@@ -193,7 +196,7 @@ HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch) {
                         kBatchReplyLimits.reply_bytes_max, kBatchReplyLimits.items_max,
                         kBatchReplyLimits.depth_max - 1));
     }
-    return *replies ? batch_answer(batch, (*replies)->items)
+    return *replies ? answer(batch, (*replies)->items)
                     : http::http_problem(http::Problem::kUnknownOutcome,
                                          "the request timed out, or was cut short");
 }
@@ -208,12 +211,36 @@ HttpReply within_limits(HttpReply reply, service::Login& login, bool only_reads)
     return held || !only_reads ? std::move(reply) : http::http_problem(held.error(), false);
 }
 
-Task<HttpReply> run_commands(resp::RespService& service, const HttpTurn& turn) {
+Task<HttpReply> run_commands(resp::RespService& service, const HttpTurn& turn, bool is_atomic) {
     auto context = http::http_context(service, turn, turn.target.segments[2], {});
     if (!context) {
         co_return context.error();
     }
-    const auto request = batch_request(service, turn, *context);
+    Result<CommandBatch> batch = commands_in(turn);
+    if (batch && is_atomic && batch->is_single) {
+        batch = base::fail(Errc::kInvalid, "a transaction needs commands instead of command");
+    }
+    if (!batch) {
+        co_return http::http_problem(batch.error(), false);
+    }
+    batch->is_atomic = batch->is_atomic || is_atomic;
+    BatchRun run{.batch = *std::move(batch)};
+    co_return co_await run_batch(service, turn, *context, std::move(run));
+}
+
+}  // namespace
+
+Result<CommandBatch> commands_in(const HttpTurn& turn) {
+    CommandBatch batch = TRY(parse_batch(turn.request.body));
+    for (const std::vector<Bytes>& command : batch.commands) {
+        static_cast<void>(TRY(row_in_a_request(command)));
+    }
+    return batch;
+}
+
+Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
+                          http::HttpContext& context, BatchRun run) {
+    const auto request = batch_request(service, turn, context, std::move(run.batch));
     if (!request) {
         co_return http::http_problem(request.error(), false);
     }
@@ -226,40 +253,55 @@ Task<HttpReply> run_commands(resp::RespService& service, const HttpTurn& turn) {
     BatchStream stream(service.world(), request->batch, turn.peer);
     resp::RespSession session(service, stream);
     resp::Connection& client = session.client();
-    set_up_client(client, *request, *context);
+    set_up_client(client, *request, context);
     client.outer = &outer;
     resp::log_in(service, client, turn.caller->login().again());
+    if (run.open != nullptr) {
+        client.open = std::move(*run.open);  // Only now: a login fails an open transaction.
+    }
     co_await run_session(service, session, outer);
+    if (run.open != nullptr) {
+        *run.open = std::move(client.open);
+    }
 
     client.login = {};  // It gives back its bytes in flight.
-    HttpReply reply = within_limits(answer_from(stream, request->batch), turn.caller->login(),
-                                    request->only_reads);
-    *context->session = client.token();
-    context->seen = client.session();
+    HttpReply reply = within_limits(answer_from(stream, request->batch, run.answer),
+                                    turn.caller->login(), request->only_reads);
+    *context.session = client.token();
+    context.seen = client.session();
     if (certificate.node != base::NodeId{}) {
         reply.fields.push_back(
-            {"X-DistKV-Certificate", http::json_of(certificate, service, *context).line()});
+            {"X-DistKV-Certificate", http::json_of(certificate, service, context).line()});
     }
-    http::add_session(reply, service, *context);
+    http::add_session(reply, service, context);
     co_return reply;
 }
 
-}  // namespace
-
 http::HttpRoute commands_route(resp::RespService& service) {
-    return {.method = "POST",
-            .path = "/v1/commands/{keyspace}",
-            .what = "Runs a Redis command, or several.",
-            .answer = [&service](const HttpTurn& turn) { return run_commands(service, turn); },
-            .permission = http::Permission::kUser,
-            .body_bytes_max = kBatchBytesMax,
-            .name = "runCommands",
-            .query = {"level", "max_staleness", "on_lag", "write_level", "certificate"},
-            .headers = http::guard_headers({"X-DistKV-Certificate"}),
-            .body = "CommandRequest",
-            .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
-            .schemas = command_schemas,
-            .json = R"({"command":["HSET","user:1","name","Ada"]})"};
+    return {
+        .method = "POST",
+        .path = "/v1/commands/{keyspace}",
+        .what = "Runs a Redis command, or several.",
+        .answer = [&service](const HttpTurn& turn) { return run_commands(service, turn, false); },
+        .permission = http::Permission::kUser,
+        .body_bytes_max = CommandBatch::kBodyBytesMax,
+        .name = "runCommands",
+        .query = {"level", "max_staleness", "on_lag", "write_level", "certificate"},
+        .headers = http::guard_headers({"X-DistKV-Certificate"}),
+        .body = "CommandRequest",
+        .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
+        .schemas = command_schemas,
+        .json = R"({"command":["HSET","user:1","name","Ada"]})"};
+}
+
+http::HttpRoute whole_transaction_route(resp::RespService& service) {
+    http::HttpRoute route = commands_route(service);
+    route.path = "/v1/txn/{keyspace}";
+    route.what = "Runs commands as one transaction.";
+    route.answer = [&service](const HttpTurn& turn) { return run_commands(service, turn, true); };
+    route.name = "runTransaction";
+    route.json = R"({"commands":[["DECRBY","alice",5],["INCRBY","bob",5]]})";
+    return route;
 }
 
 }  // namespace distkv::node

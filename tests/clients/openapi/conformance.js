@@ -156,13 +156,62 @@ async function commands() {
   assert.match(late.body.detail, /the deadline cannot be met/);
 }
 
+// Returns a function like call(), in the default keyspace. It sends a session token, so that each
+// answer has one.
+async function inSession() {
+  const {headers} = await call('runCommands', {keyspace: 'default'});
+  const always = {keyspace: 'default', 'X-DistKV-Session': headers.get('x-distkv-session')};
+  return async (name, given, status) => (await call(name, {...always, ...given}, status)).body;
+}
+
+async function transactions() {
+  const ask = await inSession();
+  await ask('runTransaction', {'Idempotency-Key': 'order:1', certificate: true});
+  await ask('runTransaction', {body: {commands: [['GET', 'alice']]}, certificate: true});
+  const begin = async (given) => ({txn: (await ask('beginTransaction', given, 201)).id});
+  const [first, second] = [await begin({}), await begin({isolation: 'snapshot'})];
+  for (const each of [first, second]) {
+    await ask('runInTransaction', {...each, body: {commands: [['INCR', 'alice']]}});
+  }
+  await ask('commitTransaction', {...first, write_level: 'strong'}, 204);
+  assert.equal((await ask('commitTransaction', second, 409)).type, '/v1/problems/conflict');
+  await ask('runInTransaction', second, 404);
+  const reader = await begin({read_only: true});
+  assert.deepEqual(await ask('runInTransaction', reader), {result: '-4'});
+  await ask('rollBackTransaction', reader, 204);
+}
+
+// It leaves one of each kind, named order:1, for reads().
+async function coordination() {
+  const ask = await inSession();
+  const name = 'order:1';
+  const {token} = await ask('acquireLock', {name});
+  await ask('acquireLock', {name}, 409);
+  await ask('renewLock', {name, body: {token, ttl_ms: 1000000}});
+  await ask('releaseLock', {name, body: {token}}, 204);
+  await ask('acquireLock', {name, body: {ttl_ms: 1000000}});
+  const stock = name;
+  await ask('addStock', {stock, 'Idempotency-Key': 'delivery:1'});
+  await ask('reserve', {stock, id: name});
+  await ask('reserve', {stock, id: 'other', body: {units: 1000}}, 409);
+  await ask('reserve', {stock, id: 'other'});
+  await ask('cancelReservation', {stock, id: 'other'}, 204);
+  await ask('commitReservation', {stock, id: name}, 204);
+  await ask('newId');
+  await ask('nextNumber', {name});
+  await ask('runSaga', {id: name});
+  await ask('runSaga', {id: 'failing', body: {steps: [{command: ['INCR', 'user:1']}]}});
+  await ask('abandonSaga', {id: 'failing'});
+}
+
 // Calls each GET, and again with the example of each of its parameters.
 async function reads() {
   const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
-                  kind: 'lagging', file: 'page.css', uid: '1'};
+                  kind: 'lagging', file: 'page.css', uid: '1', stock: 'order:1', id: 'order:1'};
   const needs = {'max_staleness': {level: 'bounded'}, 'getKey limit': {history: true}};
-  for (const [name, {method, parameters}] of operations) {
+  for (const [name, {method, path, parameters}] of operations) {
     if (method !== 'GET') continue;
+    inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';
     const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
                                          .map((each) => [each.name, inPath[each.name]]));
     await call(name, given);
@@ -226,7 +275,7 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, commands, users, reads, changes, disaster]) {
+  for (const part of [keys, commands, transactions, coordination, users, reads, changes, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

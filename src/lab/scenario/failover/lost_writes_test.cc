@@ -3,6 +3,7 @@
 
 #include "model/slot.h"
 #include "scenario/failover/split_brain_test.h"
+#include "wire/json.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -107,6 +108,40 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?level=strong"});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?history=true"});
     tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys?level=strong"});
+    shop.play();
+}
+
+// The transaction reads a write that is lost. Its key is then older than what was read, which the
+// commit alone would accept. The client sends no token, or one that has seen nothing of it.
+TEST(LostWrites, FailATransactionOverHttpWhateverItsClientSends) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
+    shop.expect(SplitBrain::kBefore, SplitBrain::kOldHome, {"a", model::Set{.value = "old"}}, "ok");
+    shop.expect(SplitBrain::kSplit + 300ms, SplitBrain::kOldHome, {"a", model::Set{.value = "new"}},
+                "ok");
+    const auto story = [&shop](std::string last, std::string body, bool has_token) {
+        shop.act(SplitBrain::kSplit + 600ms, SplitBrain::kOldHome, [=](Shopper here) -> Task<void> {
+            admin::HttpQuestion question{.method = "POST", .target = "/v1/txn/shop/begin"};
+            admin::HttpCallResult said = co_await ask_virginia(here, question);
+            question.target = "/v1/txn/shop/" + *wire::parse_json(said.body)->find("id")->text();
+            question.body = R"({"commands":[["GET","a"],["SET","b","from new"]]})";
+            said = co_await ask_virginia(here, question);
+            EXPECT_TRUE(said.body.contains(R"("new")")) << said.body;
+            co_await here.node.world.sleep_for(SplitBrain::kReturns - SplitBrain::kSplit + 5s);
+            admin::HttpQuestion read{.target = "/v1/kv/shop/a?level=strong"};
+            said = co_await ask_virginia(here, read);
+            EXPECT_EQ(said.body, "old");
+            question.fields = has_token ? token_in(said) : std::vector<admin::HttpText>();
+            question.target += last;
+            question.body = body;
+            said = co_await ask_virginia(here, question);
+            EXPECT_TRUE(said.body.contains("lost-in-failover")) << last << ": " << said.body;
+            EXPECT_EQ(co_await here.get("b"), "nil");
+        });
+    };
+    for (const bool has_token : {false, true}) {
+        story("/commit", "", has_token);
+        story("", R"({"command":["GET","a"]})", has_token);
+    }
     shop.play();
 }
 

@@ -124,6 +124,44 @@ TEST(HeldKeys, AnyNodeTellsWhoHoldsAndWhoWaits) {
     shop.play();
 }
 
+TEST(HttpTransactionsOfNodes, AnotherNodeNamesTheRightOne) {
+    TwoAccounts shop(Acknowledge::kAsync);
+    shop.act(TwoAccounts::kBefore, TwoAccounts::kThird, [](Shopper one) -> Task<void> {
+        world::World& world = one.node.world;
+        admin::HttpQuestion question{.method = "POST", .target = "/v1/txn/shop/begin"};
+        admin::HttpCallResult said = co_await ask_http(world, 1, question, 1s);
+        question.target =
+            "/v1/txn/shop/" + *wire::parse_json(said.body)->find("id")->text() + "/commit";
+        said = co_await ask_http(world, 3, question, 1s);
+        EXPECT_EQ(said.status, 421);
+        EXPECT_EQ(said.problem(),
+                  "the transaction began at node 1; send its requests to node-1:8009");
+        EXPECT_EQ((co_await ask_http(world, 1, question, 1s)).status, 204);
+    });
+    shop.play();
+}
+
+// Tokyo fetches the key from Virginia, which takes a while.
+TEST(HttpTransactionsOfNodes, ServeOneRequestAtATime) {
+    TwoAccounts shop(Acknowledge::kAsync);
+    admin::HttpQuestion question{.method = "POST", .target = "/v1/txn/shop/begin"};
+    shop.act(TwoAccounts::kBefore, TwoAccounts::kThird, [&](Shopper one) -> Task<void> {
+        world::World& world = one.node.world;
+        const admin::HttpCallResult said = co_await ask_http(world, 3, question, 1s);
+        question.target = "/v1/txn/shop/" + *wire::parse_json(said.body)->find("id")->text();
+        admin::HttpQuestion write = question;
+        write.body = R"({"command":["INCR","a"]})";
+        question.target += "/commit";
+        EXPECT_EQ((co_await ask_http(world, 3, write, 1s)).status, 200);
+        EXPECT_EQ((co_await ask_http(world, 3, question, 1s)).status, 204);
+    });
+    shop.act(TwoAccounts::kBefore + 50ms, TwoAccounts::kThird, [&](Shopper one) -> Task<void> {
+        const admin::HttpCallResult said = co_await ask_http(one.node.world, 3, question, 1s);
+        EXPECT_TRUE(said.is_problem(http::Problem::kTransactionBusy)) << said.body;
+    });
+    shop.play();
+}
+
 // The prepare waits for a standby that is cut off.
 TEST(HeldKeys, AnIntentShowsAndSoDoSilentNodes) {
     using Shop = TwoAccounts;

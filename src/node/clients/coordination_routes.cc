@@ -1,0 +1,249 @@
+#include "node/clients/coordination_routes.h"
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <utility>
+
+#include "base/format.h"
+#include "commands/words.h"
+#include "http/guards.h"
+#include "http/names.h"
+#include "node/clients/commands_route.h"
+#include "node/clients/coordination_calls.h"
+#include "resp/command_table.h"
+
+namespace distkv::node {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using http::HttpReply;
+using http::HttpTurn;
+using wire::Json;
+using wire::RespValue;
+using world::Task;
+
+namespace {
+
+using CallArgument = CoordinationCall::Argument;
+
+std::vector<Bytes> names_at(const CoordinationCall& call, CallArgument::Place place) {
+    std::vector<Bytes> names;
+    for (const CallArgument& each : call.arguments()) {
+        if (!each.name.empty() && each.place == place) {
+            names.emplace_back(each.name);
+        }
+    }
+    return names;
+}
+
+// [{"command":["INCR","a"],"undo":["DECR","a"]}] becomes STEP 2 INCR a UNDO 2 DECR a.
+Result<void> add_saga_steps(const Json& steps, std::vector<Bytes>& words) {
+    const base::Error misshapen{
+        Errc::kInvalid,
+        R"(steps must be a list like [{"command":["INCR","a"],"undo":["DECR","a"]}])"};
+    if (steps.items() == nullptr || steps.items()->empty()) {
+        return std::unexpected(misshapen);
+    }
+    for (const Json& step : *steps.items()) {
+        if (step.find("command") == nullptr) {
+            return std::unexpected(misshapen);
+        }
+        TRY(http::check_members(step, {"command", "undo"}));
+        for (const auto& [member, keyword] : {std::pair("command", "STEP"), {"undo", "UNDO"}}) {
+            if (const Json* const command = step.find(member)) {
+                const std::string where =
+                    fmt::format("steps[{}].{}", &step - steps.items()->data(), member);
+                const std::vector<Bytes> its = TRY(words_in(*command, where));
+                words.insert(words.end(), {keyword, std::to_string(its.size())});
+                words.insert(words.end(), its.begin(), its.end());
+            }
+        }
+    }
+    return {};
+}
+
+Result<void> add_value(const std::string& name, const Json& value, std::vector<Bytes>& words) {
+    if (name == "steps") {
+        return add_saga_steps(value, words);
+    }
+    Result<Bytes> word = word_in(value, name);
+    if (coordination_schema(name).line().starts_with(R"({"type":"integer")")) {
+        const Bytes text = word.value_or("");
+        std::int64_t number = 0;
+        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+        if (error != std::errc() || end != text.data() + text.size()) {
+            return base::fail(Errc::kInvalid, name + " must be an integer");
+        }
+    }
+    words.push_back(TRY(std::move(word)));
+    return {};
+}
+
+// Returns all values that the request gives, by name.
+Result<Json> values_in(const CoordinationCall& call, const HttpTurn& turn) {
+    Json::Object values;
+    if (const auto members = names_at(call, CallArgument::Place::kBody); !members.empty()) {
+        const Json body = TRY(wire::parse_json(turn.request.body));
+        TRY(http::check_members(body, members));
+        values = *body.members();
+    }
+    for (const wire::HttpTarget::Parameter& each : turn.target.query) {
+        values.emplace_back(each.name, each.value);
+    }
+    const std::vector<Bytes> segments = wire::parse_http_target(call.path)->segments;
+    for (std::size_t i = 0; i < segments.size(); ++i) {
+        if (segments[i].starts_with('{')) {
+            values.emplace_back(segments[i].substr(1, segments[i].size() - 2),
+                                turn.target.segments[i]);
+        }
+    }
+    return Json(std::move(values));
+}
+
+Result<std::vector<Bytes>> command_of(const CoordinationCall& call, const HttpTurn& turn) {
+    const Json values = TRY(values_in(call, turn));
+    std::vector<Bytes> words;
+    for (const CallArgument& each : call.arguments()) {
+        const Json* const value = each.name.empty() ? nullptr : values.find(each.name);
+        if (!each.name.empty() && value == nullptr && each.otherwise.empty()) {
+            if (each.is_optional) {
+                continue;
+            }
+            return base::fail(Errc::kInvalid, fmt::format("the body needs {}; for example: {}",
+                                                          each.name, call.example));
+        }
+        if (!each.keyword.empty()) {
+            words.emplace_back(each.keyword);
+        }
+        if (!each.name.empty()) {
+            TRY(add_value(Bytes(each.name), value != nullptr ? *value : each.otherwise, words));
+        }
+    }
+    return words;
+}
+
+HttpReply answer_of(const CoordinationCall& call, const RespValue& reply) {
+    using enum RespValue::Kind;
+    if (reply.kind == kError) {
+        return command_problem(reply.text);
+    }
+    if (reply.kind == kNull ||
+        (call.answer.empty() && reply.kind == kInteger && reply.integer == 0)) {
+        return http::http_problem(call.refusal.kind, call.refusal.detail);
+    }
+    if (call.answer.empty()) {
+        return {.status = 204};
+    }
+    Json json = reply_json(call.lists() ? reply.items.at(1) : reply);
+    if (call.lists()) {
+        const Bytes& cursor = reply.items.at(0).text;
+        json = Json::Object{{"items", std::move(json)},
+                            {"next", cursor == "0" ? Json() : Json(cursor)}};
+    } else if (reply.kind != kMap) {
+        const Json& members = *coordination_schema(call.answer).find("properties");
+        json = Json::Object{{members.members()->front().first, std::move(json)}};
+    }
+    return http::http_json(json.line() + '\n');
+}
+
+Task<HttpReply> run_call(resp::RespService& service, const CoordinationCall& call,
+                         const HttpTurn& turn) {
+    auto context = http::http_context(service, turn, turn.target.segments[2], {});
+    if (!context) {
+        co_return context.error();
+    }
+    Result<std::vector<Bytes>> words = command_of(call, turn);
+    if (!words) {
+        co_return http::http_problem(words.error(), false);
+    }
+    BatchRun run{.batch = {.commands = {*std::move(words)}, .is_single = true},
+                 .answer = [&call](const CommandBatch&, const std::vector<RespValue>& replies) {
+                     return answer_of(call, replies.front());
+                 }};
+    co_return co_await run_batch(service, turn, *context, std::move(run));
+}
+
+// Returns the schemas of its parameters, and those of its "Request" and "Answer".
+Json schemas_of(const CoordinationCall& call) {
+    const auto object = [](const std::string& title, Json::Array required, Json::Object members) {
+        return Json(Json::Object{{"title", title},
+                                 {"type", "object"},
+                                 {"required", std::move(required)},
+                                 {"properties", std::move(members)}});
+    };
+    Json::Object all;
+    Json::Object members;
+    Json::Array required;
+    for (const CallArgument& each : call.arguments()) {
+        const bool in_body = each.place == CallArgument::Place::kBody;
+        if (!each.name.empty()) {
+            (in_body ? members : all).emplace_back(each.name, coordination_schema(each.name));
+        }
+        if (in_body && !each.is_optional) {
+            required.emplace_back(each.name);
+        }
+    }
+    const std::string title =
+        commands::upper_case(call.name.substr(0, 1)) + Bytes(call.name.substr(1)) + "Request";
+    all.emplace_back("Request", object(title, std::move(required), std::move(members)));
+    if (call.lists()) {
+        const Json items =
+            Json::Object{{"type", "array"}, {"items", coordination_schema(call.answer)}};
+        all.emplace_back("Answer",
+                         object(Bytes(call.answer) + "Page", {"items", "next"},
+                                {{"items", items}, {"next", coordination_schema("next")}}));
+    } else if (!call.answer.empty()) {
+        all.emplace_back("Answer", coordination_schema(call.answer));
+    }
+    return all;
+}
+
+// IDEMPOTENT and FENCE can stand before a command that is one request to the cluster.
+bool takes_guards(const CoordinationCall& call) {
+    std::vector<ByteView> words;
+    std::ranges::transform(call.arguments(), std::back_inserter(words), &CallArgument::keyword);
+    return call.method != "GET" && resp::is_planned(*resp::command_table().row_for(words));
+}
+
+http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& call) {
+    const bool reads = call.method == "GET";
+    std::vector<Bytes> query = names_at(call, CallArgument::Place::kQuery);
+    if (reads) {
+        query.insert(query.end(), {"level", "max_staleness", "on_lag"});
+    } else {
+        query.emplace_back("write_level");
+    }
+    http::HttpRoute::Success success{204, {}, {"X-DistKV-Session"}};
+    if (!call.answer.empty()) {
+        success = {200, {"Answer"}, success.headers};
+    }
+    return {
+        .method = Bytes(call.method),
+        .path = Bytes(call.path),
+        .what = Bytes(call.what),
+        .answer = [&service, &call](const HttpTurn& turn) { return run_call(service, call, turn); },
+        .permission = http::Permission::kUser,
+        .body_bytes_max = call.example.empty() ? 0 : CommandBatch::kBodyBytesMax,
+        .name = Bytes(call.name),
+        .query = std::move(query),
+        .headers = takes_guards(call) ? http::guard_headers() : http::context_headers(),
+        .body = "Request",
+        .answers = {std::move(success)},
+        .schemas = [&call] { return schemas_of(call); },
+        .json = Bytes(call.example)};
+}
+
+}  // namespace
+
+std::vector<http::HttpRoute> coordination_routes(resp::RespService& service) {
+    std::vector<http::HttpRoute> routes;
+    for (const CoordinationCall& call : coordination_calls()) {
+        routes.push_back(route_of(service, call));
+    }
+    return routes;
+}
+
+}  // namespace distkv::node

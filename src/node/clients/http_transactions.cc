@@ -1,0 +1,286 @@
+#include "node/clients/http_transactions.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "base/format.h"
+#include "http/caller.h"
+#include "http/problem.h"
+
+namespace distkv::node {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using http::HttpReply;
+using http::HttpTurn;
+using http::Problem;
+using wire::RespValue;
+using world::Task;
+
+namespace {
+
+constexpr ByteView kTransactionSchemas = R"json({
+"txn": {"type": "string", "description": "The id of an open transaction."},
+"isolation": {"type": "string", "enum": ["serializable", "snapshot"],
+  "description": "Default: serializable.", "examples": ["snapshot"]},
+"read_only": {"type": "boolean", "description": "It refuses writes.", "examples": [true]},
+"OpenTransaction": {"title": "OpenTransaction", "type": "object",
+  "required": ["id", "idle_timeout_ms"], "properties": {
+  "id": {"type": "string", "description": "It holds only at this node, and for this user."},
+  "idle_timeout_ms": {"type": "integer", "description": "So long may it wait for a request."}}}
+})json";
+
+Result<CommandBatch> begin_command(const wire::HttpTarget& target) {
+    const ByteView isolation = target.find("isolation").value_or("serializable");
+    if (isolation != "serializable" && isolation != "snapshot") {
+        return base::fail(Errc::kInvalid, "isolation must be serializable or snapshot");
+    }
+    std::vector<Bytes> words{"BEGIN", Bytes(isolation)};
+    if (TRY(http::http_flag(target, "read_only"))) {
+        words.emplace_back("READONLY");
+    }
+    return CommandBatch{.commands = {std::move(words)}};
+}
+
+// Makes the first error the answer: it has ended the transaction.
+BatchAnswer unless_failed(BatchAnswer answer) {
+    return [answer = std::move(answer)](const CommandBatch& batch,
+                                        const std::vector<RespValue>& replies) {
+        const auto failed = std::ranges::find(replies, RespValue::Kind::kError, &RespValue::kind);
+        return failed == replies.end() ? answer(batch, replies) : command_problem(failed->text);
+    };
+}
+
+BatchAnswer unless_failed(HttpReply reply) {
+    return unless_failed([reply = std::move(reply)](const auto&, const auto&) { return reply; });
+}
+
+Result<BatchRun> next_in_transaction(const HttpTurn& turn, ByteView command) {
+    if (!command.empty()) {
+        return BatchRun{{.commands = {{Bytes(command)}}}, unless_failed(HttpReply{.status = 204})};
+    }
+    CommandBatch batch = TRY(commands_in(turn));
+    if (batch.is_atomic) {
+        return base::fail(Errc::kInvalid, "all of a transaction is atomic; leave that member out");
+    }
+    return BatchRun{std::move(batch), unless_failed(batch_answer)};
+}
+
+}  // namespace
+
+// One request's hold on a transaction. It ends the transaction, unless the request succeeds.
+class HttpTransactions::Use {
+public:
+    Use(Table& table, Table::iterator at) : table_(table), at_(at) { open().lapses.reset(); }
+    ~Use() {
+        if (!open().lapses) {
+            table_.erase(at_);
+        }
+    }
+    Use(const Use&) = delete;
+    Use& operator=(const Use&) = delete;
+
+    Open& open() { return at_->second; }
+
+private:
+    Table& table_;
+    Table::iterator at_;
+};
+
+HttpTransactions::HttpTransactions(resp::RespService& service, AddressOf address_of)
+    : service_(service), address_of_(std::move(address_of)), ending_(service.world().scheduler()) {}
+
+// Returns how the ids of this reactor begin.
+std::string HttpTransactions::place() const {
+    world::World& world = service_.world();
+    return fmt::format("{}-{}-", world.node().value, world.reactors().self().value);
+}
+
+// The world's random numbers can be predicted. Their digest under the cluster's key cannot.
+std::string HttpTransactions::new_id() {
+    std::string id = place();
+    const std::string drawn = fmt::format("txn {}{}", id, service_.world().rng().next());
+    for (const char byte : service_.cluster().signer().digest(access::Purpose::kInternal, drawn)) {
+        id += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+    }
+    return id;
+}
+
+Result<void> HttpTransactions::check_room(const service::Login& login) const {
+    const auto own = static_cast<std::size_t>(std::ranges::count_if(
+        open_, [&login](const auto& each) { return &each.second.login.user() == &login.user(); }));
+    if (own < kOpenOfUserMax && open_.size() < kOpenMax) {
+        return {};
+    }
+    ++service_.users().overloads;
+    return base::fail(Errc::kRetry,
+                      fmt::format("overloaded: a node keeps {} open transactions, and {} of one "
+                                  "user; commit or roll back some",
+                                  kOpenMax, kOpenOfUserMax));
+}
+
+Task<HttpReply> HttpTransactions::begin(const HttpTurn& turn) {
+    auto context = http::http_context(service_, turn, turn.target.segments[2], {});
+    if (!context) {
+        co_return context.error();
+    }
+    const service::Login& login = turn.caller->login();
+    Result<CommandBatch> batch = begin_command(turn.target);
+    if (const Result<void> room = check_room(login); !batch || !room) {
+        co_return http::http_problem(batch ? room.error() : batch.error(), false);
+    }
+    const std::string id = new_id();
+    const auto [at, is_new] =
+        open_.try_emplace(id, Open{login.again(), login.rights_version(), context->keyspace_name});
+    CHECK(is_new);
+    Use use(open_, at);
+    const wire::Json::Object json{
+        {"id", id}, {"idle_timeout_ms", std::int64_t{kIdleMax / std::chrono::milliseconds(1)}}};
+    HttpReply begun = http::http_json(wire::Json(json).line() + '\n');
+    begun.status = 201;
+    BatchRun first{*std::move(batch), unless_failed(std::move(begun))};
+    co_return co_await run(turn, *context, use, std::move(first));
+}
+
+// Another user's transaction looks like one that has ended.
+std::expected<HttpTransactions::Table::iterator, HttpReply> HttpTransactions::find(
+    const HttpTurn& turn) {
+    const ByteView id = turn.target.segments[3];
+    base::NodeId node;
+    const char* const end = std::from_chars(id.begin(), id.end(), node.value).ptr;
+    const std::string address = ByteView(end, id.end()).starts_with('-') && !id.starts_with(place())
+                                    ? address_of_(node)
+                                    : "";
+    if (!address.empty()) {
+        return std::unexpected(http::http_problem(
+            Problem::kWrongNode,
+            fmt::format("the transaction began at node {}; send its requests to {}", node.value,
+                        address)));
+    }
+    const auto found = open_.find(id);
+    if (found == open_.end() || &found->second.login.user() != &turn.caller->login().user() ||
+        found->second.keyspace != turn.target.segments[2]) {
+        return std::unexpected(
+            http::http_problem(Problem::kNoSuchTransaction,
+                               "this user has no open transaction with that id in this keyspace"));
+    }
+    if (!found->second.lapses) {
+        return std::unexpected(http::http_problem(Problem::kTransactionBusy,
+                                                  "wait for the answer to its last request"));
+    }
+    return found;
+}
+
+Task<HttpReply> HttpTransactions::resume(const HttpTurn& turn, ByteView command) {
+    if (auto refusal = turn.caller->check_command(turn.target.segments[2], {})) {
+        co_return *std::move(refusal);
+    }
+    const auto found = find(turn);
+    if (!found) {
+        co_return found.error();
+    }
+    Use use(open_, *found);
+    if (const auto same = use.open().login.check_same(use.open().rights_version); !same) {
+        co_return command_problem(same.error().detail);
+    }
+    auto context = http::http_context(service_, turn, use.open().keyspace, {});
+    if (!context) {
+        co_return context.error();
+    }
+    Result<BatchRun> next = next_in_transaction(turn, command);
+    if (!next) {
+        co_return http::http_problem(next.error(), false);
+    }
+    co_return co_await run(turn, *context, use, *std::move(next));
+}
+
+Task<HttpReply> HttpTransactions::run(const HttpTurn& turn, http::HttpContext& context, Use& use,
+                                      BatchRun batch) {
+    Open& open = use.open();
+    // The commit accepts a key that is older than what was read. So only the transaction's own
+    // session shows that a failover has taken that away; the client's token may say anything.
+    *context.session = service_.cluster().losses().join(open.session, *context.session);
+    context.seen = context.session->seen;
+    batch.open = &open.snapshot;
+    HttpReply reply = co_await run_batch(service_, turn, context, std::move(batch));
+    if (reply.status >= 300 || !open.snapshot) {
+        co_return reply;
+    }
+    if (const Result<void> held = open.login.hold(open.snapshot->snapshot->bytes()); !held) {
+        co_return http::http_problem(held.error(), false);
+    }
+    open.session = *context.session;
+    open.lapses = service_.world().mono_now() + kIdleMax;
+    if (ending_.size() == 0) {
+        ending_.spawn("end_idle_transactions", end_idle_ones());
+    }
+    co_return reply;
+}
+
+Task<void> HttpTransactions::end_idle_ones() {
+    while (!open_.empty()) {
+        co_await service_.world().sleep_for(std::chrono::seconds(1));
+        const time::MonoTime now = service_.world().mono_now();
+        lapsed_ += std::erase_if(open_, [now](const auto& each) {
+            return each.second.lapses && *each.second.lapses <= now;
+        });
+    }
+}
+
+void HttpTransactions::write_metrics(metrics::MetricsText& text) const {
+    text.family("distkv_txn_http_open", metrics::Kind::kGauge,
+                "Interactive transactions that are open over HTTP.");
+    text.sample({}, open_.size());
+    text.family("distkv_txn_http_lapsed_total", metrics::Kind::kCounter,
+                "Interactive transactions over HTTP that were idle for too long.");
+    text.sample({}, lapsed_);
+}
+
+std::vector<http::HttpRoute> HttpTransactions::routes() {
+    const auto schemas = [] { return *wire::parse_json(kTransactionSchemas); };
+    const auto resumes = [&](ByteView command, http::HttpRoute route) {
+        route.method = "POST";
+        route.path = "/v1/txn/{keyspace}/{txn}" + route.path;
+        route.answer = [this, command](const HttpTurn& turn) { return resume(turn, command); };
+        route.permission = http::Permission::kUser;
+        route.headers = http::context_headers();
+        route.answers = {{204, {}, {"X-DistKV-Session"}}};
+        route.schemas = schemas;
+        return route;
+    };
+    http::HttpRoute runs = resumes("", {.what = "Runs commands in an open transaction.",
+                                        .body_bytes_max = CommandBatch::kBodyBytesMax,
+                                        .name = "runInTransaction",
+                                        .body = "CommandRequest",
+                                        .json = R"({"command":["GET","alice"]})"});
+    runs.answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session"}}};
+    runs.schemas = [schemas] {
+        wire::Json::Object all = *command_schemas().members();
+        all.emplace_back("txn", *schemas().find("txn"));
+        return wire::Json(std::move(all));
+    };
+    return {whole_transaction_route(service_),
+            {.method = "POST",
+             .path = "/v1/txn/{keyspace}/begin",
+             .what = "Begins an interactive transaction; ?isolation=snapshot, ?read_only=true.",
+             .answer = [this](const HttpTurn& turn) { return begin(turn); },
+             .permission = http::Permission::kUser,
+             .name = "beginTransaction",
+             .query = {"isolation", "read_only"},
+             .headers = http::context_headers(),
+             .answers = {{201, {"OpenTransaction"}, {"X-DistKV-Session"}}},
+             .schemas = schemas},
+            std::move(runs),
+            resumes("COMMIT", {.path = "/commit",
+                               .what = "Commits a transaction, unless it is in conflict (409).",
+                               .name = "commitTransaction",
+                               .query = {"write_level"}}),
+            resumes("ROLLBACK", {.path = "/rollback",
+                                 .what = "Discards a transaction.",
+                                 .name = "rollBackTransaction"})};
+}
+
+}  // namespace distkv::node
