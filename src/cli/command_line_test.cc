@@ -111,6 +111,24 @@ TEST(CommandLine, TheRouterRefusesWithAReason) {
     }
 }
 
+TEST(CommandLine, TheVerbsOfCoordinationRefuseBeforeTheyAsk) {
+    for (const Refusal& c : std::vector<Refusal>{
+             {"lock acquire report", "distkv lock acquire needs NAME and TIME"},
+             {"lock acquire report 30", "not a duration"},
+             {"reservation reserve seats a -1", "'-1' is not a whole number"},
+             {"reservation reserve seats a 1 --ttl 10ms", "too short"},
+             {"reservation show", "distkv reservation show needs STOCK;"},
+             {"saga list --limit 0", "out of range"},
+             {"saga run trip \"INCR", "is no command"},
+             {"saga run trip PING UNDO", "is no command"},
+         }) {
+        const Ran ran = run_line(c.line);
+        EXPECT_EQ(ran.code, Exit::kBadUsage) << c.line;
+        EXPECT_TRUE(ran.err.contains(c.says)) << c.line << '\n' << ran.err;
+    }
+    EXPECT_TRUE(run_words({"saga", "run", "trip", "UNDO DECR a"}).err.contains("follows no step"));
+}
+
 TEST(CommandLine, WhoReadsJsonGetsMistakesAsJson) {
     const Ran ran = run_line("cluster statsu --json");
     EXPECT_EQ(ran.code, Exit::kBadUsage);

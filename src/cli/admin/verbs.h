@@ -86,6 +86,11 @@ void add_region_verbs(AdminVerbs& verbs);
 void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);
+void add_idempotency_verbs(AdminVerbs& verbs);
+void add_lock_verbs(AdminVerbs& verbs);
+void add_reservation_verbs(AdminVerbs& verbs);
+void add_id_verbs(AdminVerbs& verbs);
+void add_saga_verbs(AdminVerbs& verbs);
 
 // ---- Printing
 
