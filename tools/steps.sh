@@ -41,9 +41,7 @@ STEPS=(
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
-    "sagas         | waits | docs/guide/sagas.md, to the letter                | release"
-    "reservations  | waits | docs/guide/reservations.md and ids.md             | release"
-    "guards        | waits | docs/guide/idempotency.md and locks.md            | release"
+    "coordination  | waits | the guides to locks, sagas and their kin          | release"
     "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
@@ -343,26 +341,14 @@ step_users() {
     timeout 180 tests/system/users.py
 }
 
-step_guards() {
-    timeout 120 tests/system/try_page.sh docs/guide/idempotency.md
-    timeout 120 tests/system/try_page.sh docs/guide/locks.md
-    echo "2 0 0" >"$COUNTS"
+step_coordination() {
+    timeout 240 tests/system/try_page.sh docs/guide/{idempotency,locks,reservations,ids,sagas}.md
+    echo "5 0 0" >"$COUNTS"
 }
 
 step_transactions() {
     timeout 180 tests/system/try_page.sh docs/guide/transactions.md
     echo "1 0 0" >"$COUNTS"
-}
-
-step_sagas() {
-    timeout 120 tests/system/try_page.sh docs/guide/sagas.md
-    echo "1 0 0" >"$COUNTS"
-}
-
-step_reservations() {
-    timeout 120 tests/system/try_page.sh docs/guide/reservations.md
-    timeout 120 tests/system/try_page.sh docs/guide/ids.md
-    echo "2 0 0" >"$COUNTS"
 }
 
 step_consistency() {

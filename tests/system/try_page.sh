@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# try_page.sh PAGE: runs the ```sh blocks of a page in order, in one shell, as a reader would. It
+# try_page.sh PAGE...: runs the ```sh blocks of pages in order, in one shell, as a reader would. It
 # stops at the first command that fails. It runs in its own folder, with build/distkv in the PATH.
+# Several pages share the planet of the first: their own line `distkv dev ... &` is left out.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
-page=$PWD/$1
+pages=("${@/#/$PWD/}")
 export PATH=$PWD/build:$PATH
 folder=$(mktemp -d)
 cd "$folder"
@@ -18,7 +19,11 @@ end() {
 }
 trap end EXIT
 trap 'exit 124' TERM
-awk '/^```/ {inside = $0 == "```sh"; next} inside' "$page" >commands
-[[ -s commands ]] || { echo "$1 has no commands" >&2 && exit 1; }
+for page in "${pages[@]}"; do
+    awk '/^```/ {inside = $0 == "```sh"; next} inside' "$page" >of_page
+    [[ -s of_page ]] || { echo "$page has no commands" >&2 && exit 1; }
+    [[ ! -e commands ]] || sed -i '/^distkv dev .*&$/d' of_page
+    cat of_page >>commands
+done
 set -x
 source ./commands
