@@ -77,14 +77,21 @@ private:
             steps.push_back({.list = list});
         }
         RespClient client(world);
-        if (co_await stay_connected(world, client, "strong") &&
-            co_await run(world, client, std::move(steps))) {
+        const std::uint64_t server = world.rng().next() % bed_.layout.endpoints.size();
+        std::vector<Words> greeting{Words{"CONSISTENCY", "strong"}};
+        std::string why = "no connection";
+        if (co_await connect(client, server, std::move(greeting))) {
+            why = co_await run(world, client, std::move(steps));
+        }
+        if (why.empty()) {
             read_at_the_end_.insert(first);
+        } else {
+            unread_ += fmt::format("; node {}: {}", server + 1, why);
         }
     }
 
-    // Returns whether it was answered.
-    Task<bool> run(World& world, RespClient& client, std::vector<ListStep> steps) {
+    // Returns why it was not answered; empty if it was.
+    Task<std::string> run(World& world, RespClient& client, std::vector<ListStep> steps) {
         std::vector<Words> requests;
         std::ranges::transform(steps, std::back_inserter(requests), command_for);
         const bool is_plain = steps.size() == 1;
@@ -103,7 +110,7 @@ private:
         history::ListTransaction& txn = history_[place];
         txn.is_refused = outcome_of(reply) == Outcome::kRefused;
         if (!reply) {
-            co_return false;
+            co_return reply.error().detail;
         }
         txn.returned = bed_.now().count();
         for (std::size_t i = 0; i < txn.steps.size(); ++i) {
@@ -114,7 +121,7 @@ private:
             }
         }
         count(is_plain ? "list commands checked" : "list transactions checked");
-        co_return true;
+        co_return "";
     }
 
     void check_at_end(bool all_healed) override {
@@ -122,13 +129,14 @@ private:
             violate("the lists are not serializable: " + *wrong);
         }
         if (all_healed && read_at_the_end_.size() * kListsAtOnce <= first_list()) {
-            violate("some lists cannot be read in the end");
+            violate("some lists cannot be read in the end" + unread_);
         }
     }
 
     std::uint64_t numbers_ = 0;
     std::vector<history::ListTransaction> history_;
     std::set<std::uint64_t> read_at_the_end_;  // The first list of each such read.
+    std::string unread_;                       // Why the others have failed.
 };
 
 }  // namespace
