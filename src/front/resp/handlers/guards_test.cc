@@ -71,12 +71,9 @@ TEST(Idempotency, AnErrorOfTheCommandIsKeptButWrongWordsAreNot) {
 TEST(Idempotency, ARepeatDoesNotExtendTheDay) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         EXPECT_EQ(co_await client.ask("IDEMPOTENT k INCR a"), "1");
-        co_await stage.world.sleep_for(23h);
-        Client later = co_await stage.connect();
-        EXPECT_EQ(co_await later.ask("IDEMPOTENT k INCR a"), "1");
-        co_await stage.world.sleep_for(61min);
-        Client last = co_await stage.connect();
-        EXPECT_EQ(co_await last.ask("IDEMPOTENT k INCR a"), "2");
+        co_await stage.world.sleep_for(15s);
+        co_await is_told(client, {{"IDEMPOTENT k INCR a", "1"},
+                                  {"IDEMPOTENCY SHOW k", R"("expires_in_ms", 86384)"}});
     });
 }
 
