@@ -22,7 +22,6 @@ namespace {
 constexpr time::Duration kSagaPause = 2s;
 constexpr time::Duration kCompensationFailsFor = 1500ms;
 constexpr std::int64_t kStepsOfSagaMax = 4;
-constexpr std::size_t kSagasPerAudit = 50;
 
 // Fails unless the clients' clock has reached ARGV[2].
 constexpr std::string_view kAppendsThenChecks =
@@ -39,6 +38,9 @@ struct PlannedSaga {
     std::int64_t lacks_undo = 0;    // The step that has no compensation; or 0.
     std::int64_t undo_from_ms = 0;  // The first step's compensation fails until then.
     bool is_acknowledged = false;
+
+    [[nodiscard]] Words show() const { return {"SAGA", "SHOW", id}; }
+    [[nodiscard]] Words read_journal() const { return {"LRANGE", journal, "0", "-1"}; }
 
     [[nodiscard]] Words words() const {
         Words all{"SAGA", "RUN", id};
@@ -108,12 +110,10 @@ private:
             }
             co_await send(world, client, saga);
             co_await both.join();
-            co_await audit(world, client, sagas_.size() - 1, 1);
+            co_await audit(world, client, sagas_.back());
         }
         co_await until_settled(world);
-        for (std::size_t from = 0; from < sagas_.size(); from += kSagasPerAudit) {
-            co_await audit(world, client, from, std::min(kSagasPerAudit, sagas_.size() - from));
-        }
+        co_await audit_ended(world, client);
     }
 
     Task<void> send(World& world, RespClient& client, PlannedSaga& saga) {
@@ -140,26 +140,46 @@ private:
         }
     }
 
-    Task<void> audit(World& world, RespClient& client, std::size_t from, std::size_t sagas) {
-        if (!co_await stay_connected(world, client, "strong")) {
-            co_return;
-        }
-        std::vector<PlannedSaga> known;  // As of before the read.
-        std::vector<Words> reads;
-        for (std::size_t i = from; i < from + sagas; ++i) {
-            known.push_back(sagas_[i]);
-            reads.push_back({"SAGA", "SHOW", sagas_[i].id});
-            reads.push_back({"LRANGE", sagas_[i].journal, "0", "-1"});
-        }
-        const auto reply = co_await ask_last(client, in_multi(std::move(reads)));
-        for (std::size_t i = 0; reply && i < sagas; ++i) {
-            judge(known[i], reply->items.at(2 * i), reply->items.at((2 * i) + 1));
+    // `saga` is a copy, as of before the read. It may still be running.
+    Task<void> audit(World& world, RespClient& client, PlannedSaga saga) {
+        if (co_await stay_connected(world, client, "strong")) {
+            std::vector<Words> reads{saga.show(), saga.read_journal()};
+            if (const auto reply = co_await ask_last(client, in_multi(std::move(reads)))) {
+                judge(saga, reply->items.at(0), reply->items.at(1));
+            }
         }
     }
 
+    // The journal of a saga that has ended stays as it is, so this needs no transaction.
+    Task<void> audit_ended(World& world, RespClient& client) {
+        if (!co_await stay_connected(world, client, "strong")) {
+            co_return;
+        }
+        std::vector<Words> shows;
+        std::vector<Words> reads;
+        for (const PlannedSaga& saga : sagas_) {
+            shows.push_back(saga.show());
+            reads.push_back(saga.read_journal());
+        }
+        const Replies shown = co_await ask(client, std::move(shows));
+        const Replies journals = co_await ask(client, std::move(reads));
+        for (std::size_t i = 0; i < shown.size(); ++i) {
+            const std::string state = shown[i] ? state_in(*shown[i]) : "";
+            if (journals[i] && (state == "done" || state == "compensated")) {
+                judge(sagas_[i], *shown[i], *journals[i]);
+                count(state + " sagas checked");
+            }
+        }
+    }
+
+    // Empty if there is no such saga.
+    static std::string state_in(const RespValue& shown) {
+        return shown.items.empty() ? "" : shown.items.at(3).text;
+    }
+
     void judge(const PlannedSaga& saga, const RespValue& shown, const RespValue& journal) {
-        const bool exists = !shown.items.empty();
-        const std::string state = exists ? shown.items.at(3).text : "";
+        const std::string state = state_in(shown);
+        const bool exists = !state.empty();
         const std::int64_t position = exists ? shown.items.at(5).integer : 0;
         const bool has_failed = state.starts_with("compensat");
         Words entries;
@@ -174,8 +194,6 @@ private:
         if (!exists && saga.is_acknowledged) {
             violate(saga.id + " was acknowledged, and is gone");
         }
-        count("done sagas checked", state == "done" ? 1 : 0);
-        count("compensated sagas checked", state == "compensated" ? 1 : 0);
     }
 
     void check_at_end(bool all_healed) override {
