@@ -245,11 +245,11 @@ void say_kept_reply(const wire::RespValue& value, wire::RespWriter& out) {
 // For clients, rows of resp/command_table.cc replace these.
 // clang-format off: a table is read by its columns.
 constexpr Command kSagaCommands[] = {
-    {"saga", -2, 0, kNoKeys, "transactions", "-",
+    {"saga", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands about sagas.", Container{}},
-    {"saga|run", -4, kWrite | kNoScript | kAnyKeys | kHidden, kKeyOfSubcommand, "transactions", "-",
+    {"saga|run", -4, kWrite | kNoScript | kAnyKeys | kHidden, kKeyOfSubcommand, "coordination", "-",
      "Makes one move of a saga.", saga_run},
-    {"saga|show", -3, kReadonly | kNoScript | kHidden, kKeyOfSubcommand, "transactions", "-",
+    {"saga|show", -3, kReadonly | kNoScript | kHidden, kKeyOfSubcommand, "coordination", "-",
      "Describes a saga.", saga_show},
 };
 // clang-format on
