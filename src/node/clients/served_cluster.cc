@@ -395,12 +395,12 @@ Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
     co_return Result<void>();
 }
 
-// Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
 Task<Result<model::ProposalId>> ServedCluster::new_id() {
     const time::Hlc stamp = CO_TRY(co_await clock_.stamp());
     co_return model::ProposalId{world_.node().value, clock_.incarnation(), stamp.word};
 }
 
+// Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
 time::Hlc ServedCluster::now() {
     return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
 }

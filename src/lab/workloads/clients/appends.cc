@@ -77,7 +77,16 @@ private:
             steps.push_back({.list = list});
         }
         RespClient client(world);
-        const std::uint64_t server = world.rng().next() % bed_.layout.endpoints.size();
+        std::vector<std::uint64_t> servers;
+        for (const auto& [node, running] : bed_.up) {
+            if (node != bed_.layout.leaver) {
+                servers.push_back(node.value - 1);
+            }
+        }
+        if (servers.empty()) {
+            co_return;
+        }
+        const std::uint64_t server = servers[world.rng().below(servers.size())];
         std::vector<Words> greeting{Words{"CONSISTENCY", "strong"}};
         std::string why = "no connection";
         if (co_await connect(client, server, std::move(greeting))) {

@@ -130,6 +130,7 @@ private:
             co_await (on_snapshot ? begin_and_commit(client, "READONLY", reads)
                                   : ask_last(client, atomically(reads, world.rng())));
         if (!reply) {
+            last_error_ = reply.error().detail;
             co_return std::nullopt;
         }
         Balances balances;
@@ -168,7 +169,7 @@ private:
     void check_at_end(bool all_healed) override {
         count("regions audited", audited_.size());
         if (all_healed && audited_.size() < regions()) {
-            violate("the accounts cannot be read in every region in the end");
+            violate("the accounts cannot be read in every region in the end: " + last_error_);
         }
     }
 
@@ -179,6 +180,7 @@ private:
     }
 
     std::set<std::uint64_t> audited_;  // Regions.
+    std::string last_error_;           // Of an audit.
 };
 
 }  // namespace
