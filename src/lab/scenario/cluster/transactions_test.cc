@@ -109,7 +109,8 @@ TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {
 }
 
 TEST(PlantedBugs, ASagaThatRepeatsAStepIsNoticed) {
-    expect_caught("saga_repeats_a_step", "does not match its saga", 1, transact_in_one_region);
+    expect_caught("saga_repeats_a_step", "does not match its saga", kTxnSeedsMax,
+                  transact_in_one_region);
 }
 
 TEST(PlantedBugs, AnAnswerBeforeItsStampIsNoticed) {
