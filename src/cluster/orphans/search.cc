@@ -121,7 +121,7 @@ bool rests_on_hidden_keys(const partition::Outcome& outcome) {
            });
 }
 
-// These change only together with the stock or the saga of their name, or say that nothing happened.
+// These change together with the stock or the saga of their name, or only record a failure.
 bool is_bookkeeping(model::Hidden kind) {
     using enum model::Hidden;
     return kind == kDeadlines || kind == kFailures || kind == kRunningSaga;
