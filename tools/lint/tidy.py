@@ -272,7 +272,8 @@ def check_crowding(files):
 def check_mutants(root, folders, files):
     """Every planted bug is used by the product and named by a test that catches it."""
     mutant_list = folders["base"] / "mutant.h"
-    names = re.findall(r"\bX\((\w+), \"", mutant_list.read_text()) if mutant_list.exists() else []
+    listed = mutant_list.read_text() if mutant_list.exists() else ""
+    names = re.findall(r"\bX\((\w+),[\s\\]+\"", listed)
     product, tests = [], []
     for file in files:
         (tests if "test" in file.roles else product).append(file.text)
