@@ -107,11 +107,13 @@ base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
 void say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.service.counters().count_guard(reply.answers.at(0));
     auto answers = commands::answers_within(reply.answers.at(0));
+    if (answers && answers->size() != transaction.ops) {  // Two bodies have the same digest.
+        answers = refuse("MISMATCH nothing happened, the key was used for another request");
+    }
     if (!answers) {
         turn.out.error(error_text(answers.error(), true));
         return;
     }
-    CHECK(answers->size() == transaction.ops, "equal digests mean equal operations");
     say_replies(turn, transaction, {.answers = *std::move(answers), .at = reply.at});
 }
 
