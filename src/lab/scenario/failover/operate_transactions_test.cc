@@ -177,24 +177,28 @@ TEST(HeldKeys, AnIntentShowsAndSoDoSilentNodes) {
     shop.play();
 }
 
-// The standby gets the intent, and not the decision. The moment lies between the two.
-TEST(StepsOfTransactions, ASnapshotDoesNotShowADecisionThatTheStandbysLack) {
+// The moment lies between the rows and the decision. A round trip to the standby takes over 50 ms.
+TEST(StepsOfTransactions, ASnapshotWaitsUntilTheStandbysHaveTheDecision) {
     using Shop = TwoAccounts;
     Shop shop(Acknowledge::kSync, 2);
-    shop.act(Shop::kSplit - 60ms, Shop::kOldHome,
-             [](Shopper one) -> Task<void> { EXPECT_FALSE(co_await Shop::transfer(one)); });
-    shop.act(Shop::kSplit - 50ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
-        const model::Context context = one.context(1s);
+    shop.act(Shop::kBefore, Shop::kOldHome,
+             [](Shopper one) -> Task<void> { EXPECT_TRUE(co_await Shop::transfer(one)); });
+    shop.act(Shop::kBefore + 30ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+        world::World& world = one.node.world;
+        const model::Context context = one.context();
         const time::Hlc moment = one.node.clock.stamp_now().value();
-        const auto is_read = [&](base::Bytes key) -> Task<bool> {
+        const auto time_to_read = [&](base::Bytes key) -> Task<time::Duration> {
+            const time::MonoTime began = world.mono_now();
             txn::Snapshot snapshot(one.node.driver.parts(), context.keyspace, moment);
             std::vector<model::Op> get{{std::move(key), model::Get()}};
-            co_return (co_await snapshot.run(std::move(get), context.budget)).has_value();
+            EXPECT_TRUE(co_await snapshot.run(std::move(get), context.budget));
+            co_return world.mono_now() - began;
         };
-        EXPECT_TRUE(co_await is_read("{a}untouched"));
-        co_await one.node.world.sleep_for(100ms);
-        EXPECT_EQ(co_await Shop::metrics(one, {"decisions"}), "1");
-        EXPECT_FALSE(co_await is_read("a"));
+        while (co_await Shop::metrics(one, {"decisions"}) == "0") {
+            co_await world.sleep_for(1ms);
+        }
+        EXPECT_LT(co_await time_to_read("{a}untouched"), 20ms);
+        EXPECT_GT(co_await time_to_read("a"), 20ms);
     });
     shop.play();
 }
@@ -205,8 +209,9 @@ TEST(StepsOfTransactions, CountAsTheWritesOfTheirRequestInTheRpo) {
     shop.act(Shop::kSplit, Shop::kOldHome, [](Shopper one) -> Task<void> {
         EXPECT_TRUE(co_await Shop::transfer(one));
         co_await one.node.world.sleep_for(100ms);
-        const std::string shown = co_await Shop::get(one, "/v1/keyspaces");
-        EXPECT_TRUE(shown.contains(R"("rpo_writes":2)")) << shown;
+        const std::string shown = co_await Shop::get(one, "/metrics");
+        EXPECT_TRUE(shown.contains("distkv_rpo_writes{keyspace=\"shop\"} 2\n"))
+            << shown.substr(shown.find("distkv_rpo"), 600);
     });
     shop.play();
 }

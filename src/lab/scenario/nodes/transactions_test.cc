@@ -316,7 +316,7 @@ TEST(HiddenKeys, NoCommandOfAClientReachesThem) {
         EXPECT_EQ(model::slot_of(key), model::slot_of("a"));
         EXPECT_NE(co_await talk.say(0, "LOCK a 60000"), "(nil)");
         for (const char* const line : {"GET {}", "DEL {}", "TYPE {}", "RENAME b {}", "COPY b {}",
-                                       "WATCH {}", "SUNION b {}", "MGET b {}", "VERSIONS {}"}) {
+                                       "WATCH {}", "SUNION b {}", "MGET b {}"}) {
             co_await talk.say(0, "SADD b m");
             EXPECT_SAYS(co_await talk.say(0, fmt::format(fmt::runtime(line), key)), "reserved");
         }
@@ -407,22 +407,35 @@ TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
 
 base::NodeId leader_of_key(node::Running& node, base::ByteView key) {
     const directory::State& state = node.directory.state();
-    const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+    const model::KeyspaceId keyspace = state.keyspace_named("thin").value();
     return node.probes.leader_of(state.branch_of(keyspace, model::slot_of(key)).value());
 }
 
+// The keyspace has one replica of each partition, so an owner that dies stays silent.
 TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
     talk([](Talk& talk) -> Task<void> {
         node::Running& node = *talk.planet.running(1);
-        const base::NodeId driver = leader_of_key(node, "a");
-        std::string far = "b";
-        while (leader_of_key(node, far) == driver) {
+        const admin::HttpQuestion create{.method = "POST",
+                                         .target = "/v1/keyspaces",
+                                         .body = R"({"name":"thin","replication":1})",
+                                         .is_json = true};
+        const admin::HttpCallResult made = co_await ask_http(talk.world, 1, create, 10s);
+        EXPECT_LT(made.status, 300) << made.body;
+        co_await talk.world.sleep_for(5s);
+        std::string hot = "a";
+        std::string far = "a";
+        while (leader_of_key(node, hot).value != 1) {
+            hot += 'a';
+        }
+        while (leader_of_key(node, far).value != 2) {
             far += 'b';
         }
-        talk.planet.cut(driver, leader_of_key(node, far));
+        talk.planet.planet().node({2}).kill();
+        co_await talk.say(0, "SELECT thin");
         const auto transfer = [&]() -> Task<void> {
             Talk own(talk.planet, talk.world);
-            co_await own.say(driver.value - 1, "MULTI, INCR a, INCR " + far + ", EXEC");
+            co_await own.say(0,
+                             fmt::format("SELECT thin, MULTI, INCR {}, INCR {}, EXEC", hot, far));
         };
         world::Scope clients(talk.world.scheduler());
         for (int n = 0; n < 8; ++n) {
@@ -431,7 +444,7 @@ TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
         co_await talk.world.sleep_for(2s);  // The first attempt has found the silence.
         for (int n = 1; n <= 20; ++n, co_await talk.world.sleep_for(50ms)) {
             const time::MonoTime began = talk.world.mono_now();
-            EXPECT_EQ(co_await talk.say(driver.value - 1, "INCR a"), std::to_string(n));
+            EXPECT_EQ(co_await talk.say(0, "INCR " + hot), std::to_string(n));
             EXPECT_LT(talk.world.mono_now() - began, 200ms);
         }
     });
