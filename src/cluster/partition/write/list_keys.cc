@@ -17,6 +17,18 @@ constexpr std::uint64_t kListedPageMin = 16;
 constexpr std::uint64_t kListedPageMax = 256;
 constexpr std::uint64_t kOpenKeysOfElement = 64;  // A look at so many costs about one in the store.
 
+// Each attempt begins at the first key again, and a range brings in only its first rows. So a miss
+// also asks for later slots. Else the time would grow with the square of the keys.
+void ask_ahead(model::SpaceId space, storage::Range missed, std::vector<storage::Range>& missing) {
+    constexpr std::uint64_t kSlotsOfRange = 32;
+    std::uint64_t slot = storage::slot_of(missed.from).value;
+    missing.push_back(std::move(missed));
+    while ((slot += kSlotsOfRange) < model::kSlots) {
+        const std::uint64_t until = std::min<std::uint64_t>(slot + kSlotsOfRange, model::kSlots);
+        missing.push_back(storage::slots(space, {{slot}, {until}}));
+    }
+}
+
 }  // namespace
 
 Result<void> Evaluation::begin_listing() {
@@ -78,7 +90,7 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
             }
         }
         if (!page.missing.from.empty()) {
-            missing_.push_back(std::move(page.missing));
+            ask_ahead(state_.space(), std::move(page.missing), missing_);
             return base::fail(base::Errc::kRetry, "not in memory");
         }
         if (!page.next) {

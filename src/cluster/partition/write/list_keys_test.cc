@@ -1,4 +1,5 @@
 // KEYS, SCAN and DBSIZE within a request, at a leader.
+#include <deque>
 #include <set>
 
 #include "model/hidden.h"
@@ -37,19 +38,19 @@ TEST(ListedKeys, IncludePendingAndOwnWrites) {
         co_await served(leader, before);
         co_await leader.world.sleep_for(10ms);
         leader.held_up = true;
-        std::vector<Result<Reply>> replies;
+        std::deque<std::vector<Result<Reply>>> replies;
         world::Scope scope(leader.world.scheduler());
         for (const auto& lines : std::vector<std::vector<std::string>>{
                  {"SADD pending m", "HDEL gone f", "SET old 2", "RESERVE hidden a 1"},
                  {"SET own 1", "DEL mine", "KEYS *"},
                  {"DEL own pending", "SADD more m", "DBSIZE"}}) {
-            scope.spawn("ask", ask(leader, request_with(lines), replies));
+            scope.spawn("ask", ask(leader, request_with(lines), replies.emplace_back()));
             co_await leader.world.sleep_for(1ms);
         }
         leader.held_up = false;
         co_await scope.join();
-        EXPECT_EQ(to_string(last_value(*replies.at(1))), R"(["old", "own", "pending"])");
-        EXPECT_EQ(last_value(*replies.at(2)).integer, 3);  // "late" is not reaped yet.
+        EXPECT_EQ(to_string(last_value(*replies.at(1).at(0))), R"(["old", "own", "pending"])");
+        EXPECT_EQ(last_value(*replies.at(2).at(0)).integer, 3);  // "late" is not reaped yet.
         EXPECT_EQ(co_await text_of(leader, "KEYS *"), R"(["more", "old"])");
         EXPECT_EQ(co_await text_of(leader, "SCAN 0 TYPE set"), R"(["0", ["more"]])");
         EXPECT_EQ(co_await text_of(leader, "DBSIZE"), "3");

@@ -111,10 +111,11 @@ TEST(ReservationBugs, TheAuditNoticesAnOversoldStock) {
 }
 #endif
 
-// Runs `count` commands, in which {} stands for a number that counts up.
-void run_numbered(Client& client, std::uint64_t count, const std::vector<Client::Words>& commands) {
+// Runs the commands for each number from `first` to below `count`, which replaces {} in them.
+void run_numbered(Client& client, std::uint64_t count, const std::vector<Client::Words>& commands,
+                  std::uint64_t first = 0) {
     std::vector<Client::Words> batch;
-    for (std::uint64_t i = 0; i < count; ++i) {
+    for (std::uint64_t i = first; i < count; ++i) {
         for (Client::Words words : commands) {
             std::ranges::replace(words, "{}", std::to_string(i));
             batch.push_back(std::move(words));
@@ -134,6 +135,16 @@ TEST(Reservations, OneCommandFreesAllThatHaveExpired) {
     client.wait(5s);
     EXPECT_EQ(outcome(client, "RESERVE s all 3000"), "0");
     EXPECT_EQ(audit_of(client), "s 3000 0 3000 0 1 3001 3000 0 1");
+}
+
+TEST(ReservationsLong, AreBoundedInNumber) {
+    Client client;
+    EXPECT_EQ(client.ask("RESERVATION STOCK s 200000"), "200000");
+    run_numbered(client, 60'000,
+                 {{"RESERVE", "s", "{}", "1"}, {"RESERVATION", "COMMIT", "s", "{}"}});
+    run_numbered(client, 60'000 + kHeldReservationsMax, {{"RESERVE", "s", "{}", "1"}}, 60'000);
+    EXPECT_EQ(outcome(client, "RESERVE s more 1"), "TRYAGAIN");
+    EXPECT_EQ(audit_of(client), "s 200000 90000 50000 60000 0 100000 50000 60000 1");
 }
 
 TEST(Reservations, AreForgottenADayAfterTheirEnd) {

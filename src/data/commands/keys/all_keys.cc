@@ -18,9 +18,8 @@ using namespace flag;
 
 namespace {
 
-// Returns the names that fit the options, and that the user may read.
-Result<std::vector<base::Bytes>> names_to_show(Invocation& call, const ListedKeys& listed,
-                                               const ScanOptions& options) {
+// Writes the names that fit the options, and that the user may read.
+Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOptions& options) {
     const access::Rights rights = access::parse_rights(call.rights).value_or(access::Rights());
     std::vector<base::Bytes> names;
     for (const auto& [name, type] : listed.keys) {
@@ -31,12 +30,13 @@ Result<std::vector<base::Bytes>> names_to_show(Invocation& call, const ListedKey
             names.push_back(name);
         }
     }
-    return names;
+    call.out.array(names.size());
+    return say_bulks(call.out, names);
 }
 
 Result<void> keys_in_request(Invocation& call) {
     const ListedKeys all = TRY(call.keys.source().list_keys({0}, UINT64_MAX));
-    return say_bulks(call.out, TRY(names_to_show(call, all, {.pattern = call.words[1]})));
+    return say_listed(call, all, {.pattern = call.words[1]});
 }
 
 // The cursor is a slot, so it survives Lua's tonumber(). A cursor of a node's SCAN works too.
@@ -48,7 +48,7 @@ Result<void> scan_in_request(Invocation& call) {
     const ListedKeys page = TRY(call.keys.source().list_keys(from, options.count.value_or(10)));
     call.out.array(2);
     call.out.bulk(std::to_string(page.until.value % model::kSlots));
-    return say_bulks(call.out, TRY(names_to_show(call, page, options)));
+    return say_listed(call, page, options);
 }
 
 Result<void> dbsize_in_request(Invocation& call) {
