@@ -119,11 +119,13 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
     }
 }
 
-std::string http_address_of(const Running& running, NodeId node) {
+std::optional<std::string> http_address_of(const Running& running, NodeId node) {
     const auto& members = running.directory.state().contents().members;
     const auto found = members.find(node);
-    return found == members.end() || found->second.is_removed() ? ""
-                                                                : found->second.info.endpoints.http;
+    if (found == members.end() || found->second.is_removed()) {
+        return std::nullopt;
+    }
+    return found->second.info.endpoints.http;
 }
 
 // The servers for clients, each started only if it has an endpoint.

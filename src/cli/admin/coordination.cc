@@ -290,7 +290,7 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
             added
                 .option({"steps", "COMMAND"}, options.steps, "A step, or UNDO and its compensation")
                 .required();
-        } else if (each.name == "limit") {
+        } else if (each.name == "count" && call.lists()) {
             added.option({"--limit", "N"}, options.limit, "At most this many (default 1000)",
                          {.min = 1});
         } else if (!each.name.empty() && each.name != "after") {

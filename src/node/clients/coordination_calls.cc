@@ -19,13 +19,13 @@ constexpr CoordinationCall::Refusal kStaleToken{
 
 constexpr CoordinationCall kCoordinationCalls[] = {
     {"listIdempotencyKeys", "GET", "/v1/idempotency/{keyspace}",
-     "IDEMPOTENCY LIST {after=0} [MATCH {match}] [COUNT {limit=100}]", "IdempotencyKey",
+     "IDEMPOTENCY LIST {after=0} [MATCH {match}] [COUNT {count=100}]", "IdempotencyKey",
      "Lists idempotency keys, with their repeats."},
     {"getIdempotencyKey", "GET", "/v1/idempotency/{keyspace}/{name}", "IDEMPOTENCY SHOW {name}",
      "IdempotencyKey", "Tells about an idempotency key."},
 
     {"listLocks", "GET", "/v1/locks/{keyspace}",
-     "LOCKS LIST {after=0} [MATCH {match}] [COUNT {limit=100}]", "Lock",
+     "LOCKS LIST {after=0} [MATCH {match}] [COUNT {count=100}]", "Lock",
      "Lists the locks that are held."},
     {"getLock",
      "GET",
@@ -49,7 +49,7 @@ constexpr CoordinationCall kCoordinationCalls[] = {
      "Releases a lock.", R"({"token":"..."})", kStaleToken},
 
     {"listStocks", "GET", "/v1/reservations/{keyspace}",
-     "RESERVATION LIST {after=0} [MATCH {match}] [COUNT {limit=100}]", "Stock", "Lists stocks."},
+     "RESERVATION LIST {after=0} [MATCH {match}] [COUNT {count=100}]", "Stock", "Lists stocks."},
     {"getStock", "GET", "/v1/reservations/{keyspace}/{stock}", "RESERVATION SHOW {stock}", "Stock",
      "Tells how many units of a stock are free, held and sold."},
     {"addStock", "POST", "/v1/reservations/{keyspace}/{stock}", "RESERVATION STOCK {stock} {add}",
@@ -71,7 +71,7 @@ constexpr CoordinationCall kCoordinationCalls[] = {
 
     {"newId", "POST", "/v1/ids/{keyspace}", "ID", "UniqueId", "Returns a unique id."},
     {"listSequences", "GET", "/v1/ids/{keyspace}",
-     "SEQUENCES LIST {after=0} [MATCH {match}] [COUNT {limit=100}]", "Sequence",
+     "SEQUENCES LIST {after=0} [MATCH {match}] [COUNT {count=100}]", "Sequence",
      "Lists sequences."},
     {"getSequence", "GET", "/v1/ids/{keyspace}/{name}", "SEQUENCES SHOW {name}", "Sequence",
      "Tells how far a sequence has come."},
@@ -79,7 +79,7 @@ constexpr CoordinationCall kCoordinationCalls[] = {
      "Returns a number of a sequence that no other call gets."},
 
     {"listSagas", "GET", "/v1/sagas/{keyspace}",
-     "SAGA LIST {after=0} [MATCH {match}] [COUNT {limit=100}]", "Saga", "Lists sagas."},
+     "SAGA LIST {after=0} [MATCH {match}] [COUNT {count=100}]", "Saga", "Lists sagas."},
     {"getSaga", "GET", "/v1/sagas/{keyspace}/{id}", "SAGA SHOW {id}", "Saga",
      "Tells how far a saga has come."},
     {"runSaga", "PUT", "/v1/sagas/{keyspace}/{id}", "SAGA RUN {id} {steps}", "Saga",
@@ -99,9 +99,7 @@ constexpr ByteView kCoordinationArguments = R"json({
   "description": "Null on the last page. Other pages may be empty, or repeat an item"},
 "match": {"type": "string", "description": "Only names that fit this pattern, as in SCAN",
   "examples": ["order:*"]},
-"limit": {"type": "integer", "description": "About how many to look at (default 100)",
-  "examples": [10]},
-"count": {"type": "integer", "description": "At most this many", "examples": [10]},
+"count": {"type": "integer", "description": "About how many to return", "examples": [10]},
 "ttl_ms": {"type": "integer", "format": "int64", "description": "How long the lock lasts"},
 "holder": {"type": "string", "description": "Who holds it, for others to see"},
 "token": {"type": "string", "description": "The fencing token that came with the lock"},

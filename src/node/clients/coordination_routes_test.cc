@@ -46,7 +46,7 @@ TEST(CoordinationRoutes, AWrongBodyIsNamedAndRunsNothing) {
             {lock, R"({"ttl_ms":9000,"holdr":""})", "did you mean 'holder'?"},
             {lock, R"({"ttl_ms":9000,"name":"b"})", "unknown member 'name'"},
             {lock, R"({"ttl_ms":9000,"holder":[]})", "holder must be a string"},
-            {"GET /v1/locks/default?limit=many", "", "limit must be an integer"},
+            {"GET /v1/locks/default?count=many", "", "count must be an integer"},
             {saga, R"({"steps":[]})", "steps must be a list"},
             {saga, R"({"steps":[["INCR","a"]]})", "steps must be a list"},
             {saga, R"({"steps":[{"command":["INCR","a"],"undo":1}]})", "steps[0].undo must be"},
@@ -110,8 +110,9 @@ TEST(CoordinationRoutes, AListHasPages) {
         std::set<std::string> names;
         std::size_t pages = 0;
         for (std::string after = "0"; !after.empty(); after = client.member("next"), ++pages) {
-            co_await client.ask("GET /v1/ids/default?match=s1*&limit=3&after=" + after);
+            co_await client.ask("GET /v1/ids/default?match=s1*&count=3&after=" + after);
             const wire::Json page = wire::parse_json(client.last).value();
+            CHECK(page.find("items") != nullptr, client.last);
             for (const wire::Json& item : *page.find("items")->items()) {
                 names.insert(*item.find("name")->text());
             }

@@ -150,15 +150,14 @@ std::expected<HttpTransactions::Table::iterator, HttpReply> HttpTransactions::fi
     const HttpTurn& turn) {
     const ByteView id = turn.target.segments[3];
     base::NodeId node;
-    const char* const end = std::from_chars(id.begin(), id.end(), node.value).ptr;
-    const std::string address = ByteView(end, id.end()).starts_with('-') && !id.starts_with(place())
-                                    ? address_of_(node)
-                                    : "";
-    if (!address.empty()) {
+    const bool names_node =
+        ByteView(std::from_chars(id.begin(), id.end(), node.value).ptr, id.end()).starts_with('-');
+    const auto address = names_node && !id.starts_with(place()) ? address_of_(node) : std::nullopt;
+    if (address) {
         return std::unexpected(http::http_problem(
             Problem::kWrongNode,
-            fmt::format("the transaction began at node {}; send its requests to {}", node.value,
-                        address)));
+            fmt::format("the transaction began at node {}; send its requests {}", node.value,
+                        address->empty() ? "there" : "to " + *address)));
     }
     const auto found = open_.find(id);
     if (found == open_.end() || &found->second.login.user() != &turn.caller->login().user() ||

@@ -24,8 +24,8 @@ public:
     static constexpr std::size_t kOpenOfUserMax = 1024;
     static constexpr time::Duration kIdleMax = std::chrono::seconds(30);
 
-    // Returns the HTTP address of a node; empty if it is not known.
-    using AddressOf = std::function<std::string(base::NodeId)>;
+    // Returns the HTTP address of a node, which may be empty; nullopt if it is no member.
+    using AddressOf = std::function<std::optional<std::string>(base::NodeId)>;
 
     // The service must outlive this, and this its routes.
     HttpTransactions(resp::RespService& service, AddressOf address_of);

@@ -134,8 +134,7 @@ TEST(HttpTransactionsOfNodes, AnotherNodeNamesTheRightOne) {
             "/v1/txn/shop/" + *wire::parse_json(said.body)->find("id")->text() + "/commit";
         said = co_await ask_http(world, 3, question, 1s);
         EXPECT_EQ(said.status, 421);
-        EXPECT_EQ(said.problem(),
-                  "the transaction began at node 1; send its requests to node-1:8009");
+        EXPECT_EQ(said.problem(), "the transaction began at node 1; send its requests there");
         EXPECT_EQ((co_await ask_http(world, 1, question, 1s)).status, 204);
     });
     shop.play();
