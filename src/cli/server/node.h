@@ -35,7 +35,7 @@ struct ServerOptions {
     std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
     std::function<std::vector<http::HttpRoute>(world::World&)> more_routes = nullptr;
-    // All nodes of the cluster run on this machine, so its clock serves as true time (clock_bound.h).
+    // All nodes run on this machine, so its clock serves as true time (clock_bound.h).
     bool shares_its_clock = false;
 };
 

@@ -44,7 +44,7 @@ public:
         co_return said;
     }
 
-    // Each command has a new connection, so no session orders them. Returns the reply, or the error.
+    // Each call has a new connection, so no session orders them. Returns the last reply.
     Task<std::string> say(std::uint64_t through, std::vector<std::vector<std::string>> commands) {
         RespClient client(node(3).world);
         EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", through), 1s));

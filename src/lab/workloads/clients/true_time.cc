@@ -4,7 +4,7 @@
 //
 // - No answer shows a stamp that has not passed yet.
 // - A write is stamped above all that any answer had shown before it began.
-// - A snapshot has all that any answer had shown before it began, unless a failover has lost writes.
+// - A snapshot has all that any answer had shown before it began, unless a failover has lost it.
 //
 // In half of the seeds the nodes measure their clock error, and all this holds whatever the clocks
 // do. In the others they declare a bound, and nothing is promised once a clock has broken it.
