@@ -128,6 +128,20 @@ TEST(Participant, AFetchSeesThePendingWrite) {
     });
 }
 
+TEST(Participant, ATrialIsStampedAboveAKeyThatWasLockedLater) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("first");
+        co_await leader.world.sleep_for(1s);
+        co_await serve_op(leader, op_of("HSET later f old"));
+        co_await attempt.lock("later");
+        const Wanted trial{.has_core = true, .trials = {op_of("HSET later f new")}};
+        const TxnReply reply =
+            co_await attempt.ask(Fetch{{1}, attempt.fetched.hold, {{"later", trial}}});
+        EXPECT_FALSE(reply.fetched.keys.at("later").elements.empty());
+    });
+}
+
 TEST(Participant, TheOlderTakesALooseLockAndTheYoungerWaits) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt oldest{leader, 1};

@@ -21,7 +21,7 @@ namespace {
 constexpr time::Duration kAppenderPause = 500ms;
 constexpr std::uint64_t kAppendersPerMachine = 3;
 constexpr std::uint64_t kListsAtOnce = 5;
-constexpr std::uint64_t kAppendsToThem = 150;  // Lists grow until they are fetched by parts.
+constexpr std::uint64_t kAppendsToThem = 400;  // Lists grow until owners run trials on them.
 constexpr std::uint64_t kListStepsMax = 4;
 
 Words command_for(const ListStep& step) {
