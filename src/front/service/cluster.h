@@ -190,7 +190,7 @@ public:
     virtual world::Task<base::Result<void>> change_settings(
         std::vector<model::SettingChange> changes, time::Budget budget) = 0;
 
-    // Waits for a stamp that this reactor has never made before. Returns it with the node and start.
+    // Waits for a stamp that this reactor has never made. Returns it with the node and its start.
     virtual world::Task<base::Result<model::ProposalId>> new_id() = 0;
 
     // Returns the cluster's id; 0 while this node does not know it.

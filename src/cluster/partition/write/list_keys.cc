@@ -15,17 +15,20 @@ namespace {
 // it has passed.
 constexpr std::uint64_t kListedPageMin = 16;
 constexpr std::uint64_t kListedPageMax = 256;
+constexpr std::uint64_t kElementsOfKey = 2;
 constexpr std::uint64_t kOpenKeysOfElement = 64;  // A look at so many costs about one in the store.
 
 // Each attempt begins at the first key again, and a range brings in only its first rows. So a miss
-// also asks for later slots. Else the time would grow with the square of the keys.
-void ask_ahead(model::SpaceId space, storage::Range missed, std::vector<storage::Range>& missing) {
-    constexpr std::uint64_t kSlotsOfRange = 32;
-    std::uint64_t slot = storage::slot_of(missed.from).value;
-    missing.push_back(std::move(missed));
-    while ((slot += kSlotsOfRange) < model::kSlots) {
-        const std::uint64_t until = std::min<std::uint64_t>(slot + kSlotsOfRange, model::kSlots);
-        missing.push_back(storage::slots(space, {{slot}, {until}}));
+// asks for as many slots as it has passed. Else the time would grow with the square of the keys.
+void ask_ahead(model::SpaceId space, model::SlotRange passed, std::uint64_t keys,
+               std::vector<storage::Range>& missing) {
+    const std::uint64_t ranges = keys / kListedPageMax;
+    for (std::uint64_t i = 1; i <= ranges; ++i) {
+        const std::uint64_t slot =
+            passed.until.value + ((passed.until.value - passed.from.value) * i / ranges);
+        if (slot > passed.until.value && slot < model::kSlots) {
+            missing.push_back(storage::slots(space, {{slot}, {model::kSlots}}));
+        }
     }
 }
 
@@ -70,16 +73,17 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
     commands::ListedKeys listed;
     storage::Range rows = storage::slots(state_.space(), {from, listed.until});
     const std::size_t at_once = std::clamp(count, kListedPageMin, kListedPageMax);
+    model::SlotId last = from;
     for (std::uint64_t passed = 0;;) {
-        TRY(keys_.count_walked(at_once));
+        TRY(keys_.count_walked(at_once * kElementsOfKey));
         auto page = TRY(
             storage::scan_keys(store_.engine(), rows, keys_.now(), {at_once, at_once}, nullptr));
         for (storage::ScannedKey& key : page.items) {
-            if (passed++ >= count && key.name.slot != from) {
+            if (passed++ >= count && key.name.slot != last) {
                 listed.until = key.name.slot;
                 return listed;
             }
-            from = key.name.slot;
+            last = key.name.slot;
             TRY(keys_.count_read(key.name.key.size()));
             if (key.expired) {
                 listed_gone_ =
@@ -90,7 +94,8 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
             }
         }
         if (!page.missing.from.empty()) {
-            ask_ahead(state_.space(), std::move(page.missing), missing_);
+            missing_.push_back(std::move(page.missing));
+            ask_ahead(state_.space(), {from, last}, passed, missing_);
             return base::fail(base::Errc::kRetry, "not in memory");
         }
         if (!page.next) {
