@@ -133,9 +133,9 @@ TEST(Participant, ATrialIsStampedAboveAKeyThatWasLockedLater) {
         PlayedAttempt attempt{leader, 1};
         co_await attempt.lock("first");
         co_await leader.world.sleep_for(1s);
-        co_await serve_op(leader, op_of("HSET later f old"));
+        co_await serve_op(leader, op_of("RPUSH later old"));
         co_await attempt.lock("later");
-        const Wanted trial{.has_core = true, .trials = {op_of("HSET later f new")}};
+        const Wanted trial{.has_core = true, .trials = {op_of("RPUSH later new")}};
         const TxnReply reply =
             co_await attempt.ask(Fetch{{1}, attempt.fetched.hold, {{"later", trial}}});
         EXPECT_FALSE(reply.fetched.keys.at("later").elements.empty());
