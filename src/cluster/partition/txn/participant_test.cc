@@ -132,7 +132,7 @@ TEST(Participant, ATrialIsStampedAboveAKeyThatWasLockedLater) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
         co_await attempt.lock("first");
-        co_await leader.world.sleep_for(1s);
+        co_await serve_op(leader, op_of("RPUSH later older"));
         co_await serve_op(leader, op_of("RPUSH later old"));
         co_await attempt.lock("later");
         const Wanted trial{.has_core = true, .trials = {op_of("RPUSH later new")}};

@@ -186,18 +186,15 @@ TEST(StepsOfTransactions, ASnapshotWaitsUntilTheStandbysHaveTheDecision) {
         world::World& world = one.node.world;
         const model::Context context = one.context();
         const time::Hlc moment = one.node.clock.stamp_now().value();
-        const auto time_to_read = [&](base::Bytes key) -> Task<time::Duration> {
-            const time::MonoTime began = world.mono_now();
-            txn::Snapshot snapshot(one.node.driver.parts(), context.keyspace, moment);
-            std::vector<model::Op> get{{std::move(key), model::Get()}};
-            EXPECT_TRUE(co_await snapshot.run(std::move(get), context.budget));
-            co_return world.mono_now() - began;
-        };
         while (co_await Shop::metrics(one, {"decisions"}) == "0") {
             co_await world.sleep_for(1ms);
         }
-        EXPECT_LT(co_await time_to_read("{a}untouched"), 20ms);
-        EXPECT_GT(co_await time_to_read("a"), 20ms);
+        const time::MonoTime decided = world.mono_now();
+        txn::Snapshot snapshot(one.node.driver.parts(), context.keyspace, moment);
+        std::vector<model::Op> get{{"a", model::Get()}};
+        const auto reply = co_await snapshot.run(std::move(get), context.budget);
+        EXPECT_EQ(std::get<model::MaybeBytes>(reply.value().answers[0].answer), "-5");
+        EXPECT_GT(world.mono_now() - decided, 50ms);
     });
     shop.play();
 }
