@@ -131,6 +131,7 @@ TEST(Participant, AFetchSeesThePendingWrite) {
 TEST(Participant, ATrialIsStampedAboveAKeyThatWasLockedLater) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
+        co_await serve_op(leader, op_of("RPUSH later oldest"));
         co_await attempt.lock("first");
         co_await serve_op(leader, op_of("RPUSH later older"));
         co_await serve_op(leader, op_of("RPUSH later old"));
