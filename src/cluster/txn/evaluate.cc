@@ -154,7 +154,9 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
 
 Result<void> Attempt::take(Owner& owner) {
     partition::Fetched& fetched = owner.reply.fetched;
-    const time::Hlc now = time::Hlc::at(parts_.clock.stamping_wall());
+    // If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
+    const time::Hlc now =
+        std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
     if (fetched.floor > now.ahead_by(time::SkewLimits{}.refusal)) {
         return base::fail(Errc::kRetry,
                           fmt::format("the partition of slot {} has stamps up to {}, but the clock "
