@@ -1,5 +1,6 @@
 #include "partition/txn/recorder.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "commands/workspace.h"
@@ -85,6 +86,8 @@ Result<void> record_named(const WantedKeys& all, Recorder& recorder) {
 
 // Adds what the driver is likely to need next. Errors do not matter: it would ask again.
 void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) {
+    // The floor may be that of an earlier fetch, and so below the cells of a key locked later.
+    const time::Hlc above = std::max(fetched.floor, fetched.seen.newest());
     for (const auto& [name, wanted] : all) {
         if (recorder.is_full()) {
             return;
@@ -93,7 +96,7 @@ void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) 
             continue;  // It has no elements.
         }
         commands::Workspace keys(recorder);
-        keys.begin(fetched.now, {time::Hlc{fetched.floor.word + 1}, fetched.origin}, fetched.seen);
+        keys.begin(fetched.now, {time::Hlc{above.word + 1}, fetched.origin}, fetched.seen);
         const bool is_whole =
             keys.load_whole(name, wanted.whole_up_to, wanted.whole_up_to * kWholeBytesOfElement)
                 .value_or(false);
