@@ -65,6 +65,7 @@ DEEP_STEPS=(
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
+    "histories     | waits | transactions while real nodes and regions die     | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "compose       | fetch | docs/operate/compose.md, with podman              | release"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
@@ -316,6 +317,8 @@ step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
 step_queues() { timeout 300 tests/system/queues.py; }
+step_histories() { timeout 600 tests/system/histories.py 3; }
+
 step_buyers() { timeout 180 tests/system/buyers.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
