@@ -179,7 +179,7 @@ TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     EXPECT_FALSE(Contents::decode(bytes + '\0').has_value());
     // The last one uses the format of a feature level other than the one it needs.
     for (const std::string_view wrong :
-         {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01", "\x01\x0c\x02\x04\x40\x01",
+         {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01", "\x01\x0c\x02\x04\x80\x01\x01",
           "\xc8\x09\x02", "\x02\x05\x01"}) {
         EXPECT_FALSE(decode_command(wrong).has_value()) << base::hex(wrong);
     }

@@ -89,7 +89,6 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     const std::pair<Commands, std::string> requests[] = {
         {{{"GET", "{a}"}}, "LOST"},
         {{append}, "LOST"},
-        {{append, {"SET", "b", "1"}, {"GET", "{a}"}}, "LOST LOST LOST"},
         {{{"MSET", "{a}", "1", "b", "1"}}, "LOST"},
         {{{"WATCH", "{a}"}}, "LOST"},
         {{{"MULTI"}, append, {"EXEC"}}, "OK QUEUED LOST"},
@@ -105,6 +104,12 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     // This session has lost nothing, and the new home's answer does not change that.
     tell(shop, {.waits = {{"APPEND", "c", "+"}}, .heard = "4", .value = "old+", .key = "c"});
     tell_over_http(shop, "", {.method = "PUT", .target = "/v1/kv/shop/h", .body = "2"});
+    // A pipeline. Over RESP its bytes may arrive in pieces, and only the first piece would wait.
+    tell_over_http(shop, "",
+                   {.method = "POST",
+                    .target = "/v1/commands/shop",
+                    .body = R"({"commands":[["SET","b","1"],["GET","h"],["SET","h","2"]]})",
+                    .is_json = true});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?level=strong"});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?history=true"});
     tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys?level=strong"});

@@ -65,12 +65,13 @@ TEST(Defaults, EveryKeyspaceSurvivesItsHome) {
 }
 
 // The others' last probes to the node were lost, and they send the next ones seconds later.
-TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
+// Returns how often it has planned meanwhile.
+int plans_while_unheard(time::Duration starts_at) {
     Untold planet(20s);
     planet.at(10s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
-    planet.at(10600ms, [](ThreeNodes& its) { its.planet().node({3}).start(); });
-    int plans_while_unheard = 0;
-    for (time::Duration when = 10700ms; when < 14s; when += 10ms) {
+    planet.at(starts_at, [](ThreeNodes& its) { its.planet().node({3}).start(); });
+    int plans = 0;
+    for (time::Duration when = starts_at + 100ms; when < 14s; when += 10ms) {
         planet.at(when, [&](ThreeNodes& its) {
             node::Running* const node = its.running(3);
             if (node == nullptr || !node->probes.clocks().offset_of({1})) {
@@ -79,13 +80,21 @@ TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
             const auto plan = admin::planned({.name = "shop", .partitions = 1}, node->clock,
                                              node->directory.state(), node->probes);
             if (plan && !node->probes.heard_ago({1})) {
-                ++plans_while_unheard;
+                ++plans;
                 EXPECT_EQ(plan->regions.at(0), directory::RegionId{1});
             }
         });
     }
     planet.run();
-    EXPECT_GT(plans_while_unheard, 0);
+    return plans;
+}
+
+TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
+    int plans = 0;
+    for (time::Duration at = 10200ms; at < 12s; at += 200ms) {
+        plans += plans_while_unheard(at);
+    }
+    EXPECT_GT(plans, 0);
 }
 
 TEST(Defaults, ADatabaseIsReadInTheNearestRegion) {
