@@ -77,7 +77,7 @@ TEST(PlantedBugs, APrepareWithoutItsLocksIsNoticed) {
 }
 
 TEST(PlantedBugs, ACommitThatSkipsTheStandbysIsNoticed) {
-    expect_caught("txn_skips_the_standbys", "do not add up", kTxnSeedsMax,
+    expect_caught("txn_skips_the_standbys", "not serializable", kTxnSeedsMax,
                   transact_while_regions_die);
 }
 
