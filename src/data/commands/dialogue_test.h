@@ -23,6 +23,9 @@ public:
     // Runs the commands as one request, as EXEC does. Each request takes a millisecond.
     std::vector<wire::RespValue> run(const std::vector<Words>& commands);
     void wait(time::Duration span) { now_ = now_.ahead_by(span); }
+    [[nodiscard]] const crdt::KeyState& stored(const base::Bytes& key) const {
+        return keys_.at(key);
+    }
 
 private:
     base::Result<base::Bytes> evaluate(const std::vector<Words>& commands);
