@@ -30,16 +30,20 @@ TEST(HiddenFormats, GoldenBytes) {
         client.ask(line);
     }
     const model::Op op = guarded({.key = "n", .command = "del"}, {{"k", model::Remove{}}}).value();
-    EXPECT_EQ(hidden_cells(client, Hidden::kStock), "A");
-    EXPECT_EQ(hidden_cells(client, Hidden::kReservations, crdt::Tag::kMapField), "B");
-    EXPECT_EQ(hidden_cells(client, Hidden::kLock), "C");
+    EXPECT_EQ(hidden_cells(client, Hidden::kStock), "=0105030200000183a0f1c2b134");
+    EXPECT_EQ(hidden_cells(client, Hidden::kReservations, crdt::Tag::kMapField),
+              "61=010002eaa7f1c2b134");
+    EXPECT_EQ(hidden_cells(client, Hidden::kLock), "=" + base::hex("6651728988fa0002h"));
 
     WholeKeys none([nothing = crdt::KeyState()](base::ByteView) { return &nothing; });
     Workspace keys(none);
     keys.begin({0x1000}, {{0x2000}, {{1}, 1}});
     EXPECT_EQ(verdict_of(keys.run(op).value()), Verdict::kRan);
     const crdt::KeyState& use = keys.keys().at(model::hidden_key(Hidden::kIdempotency, "n")).core;
-    EXPECT_EQ(base::hex(use.group(crdt::Tag::kRegister).front().cell.value), "D");
+    EXPECT_EQ(base::hex(use.group(crdt::Tag::kRegister).front().cell.value),
+              "0110f8922f75ee67aaa41b4bdcfeb2ee2e05"  // Version, digest.
+              "000364656c00100000000000000000"        // Rights, command, stamp, repeats, refused.
+              "18010000000000000000000102000000000000000000000000");
 
     const Saga saga{Saga::State::kCompensating, 2, 1, {3}, true, "d", "u", "s", "c", {"r"}};
     EXPECT_EQ(base::hex(encode(saga)),
