@@ -9,6 +9,7 @@
 #include "partition/read/past_keys.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
+#include "partition/write/ticks.h"
 
 namespace distkv::partition {
 
@@ -20,13 +21,13 @@ using model::Request;
 using world::Task;
 
 // Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
-// the newest stamp.
+// the newest stamp. BEGIN takes the end of the tick of its node's last stamp.
 Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
     const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
     const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
     as_of = as_of == time::Hlc{} ? now : as_of.end_of_micro();
-    if (as_of > now) {
+    if (as_of > end_of_tick(std::max(now, clock_.last()))) {
         co_return base::fail(Errc::kInvalid, fmt::format("{} is in the future; the time is {}",
                                                          as_of.physical(), now.physical()));
     }

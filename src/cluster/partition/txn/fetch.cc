@@ -8,6 +8,7 @@
 #include "partition/txn/participant.h"
 #include "partition/txn/recorder.h"
 #include "partition/write/evaluation.h"
+#include "partition/write/ticks.h"
 
 namespace distkv::partition {
 
@@ -101,7 +102,8 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
 // The clock that chose the moment may be ahead of this one. Then the moment is yet to come.
 world::Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as_of) {
     constexpr time::Duration kEarlyMax = std::chrono::milliseconds(250);
-    const time::Duration early = as_of.physical() - replicas_.clock().stamping_wall();
+    const time::Duration early =
+        as_of.physical() - end_of_tick(time::Hlc::at(replicas_.clock().stamping_wall())).physical();
     if (early > time::Duration::zero() && early < kEarlyMax) {
         co_await world_.sleep_for(early);
     }
