@@ -1,5 +1,6 @@
 #include "txn/run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/mutant.h"
@@ -64,6 +65,9 @@ Result<model::Reply> Run::add(const model::Request& request) {
     if (reply && fetched_.missing().empty() &&
         digest_of(reply->answers, 0) != request.replay->digest) {
         return model::conflict("a command would now give another reply than it did");
+    }
+    if (reply) {  // The client has them already. Large ones could not be kept for a retry.
+        std::ranges::fill(reply->answers, model::OpReply());
     }
     return reply;
 }

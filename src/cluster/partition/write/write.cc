@@ -195,7 +195,8 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     }
     if (const auto answer = TRY(replica.machine.now().remembered.find(request.id))) {
         if (answer->empty()) {
-            return base::fail(Errc::kUnknown,
+            // A sender that is in doubt stops at a refusal, and reports an unknown outcome.
+            return base::fail(request.is_repeated ? Errc::kInvalid : Errc::kUnknown,
                               "the write was applied, but its reply was too large to keep");
         }
         return pending(*leading, state, request, 0, TRY(decode_answer(*answer)));
