@@ -18,26 +18,34 @@ namespace {
 
 constexpr std::size_t kConvoyMax = 256;
 constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
+constexpr std::size_t kConvoyBytesOfOp = 256;  // At least. So a run does not stall the node.
+constexpr time::Duration kResultKeptFor = std::chrono::seconds(2);
 constexpr time::Duration kProbeTimeout = std::chrono::seconds(1);
 
 std::size_t bytes_of(const Request& request) {
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
-        bytes += model::bytes_of(op);
+        bytes += std::max(model::bytes_of(op), kConvoyBytesOfOp);
     }
     return bytes;
 }
 
+// Whether a retry may take the result. One of a write that has succeeded must find it in the log.
+bool serves_retries(const Member& member) {
+    const Result<Reply>& result = *member.result;
+    return result ? !member.request.writes() : result.error().code == Errc::kInvalid;
+}
+
 }  // namespace
 
-// A call that waits for a member. The last one to leave a member that is done removes it.
+// A call that waits for a member. The last one to leave a member that is done retires it.
 class Driver::Caller {
 public:
     Caller(Driver& driver, Member& member) : driver_(driver), member_(member) { ++member.callers; }
     ~Caller() {
         member_.left_at = driver_.parts_.world.mono_now();
         if (--member_.callers == 0 && member_.result) {
-            driver_.members_.erase(model::ProposalId(member_.request.id));
+            driver_.retire(member_);
         }
     }
     Caller(const Caller&) = delete;
@@ -76,6 +84,7 @@ Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request) {
     if (request.context.explanation != nullptr && member.how) {
         request.context.explanation->add(*member.how);
     }
+    member.is_taken = true;
     co_return member.callers == 1 ? std::move(*member.result) : *member.result;
 }
 
@@ -89,7 +98,7 @@ Result<Member*> Driver::join(GroupId primary, const Request& request) {
     const model::ProposalId id = request.id.sequence != 0 ? request.id : TRY(new_id());
     if (const auto found = members_.find(id); found != members_.end()) {
         Member& member = *found->second;
-        if (member.result || member.primary != primary) {
+        if (member.primary != primary || (member.result && !member.is_kept)) {
             return base::fail(Errc::kUnknown, "an earlier call of the request is ending");
         }
         member.request.is_repeated = request.writes();
@@ -124,7 +133,24 @@ void Driver::settle(Member& member, Result<Reply> result) {
     member.result = std::move(result);
     member.answered.wake_all();
     if (member.callers == 0) {
-        members_.erase(model::ProposalId(member.request.id));
+        retire(member);
+    }
+}
+
+// A long run ends when its call has timed out. Without the result, each retry would run it again.
+void Driver::retire(Member& member) {
+    const model::ProposalId id = member.request.id;
+    if (member.is_taken || !serves_retries(member)) {
+        members_.erase(id);
+    } else if (!std::exchange(member.is_kept, true)) {
+        tasks_.spawn("keep_result", drop_later(id));
+    }
+}
+
+Task<void> Driver::drop_later(model::ProposalId id) {
+    co_await parts_.world.sleep_for(kResultKeptFor);
+    if (const auto found = members_.find(id); found != members_.end() && found->second->is_kept) {
+        members_.erase(found);
     }
 }
 

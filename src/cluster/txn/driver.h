@@ -42,6 +42,8 @@ private:
     base::Result<model::ProposalId> new_id();
     void enqueue(Member& member);
     void settle(Member& member, base::Result<model::Reply> result);
+    void retire(Member& member);
+    world::Task<void> drop_later(model::ProposalId id);
 
     world::Task<void> serve(LineName name);
     std::vector<Member*> take_convoy(Line& line);

@@ -34,6 +34,8 @@ struct Member {
     int callers = 0;
     time::MonoTime left_at{};  // When the last caller left.
     std::optional<base::Result<model::Reply>> result;
+    bool is_taken = false;  // A caller has the result.
+    bool is_kept = false;   // The result waits for a retry, which takes it without waiting.
 
     // A coordinator that still wants the answer is back within its longest pause.
     [[nodiscard]] bool is_given_up(time::MonoTime now) const {

@@ -9,6 +9,7 @@
 #include "model/slot.h"
 #include "partition/write/ticks.h"
 #include "scenario/nodes/three_nodes_test.h"
+#include "world/deadline.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -402,6 +403,33 @@ TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
         co_await all_at_once(talk, scripts);
         EXPECT_LT(sum_of(talk.planet, &txn::Counts::attempts) - before, 20U);
         EXPECT_EQ(co_await talk.say(0, "GET b"), "\"399\"");
+    });
+}
+
+// The first call is cancelled at once. The retry comes when the request has ended.
+TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
+    talk([](Talk& talk) -> Task<void> {
+        const directory::State& state = talk.planet.running(1)->directory.state();
+        const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+        const base::GroupId group = state.branch_of(keyspace, model::slot_of("a")).value();
+        const model::Request request{
+            .context = {.keyspace = keyspace},
+            .policy_version = state.find(keyspace)->policy_version,
+            .id = {9, 9, talk.planet.running(1)->clock.stamp_now()->word},
+            .ops = {{"a", model::Increment{1}}, {"b", model::SetRange{9'000'000, "x"}}}};
+        const auto call = [&, group](node::Running& node) -> Task<void> {
+            const auto ask = [&](time::Duration within) {
+                return world::with_deadline(node.world.scheduler(), node.world.mono_now() + within,
+                                            node.partitions.writes.write(group, request));
+            };
+            EXPECT_EQ((co_await ask(1us)).error().code, base::Errc::kUnknown);
+            co_await node.world.sleep_for(500ms);
+            EXPECT_SAYS((co_await ask(1s)).error().detail, "too large");
+            EXPECT_EQ(node.driver.counts().requests, 1U);
+        };
+        const std::uint64_t leader = talk.planet.running(1)->probes.leader_of(group).value;
+        talk.planet.spawn(leader, call(*talk.planet.running(leader)));
+        co_await talk.world.sleep_for(2s);
     });
 }
 
