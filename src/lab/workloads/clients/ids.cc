@@ -1,5 +1,6 @@
 // Clients draw ids and numbers in bursts, at all nodes. None may come twice, not even after a
 // failover with loss.
+#include <algorithm>
 #include <set>
 
 #include "workloads/support/transactions.h"
@@ -51,7 +52,20 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_excused() const override { return false; }
+    // A lease is in two regions. It may be lost if one fails over while another has lost its disks.
+    [[nodiscard]] bool is_excused() const override {
+        const directory::State* const state = bed_.newest_directory();
+        for (const auto& [which, failover] : bed_.facts.failovers) {
+            const auto is_elsewhere = [&, from = which.second](base::NodeId dead) {
+                return state->region_named(bed_.layout.regions.at(dead)) != from;
+            };
+            if (state != nullptr && failover.lossy > 0 &&
+                std::ranges::any_of(bed_.dead(), is_elsewhere)) {
+                return true;
+            }
+        }
+        return false;
+    }
 
     std::set<std::string> drawn_;
 };
