@@ -231,8 +231,6 @@ TEST(AnomaliesBug, ACommitThatIgnoresItsReadsShowsWriteSkew) {
 }
 #endif
 
-// ---- BEGIN and COMMIT
-
 TEST(Snapshots, ACommitDoesWhatItsClientWasTold) {
     talk([](Talk& talk) -> Task<void> {
         co_await talk.say(0, "SADD a 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16, BEGIN");
@@ -309,8 +307,6 @@ TEST(Snapshots, ARequestOfManyWritesStaysInOneTick) {
     });
 }
 
-// ---- Hidden keys
-
 TEST(HiddenKeys, NoCommandOfAClientReachesThem) {
     talk([](Talk& talk) -> Task<void> {
         const std::string key = model::hidden_key(model::Hidden::kLock, "a");
@@ -328,8 +324,6 @@ TEST(HiddenKeys, NoCommandOfAClientReachesThem) {
         EXPECT_EQ(co_await talk.say(2, "SELECT 3, LOCK a 60000, SET a 1, DBSIZE"), "1");
     });
 }
-
-// ---- The driver
 
 TEST(Driver, TheRunsOfAnAttemptShareTheirTimeAndSeed) {
     talk([](Talk& talk) -> Task<void> {
