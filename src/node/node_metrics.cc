@@ -136,7 +136,7 @@ void write_sagas(const Running& node, MetricsText& text) {
     one(text, "distkv_sagas_abandoned_total", Kind::kCounter,
         "Sagas that were abandoned through this node.", sagas.abandoned);
     one(text, "distkv_sagas_resumed_total", Kind::kCounter,
-        "Sagas that this node has taken up because nobody moved them.", sagas.resumed);
+        "Sagas that this node has taken up because they stood still.", sagas.resumed);
 }
 
 void write_locks(const Running& node, MetricsText& text) {

@@ -1,3 +1,4 @@
+// ID and SEQUENCE, as a client sees them.
 #include <set>
 
 #include <gtest/gtest.h>

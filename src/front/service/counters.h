@@ -25,7 +25,7 @@ struct Counters {
     std::uint64_t answered_at_once = 0;  // By read_now().
     std::uint64_t protocol_errors = 0;   // Clients disconnected for what they sent.
     std::uint64_t errors = 0;            // Answers that are an error.
-    std::uint64_t sold_out = 0;          // Of those, SOLDOUT.
+    std::uint64_t sold_out = 0;          // Answers that are the error SOLDOUT.
     std::uint64_t blocks_leased = 0;     // For SEQUENCE.
     std::uint64_t repeats = 0;           // These three are verdicts of guards.
     std::uint64_t mismatches = 0;

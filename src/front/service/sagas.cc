@@ -73,7 +73,7 @@ Task<Result<Saga>> Sagas::run(model::Context& context, ByteView id, Saga saga) {
     co_return saga;
 }
 
-// If somebody else has moved the saga meanwhile, the first step does nothing.
+// If another runner has moved the saga meanwhile, the first step does nothing.
 Task<void> Sagas::resume(model::Context& context, ByteView id) {
     context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
     Result<SagaAnswer> answer = co_await send(context, commands::saga_move::look(id));

@@ -32,7 +32,7 @@ public:
     world::Task<base::Result<commands::Saga>> run(model::Context& context, base::ByteView id,
                                                   commands::Saga saga);
 
-    // Watches a saga for a second. If nobody moves it, runs it for as long as it makes progress.
+    // Watches a saga for a second. If no other runner moves it, runs it while it makes progress.
     world::Task<void> resume(model::Context& context, base::ByteView id);
 
     [[nodiscard]] const SagaCounts& counts() const { return counts_; }

@@ -1,4 +1,4 @@
-// Resumes the sagas of the partitions whose home this node leads, if nobody else moves them.
+// Resumes the sagas of the partitions whose home this node leads, if no other runner moves them.
 #pragma once
 
 #include "node/assembly.h"

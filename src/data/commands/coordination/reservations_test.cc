@@ -1,3 +1,4 @@
+// RESERVE and RESERVATION, on one partition in memory.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"

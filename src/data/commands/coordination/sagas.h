@@ -8,7 +8,7 @@
 //
 // SAGA ABANDON ends a saga in either state. Each *move* is one request, which commits a step
 // together with the new position. A move names the Saga::changed that its sender has seen, and does
-// nothing if the saga has changed since. So a step takes effect once, whoever sends it.
+// nothing if the saga has changed since. So a step takes effect once, even if two nodes send it.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ struct Saga {
     time::Hlc changed;
     bool needs_room = false;  // Whether its next command does.
     base::Bytes digest;       // Of the steps, as the client has sent them.
-    base::Bytes user;         // Who has begun it. Nobody else sees the replies.
+    base::Bytes user;         // The user that has begun it. Only this user sees the replies.
     base::Bytes step_error;
     base::Bytes compensation_error;    // Empty again once the compensation has succeeded.
     std::vector<base::Bytes> replies;  // Of the steps that have run, in RESP2.

@@ -1,3 +1,4 @@
+// The SAGA commands, as a client sees them.
 #include "service/sagas.h"
 
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 // abandon their reservations, often after these have expired, and repeat some of their commands.
 //
 // - The commits that buyers were told of never exceed the stock.
-// - Every audit passes, and counts as sold all of those, and none that nobody has sent.
+// - Every audit passes, and counts as sold all those commits, and only commits that buyers sent.
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
