@@ -1,5 +1,5 @@
 // Clients draw ids and numbers in bursts, at all nodes. None may come twice, not even after a
-// failover with loss.
+// failover with loss. Only the loss of two regions excuses a number, and nothing excuses an id.
 #include <algorithm>
 #include <set>
 
@@ -44,16 +44,20 @@ private:
                 }
                 const std::string said =
                     command.back() + " " + (reply ? to_string(*reply) : reply.error().detail);
-                if (!reply || !drawn_.insert(said).second) {
-                    violate(said + (reply ? " was handed out twice" : ""));
+                if (!reply) {
+                    violate(said);
+                } else if (!drawn_.insert(said).second && (wants_ids || !may_have_lost_a_lease())) {
+                    violate(said + " was handed out twice");
                 }
                 count(wants_ids ? "ids checked" : "numbers checked");
             }
         }
     }
 
+    [[nodiscard]] bool is_excused() const override { return false; }
+
     // A lease is in two regions. It may be lost if one fails over while another has lost its disks.
-    [[nodiscard]] bool is_excused() const override {
+    [[nodiscard]] bool may_have_lost_a_lease() const {
         const directory::State* const state = bed_.newest_directory();
         for (const auto& [which, failover] : bed_.facts.failovers) {
             const auto is_elsewhere = [&, from = which.second](base::NodeId dead) {
