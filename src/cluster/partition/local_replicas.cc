@@ -192,7 +192,9 @@ void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceilin
 
 std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
                                                   const Record& record, base::ByteView key) {
-    if (const Locks::Holder* const holder = leading.locks.holder_of(key)) {
+    while (!leading.locks.holders_of(key).empty()) {
+        const Locks::Holder* const holder =
+            leading.locks.find(leading.locks.holders_of(key).front());
         if (!holder->has_lapsed(world_.mono_now())) {
             return holder->attempt;
         }
@@ -201,6 +203,13 @@ std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
     }
     const Intent* const intent = record.transactions.intent_on(key);
     return intent == nullptr ? std::nullopt : std::optional(intent->attempt);
+}
+
+std::optional<AttemptId> LocalReplicas::writer_of(GroupId id, Leading& leading,
+                                                  const Record& record, base::ByteView key) {
+    const std::optional<AttemptId> attempt = holder_of(id, leading, record, key);
+    const Locks::Holder* const holder = attempt ? leading.locks.find(*attempt) : nullptr;
+    return holder != nullptr && holder->is_shared ? std::nullopt : attempt;
 }
 
 void LocalReplicas::unlock(GroupId id, Leading& leading, const AttemptId& attempt) {

@@ -98,8 +98,11 @@ public:
     [[nodiscard]] static bool has_locks(const Leading& leading, const Record& record) {
         return !leading.locks.empty() || !record.transactions.intents().empty();
     }
-    // Returns the attempt that has a lock or an intent on the key. A lapsed lock is freed first.
+    // Returns an attempt that has a lock or an intent on the key. A lapsed lock is freed first.
     std::optional<AttemptId> holder_of(base::GroupId id, Leading& leading, const Record& record,
+                                       base::ByteView key);
+    // The same for a reader, which passes shared locks.
+    std::optional<AttemptId> writer_of(base::GroupId id, Leading& leading, const Record& record,
                                        base::ByteView key);
     // Frees the attempt's locks. wake() lets the requests go on that wait for these keys.
     void unlock(base::GroupId id, Leading& leading, const AttemptId& attempt);

@@ -46,6 +46,7 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
             floor_ = std::max(floor_, context.seen);
             is_strong_ = is_strong_ || context.write_level == model::WriteLevel::kStrong;
         }
+        shares_locks_ = shares_locks_ && member->shares_locks;
         if (member->how) {
             member->how->add({.kind = model::StepKind::kQueued,
                               .node = parts_.world.node(),
@@ -90,7 +91,7 @@ bool Attempt::needs_entry() const {
                (request.is_repeated || !here ||
                 partition::Retries::began_before(request.id, here->machine.now().reigns.last()));
     };
-    return replies_.front() &&
+    return !shares_locks_ && replies_.front() &&
            (run_->has_changes() || is_strong_ || std::ranges::any_of(convoy(), may_be_retry));
 }
 
@@ -104,6 +105,11 @@ bool Attempt::needs_room() const {
 Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
     std::vector<Owner*> asked;
     for (auto& [slot, owner] : owners_) {
+        // The owner's clock is behind. Other readers must not find the key alive after this run.
+        if (shares_locks_ && shares[slot].expired_until > owner.reply.fetched.now) {
+            convoy().front()->shares_locks = false;
+            co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "a key is about to expire"}});
+        }
         owner.call.step =
             partition::Prepare{.hold = owner.hold, .expired_until = shares[slot].expired_until};
         asked.push_back(&owner);

@@ -106,6 +106,7 @@ private:
     time::Hlc age_;
     model::SlotId primary_;  // The first slot of the primary's partition.
     bool is_strong_ = false;
+    bool shares_locks_ = true;  // Only if all members do.
     bool has_commit_wait_ = false;
 
     std::map<model::SlotId, Owner> owners_;  // All that were asked, the primary too.

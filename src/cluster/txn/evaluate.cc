@@ -138,7 +138,7 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
             continue;
         }
         Owner& owner = *asked.emplace_back(&owner_at(slot));
-        owner.call.step = partition::Fetch{age_, owner.hold, std::move(keys)};
+        owner.call.step = partition::Fetch{age_, owner.hold, std::move(keys), shares_locks_};
     }
     co_await ask_all(asked, model::StepKind::kFetched);
     if (is_first && !failure_) {

@@ -29,7 +29,8 @@ struct Member {
     std::optional<model::Explanation> how;  // If the client asked for one.
     time::MonoTime queued_at{};
     bool runs_alone = false;  // A convoy with it has failed, and it may be the reason.
-    WantedKeys known;         // What its last attempt had fetched.
+    bool shares_locks = !request.writes();
+    WantedKeys known;  // What its last attempt had fetched.
 
     int callers = 0;
     time::MonoTime left_at{};  // When the last caller left.

@@ -85,7 +85,7 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         return std::nullopt;
     }
     // The long way waits for a transaction, and tells the session of one that it has not seen.
-    if ((leading && !(*leading)->locks.empty() && (*leading)->locks.holder_of(key) != nullptr &&
+    if ((leading && !(*leading)->locks.empty() && (*leading)->locks.writer_of(key) != nullptr &&
          !MUTANT(partition_reads_past_locks)) ||
         record.transactions.intent_on(key) != nullptr ||
         replica->machine.last_transacted(key) > context.seen) {
@@ -268,7 +268,7 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 }  // namespace
 
-// A strong read waits for every lock on its keys. A weaker one waits only for the intents that it
+// A strong read waits for every writer of its keys. A weaker one waits only for the intents that it
 // found at first, or that its session has seen: later ones may follow each other without a gap.
 std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
                                         const model::Context& context, bool strong,
@@ -284,7 +284,7 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
             // A later holder locked the key while the read waited. The key has not changed since,
             // so a read of this key alone comes before that transaction. But a WATCH of a missing
             // key goes by stamps, and the transaction's may be below that of the read.
-            const auto holder = replicas_.holder_of(id, *replicas_.last_led(id), record, name);
+            const auto holder = replicas_.writer_of(id, *replicas_.last_led(id), record, name);
             if (holder && (keys.size() > 1 || key.is_gone() || key.header.expires_ms ||
                            !progress.waits.has_met_another(*holder))) {
                 return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};

@@ -79,8 +79,8 @@ std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, 
                                               time::Hlc as_of) {
     const Intent* const intent = record.transactions.intent_on(key);
     const Result<Leading*> leading = replicas_.lead_now(id);
-    const Locks::Holder* const holder = leading && replicas_.holder_of(id, **leading, record, key)
-                                            ? (*leading)->locks.holder_of(key)
+    const Locks::Holder* const holder = leading && replicas_.writer_of(id, **leading, record, key)
+                                            ? (*leading)->locks.writer_of(key)
                                             : nullptr;
     const bool waits =
         holder != nullptr ? holder->floor < as_of : intent != nullptr && intent->first <= as_of;

@@ -20,15 +20,21 @@ std::optional<Attempt> Participant::lock_all(const Home& home, Locks::Holder& ho
     Locks& locks = home.leading.locks;
     std::optional<Attempt> waits;
     for (const auto& [key, wanted] : fetch.keys) {
-        if (const Locks::Holder* const other = locks.holder_of(key);
-            other != nullptr && other != &holder && other->yields_to(holder)) {
-            world_.mark(world::Mark::kLockTaken);
-            replicas_.unlock(home.id, home.leading, other->attempt);
-        }
-        if (locks.holder_of(key) == &holder) {
+        const std::span<const AttemptId> holders = locks.holders_of(key);
+        if (std::ranges::count(holders, holder.attempt) > 0) {
             continue;
         }
-        const auto other = replicas_.holder_of(home.id, home.leading, home.record(), key);
+        if (!holder.is_shared || locks.writer_of(key) != nullptr) {
+            for (const AttemptId& other : std::vector(holders.begin(), holders.end())) {
+                if (locks.find(other)->yields_to(holder)) {
+                    world_.mark(world::Mark::kLockTaken);
+                    replicas_.unlock(home.id, home.leading, other);
+                }
+            }
+        }
+        const auto other = holder.is_shared
+                               ? replicas_.writer_of(home.id, home.leading, home.record(), key)
+                               : replicas_.holder_of(home.id, home.leading, home.record(), key);
         if (!other) {
             locks.lock(holder, key);
         } else if (!waits) {
@@ -63,7 +69,10 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     if (const auto clear = home.leading.writes.pending_clear(home.record().mark.at.index)) {
         return home.await(*clear);
     }
-    holder = holder != nullptr ? holder : &locks.add(call.attempt, fetch.age);
+    if (holder == nullptr) {
+        holder = &locks.add(call.attempt, fetch.age);
+        holder->is_shared = fetch.is_shared;
+    }
     holder->lapses_at = world_.mono_now() + kLockLapse;
     fetched.hold = {home.leading.tenure.term, home.leading.tenure.epoch, holder->number};
     if (auto waits = lock_all(home, *holder, fetch)) {

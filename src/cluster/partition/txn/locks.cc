@@ -13,9 +13,15 @@ Locks::Holder* Locks::find(const AttemptId& attempt) {
     return found == holders_.end() ? nullptr : &found->second;
 }
 
-Locks::Holder* Locks::holder_of(base::ByteView key) {
+Locks::Holder* Locks::writer_of(base::ByteView key) {
+    const std::span<const AttemptId> all = holders_of(key);
+    Holder* const holder = all.size() == 1 ? find(all.front()) : nullptr;
+    return holder == nullptr || holder->is_shared ? nullptr : holder;
+}
+
+std::span<const AttemptId> Locks::holders_of(base::ByteView key) const {
     const auto found = keys_.find(key);
-    return found == keys_.end() ? nullptr : find(found->second);
+    return found == keys_.end() ? std::span<const AttemptId>() : found->second;
 }
 
 std::optional<base::Bytes> Locks::any_firm_key() const {
@@ -36,9 +42,19 @@ Locks::Holder& Locks::add(const AttemptId& attempt, time::Hlc age) {
 
 void Locks::lock(Holder& holder, base::ByteView key) {
     CHECK(!holder.is_firm, "an attempt locks nothing after step 2");
-    const bool was_free = keys_.try_emplace(base::Bytes(key), holder.attempt).second;
-    CHECK(was_free);
+    std::vector<AttemptId>& all = keys_[base::Bytes(key)];
+    CHECK(all.empty() || (holder.is_shared && find(all.front())->is_shared));
+    all.push_back(holder.attempt);
     holder.keys.emplace_back(key);
+}
+
+void Locks::unlock(const AttemptId& attempt, base::ByteView key) {
+    const auto found = keys_.find(key);
+    CHECK(found != keys_.end());
+    std::erase(found->second, attempt);
+    if (found->second.empty()) {
+        keys_.erase(found);
+    }
 }
 
 std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
@@ -47,7 +63,7 @@ std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
         return {};
     }
     for (const base::Bytes& key : removed.mapped().keys) {
-        keys_.erase(key);
+        unlock(attempt, key);
     }
     return std::move(removed.mapped().keys);
 }
@@ -67,7 +83,7 @@ std::vector<base::Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& w
         if (kept.contains(key)) {
             holder.keys.push_back(std::move(key));
         } else {
-            keys_.erase(key);
+            unlock(holder.attempt, key);
             freed.push_back(std::move(key));
         }
     }

@@ -1,5 +1,6 @@
-// The locks of transactions on the keys of one partition. They are exclusive, and live in the
-// memory of its leader: a new tenure has none. Intents (state/transactions.h) take over from them.
+// The locks of transactions on the keys of one partition. They live in the memory of its leader: a
+// new tenure has none. Intents (state/transactions.h) take over from them. An attempt that only
+// reads has *shared* locks, which stop only writers. All others are exclusive.
 //
 //     loose ── step 3 begins ──► firm ── its entry is appended ──► logged ── applied ──► gone
 //
@@ -11,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "partition/state/transactions.h"
@@ -29,6 +31,7 @@ public:
         time::Hlc age;             // The stamp of its oldest request.
         time::Hlc floor;           // Its commit stamp will be above this.
         time::MonoTime lapses_at{};
+        bool is_shared = false;
         bool is_firm = false;
         std::vector<base::Bytes> keys;
 
@@ -46,16 +49,19 @@ public:
 
     // Both return null if there is none.
     [[nodiscard]] Holder* find(const AttemptId& attempt);
-    [[nodiscard]] Holder* holder_of(base::ByteView key);
+    [[nodiscard]] Holder* writer_of(base::ByteView key);  // Its lock is exclusive.
+
+    // In the order in which they locked the key. Valid until the locks change.
+    [[nodiscard]] std::span<const AttemptId> holders_of(base::ByteView key) const;
 
     // Returns a key of a holder that is not loose, if there is one.
     [[nodiscard]] std::optional<base::Bytes> any_firm_key() const;
 
     Holder& add(const AttemptId& attempt, time::Hlc age);
-    // The key must be free.
+    // The key must be free, unless all its holders share it.
     void lock(Holder& holder, base::ByteView key);
 
-    // Both return the keys that are free now.
+    // Both return the keys that the holder has given up.
     std::vector<base::Bytes> remove(const AttemptId& attempt);
     // The holder keeps `written` until that entry is applied. The entry adds `bytes` to the record.
     std::vector<base::Bytes> note_logged(Holder& holder, const WrittenKeys& written,
@@ -78,10 +84,12 @@ private:
         std::size_t bytes = 0;
     };
     void drop_first_logged();
+    void unlock(const AttemptId& attempt, base::ByteView key);
 
     std::map<AttemptId, Holder> holders_;
-    std::map<base::Bytes, AttemptId, std::less<>> keys_;  // Invariant: those of all holders.
-    std::deque<Logged> logged_;                           // Indexes ascend.
+    // Invariant: the keys of all holders. Each has one holder, or several that share it.
+    std::map<base::Bytes, std::vector<AttemptId>, std::less<>> keys_;
+    std::deque<Logged> logged_;  // Indexes ascend.
     std::size_t logged_bytes_ = 0;
     std::uint64_t last_number_ = 0;
 };

@@ -71,7 +71,7 @@ void fields(auto& f, Like<Wanted> auto& wanted) {
 }
 
 void fields(auto& f, Like<Fetch> auto& fetch) {
-    f(fetch.age, fetch.hold);
+    f(fetch.age, fetch.hold, fetch.is_shared);
     f.table(fetch.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
 }
 

@@ -44,6 +44,7 @@ struct Fetch {
     time::Hlc age;
     Hold hold;
     WantedKeys keys;
+    bool is_shared = false;  // The attempt only reads. All its fetches say the same.
 
     bool operator==(const Fetch&) const = default;
 };

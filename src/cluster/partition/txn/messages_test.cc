@@ -60,7 +60,7 @@ TEST(TxnFormats, CallsKeepTheirBytes) {
     const base::Bytes keys = "\1\1k\1\11\1\x78\1n\0"s;
     const base::Bytes stamp = "\5\0\0\0\0\0\0\0"s;
     const std::vector<std::pair<decltype(TxnCall::step), base::Bytes>> steps = {
-        {Fetch{{5}, {1, 2, 3}, {{"k", wanted}}}, "\1" + stamp + "\1\2\3" + keys},
+        {Fetch{{5}, {1, 2, 3}, {{"k", wanted}}, true}, "\1" + stamp + "\1\2\3\1" + keys},
         {Prepare{{1, 2, 3}, {5}, {5}, true, example_intent()},
          "\2\1\2\3" + stamp + stamp + "\1\1" + intent_bytes()},
         {Finish{{5}}, "\3" + stamp},

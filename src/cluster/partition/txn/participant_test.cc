@@ -14,6 +14,7 @@ struct PlayedAttempt {
     Leader& leader;
     std::uint64_t number;
     Fetched fetched = {};
+    bool is_shared = false;
 
     [[nodiscard]] TxnCall call_of(decltype(TxnCall::step) step) const {
         return {.keyspace = {1}, .policy_version = 1, .attempt = {9, 9, number}, .step = step};
@@ -23,7 +24,7 @@ struct PlayedAttempt {
         co_return (co_await leader.partitions.participant.serve(kGroup, call)).value();
     }
     Task<Status> lock(base::Bytes key) {
-        TxnReply reply = co_await ask(Fetch{{number}, fetched.hold, {{key, {}}}});
+        TxnReply reply = co_await ask(Fetch{{number}, fetched.hold, {{key, {}}}, is_shared});
         fetched = std::move(reply.fetched);
         co_return reply.status;
     }
@@ -91,6 +92,39 @@ TEST(Participant, ALockStopsStrongReadsAndWritesButNoEventualRead) {
         co_await attempt.ask(Abort{});
         EXPECT_TRUE(co_await strong.is_answered());
         EXPECT_TRUE(co_await write.is_answered());
+    });
+}
+
+TEST(Participant, ReadersShareAKeyAndAWriteWaitsForAllOfThem) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt younger{.leader = leader, .number = 2, .is_shared = true};
+        PlayedAttempt older{.leader = leader, .number = 1, .is_shared = true};
+        EXPECT_EQ(co_await younger.lock("k"), Status::kDone);
+        EXPECT_EQ(co_await older.lock("k"), Status::kDone);
+        Bystander read(leader, request_of({{"k", Get{}}}));
+        Bystander write(leader, request_of({{"k", Set{.value = "new"}}}));
+        EXPECT_TRUE(co_await read.is_answered());
+        for (const PlayedAttempt* const reader : {&younger, &older}) {
+            EXPECT_FALSE(co_await write.is_answered());
+            EXPECT_EQ((co_await reader->ask(Prepare{reader->fetched.hold})).status, Status::kDone);
+        }
+        EXPECT_TRUE(co_await write.is_answered());
+    });
+}
+
+TEST(Participant, AWriterWaitsOnlyForOlderReaders) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt older{.leader = leader, .number = 1, .is_shared = true};
+        PlayedAttempt writer{leader, 2};
+        PlayedAttempt younger{.leader = leader, .number = 3, .is_shared = true};
+        PlayedAttempt youngest{.leader = leader, .number = 4, .is_shared = true};
+        EXPECT_EQ(co_await older.lock("k"), Status::kDone);
+        EXPECT_EQ(co_await writer.lock("k"), Status::kBusy);
+        EXPECT_EQ(co_await younger.lock("k"), Status::kDone);
+        co_await older.ask(Abort{});
+        EXPECT_EQ(co_await writer.lock("k"), Status::kDone);
+        EXPECT_EQ((co_await younger.ask(Prepare{younger.fetched.hold})).status, Status::kLost);
+        EXPECT_EQ(co_await youngest.lock("k"), Status::kBusy);
     });
 }
 

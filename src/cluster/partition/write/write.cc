@@ -352,7 +352,8 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
     const Record& record = here.machine.now();
     const bool has_locks = LocalReplicas::has_locks(leading, record);
     const auto lock_on = [&](base::ByteView key) -> std::optional<AttemptId> {
-        const bool passes = MUTANT(partition_writes_past_intents) && !leading.locks.holder_of(key);
+        const bool passes =
+            MUTANT(partition_writes_past_intents) && leading.locks.holders_of(key).empty();
         return passes ? std::nullopt : replicas_.holder_of(id, leading, record, key);
     };
     const auto is_locked = [&](const model::Op& op) { return lock_on(op.key).has_value(); };

@@ -400,6 +400,22 @@ TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
     });
 }
 
+TEST(Driver, ReadersOfTheSameKeysNeverConflict) {
+    talk([](Talk& talk) -> Task<void> {
+        const auto read = [&](std::size_t client, std::string line) -> Task<void> {
+            for (int n = 0; n < 30; ++n) {
+                EXPECT_EQ(co_await talk.say(client, line), "[]");
+            }
+        };
+        world::Scope clients(talk.world.scheduler());
+        clients.spawn("client", read(0, "SUNION a b c"));
+        clients.spawn("client", read(1, "SUNION b c a"));
+        clients.spawn("client", read(2, "SUNION c a b"));
+        co_await clients.join();
+        EXPECT_EQ(sum_of(talk.planet, &txn::Counts::attempts), 90U);
+    });
+}
+
 // The first call is cancelled at once. The retry comes when the request has ended.
 TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
     talk([](Talk& talk) -> Task<void> {
