@@ -128,6 +128,7 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
 // A failover lists lost changes under their request. Those of a convoy go under the attempt.
 void Attempt::describe(partition::Outcome& changes) const {
     changes.request = options_.id;
+    changes.span = partition::span_of(start_.first.hlc, run_->last().hlc);
     changes.hints.is_strong = is_strong_;
     if (const model::Request& request = convoy().front()->request; convoy().size() == 1) {
         changes.request = request.id;

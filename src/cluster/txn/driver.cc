@@ -68,9 +68,15 @@ Driver::~Driver() {
 
 // The past does not change, so it needs no locks.
 Task<Result<Reply>> Driver::read_past(const Request& request) {
-    Snapshot snapshot(parts_, request.context.keyspace, *request.context.as_of);
-    co_return co_await snapshot.run(
-        request.ops, time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
+    const auto budget = time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout);
+    for (time::Hlc as_of = *request.context.as_of;;) {
+        Snapshot snapshot(parts_, request.context.keyspace, as_of);
+        Result<Reply> reply = co_await snapshot.run(request.ops, budget);
+        if (!snapshot.moved_to()) {
+            co_return reply;
+        }
+        as_of = *snapshot.moved_to();
+    }
 }
 
 // ---- Members

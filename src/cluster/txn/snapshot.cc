@@ -128,6 +128,10 @@ Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time:
     do {
         reply = CO_TRY(co_await parts_.coordinator.ask_partition(call, budget));
     } while (reply.status == partition::TxnReply::Status::kBusy);
+    if (reply.status == partition::TxnReply::Status::kLost) {
+        moved_to_ = reply.at;
+        co_return base::fail(Errc::kRetry, "the moment is within the stamps of a request");
+    }
     seen_.join(reply.fetched.seen);
     origins_[partition] = reply.fetched.origin;
     shown_ = std::max(shown_, reply.at);

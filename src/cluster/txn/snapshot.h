@@ -25,6 +25,10 @@ public:
     // Returns the stamp of the commit. `checks_reads`: keys that it only read count too.
     world::Task<base::Result<time::Hlc>> commit(model::Context context, bool checks_reads);
 
+    // After an error: the later moment that a new snapshot must take, if this one would show half
+    // of a request. The end of a tick never does.
+    [[nodiscard]] std::optional<time::Hlc> moved_to() const { return moved_to_; }
+
     // Returns about how much memory it holds.
     [[nodiscard]] std::size_t bytes() const {
         return fetched_.bytes() + written_bytes_ + (run_ ? run_->written_bytes() : 0);
@@ -41,6 +45,7 @@ private:
     const Parts& parts_;
     model::KeyspaceId keyspace_;
     time::Hlc as_of_;
+    std::optional<time::Hlc> moved_to_;
     std::vector<model::SlotRange> partitions_;
     FetchedKeys fetched_;
     model::VersionVector seen_;

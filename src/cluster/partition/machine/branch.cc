@@ -162,6 +162,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.transactions = std::move(record.transactions);
     staged.done.clear();
     staged.steps.clear();
+    std::ranges::copy(record.spans.all, std::back_inserter(staged.spans));
     staged.past_from = copied.past_from;
     if (copied.past_from != time::Hlc{}) {
         put_past_from(copied.past_from, *staged.state, staged.batch);

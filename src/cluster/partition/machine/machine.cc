@@ -132,6 +132,9 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
                 staged.steps.emplace_back(entry.header.hlc, std::move(step));
             }
         }
+        if (!outcome.span.empty()) {
+            staged.spans.push_back(outcome.span);
+        }
         for (model::Event& message : outcome.messages) {
             staged.messages.emplace_back(entry.header.hlc, std::move(message));
         }
@@ -195,6 +198,9 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     }
     for (const auto& [at, step] : staged.steps) {
         record.transactions.apply(step, at);
+    }
+    for (const Span& span : staged.spans) {
+        record.spans.add(span);
     }
     const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
     for (Staged::Done& done : staged.done) {

@@ -29,6 +29,7 @@ struct StoreMachine::Staged {
     };
     std::vector<Done> done;
     std::vector<std::pair<time::Hlc, TxnStep>> steps;
+    std::vector<Span> spans;
     model::VersionVector seen;  // As it will be after the run.
     Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the memory tier has is outdated.

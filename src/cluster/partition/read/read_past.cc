@@ -57,8 +57,15 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
 }
 
 Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
+    CHECK(request.context.as_of.has_value());
+    time::Hlc as_of = request.context.as_of->end_of_micro();
     for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(try_read_past(id, request));
+        const time::Hlc moment = CO_TRY(replicas_.here(id)).machine.now().spans.moment_for(as_of);
+        if (moment != as_of) {
+            as_of = CO_TRY(co_await close_past(id, moment));
+            continue;
+        }
+        Attempt attempt = CO_TRY(try_read_past(id, request, as_of));
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             // A transaction's entry is later than its rows, and a failover might still lose it.
             if (const time::Hlc at = answered->reply.transacted; at > answered->reply.at) {
@@ -87,11 +94,9 @@ std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, 
     return waits ? std::optional(Attempt{AwaitLock{base::Bytes(key)}}) : std::nullopt;
 }
 
-Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
-    CHECK(request.context.as_of.has_value());
+Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::Hlc as_of) {
     const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
-    const time::Hlc as_of = request.context.as_of->end_of_micro();
     TRY(check_route(record.state, request));
     TRY(check_reign(record.reigns, request.epoch));
     TRY(replica.machine.check_past(as_of));

@@ -81,7 +81,8 @@ private:
     // read_past.cc
     world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
                                                         const model::Request& request);
-    base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request);
+    base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request,
+                                        time::Hlc as_of);
 
     // versions.cc
     world::Task<base::Result<std::vector<time::Hlc>>> moments_of(base::GroupId id,

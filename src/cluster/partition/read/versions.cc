@@ -25,7 +25,7 @@ constexpr storage::PageLimit kRowsAtOnce{.items = 1000, .looked_at = 1000};
 }  // namespace
 
 // Returns when any cell of the key was written, newest first: at most `most` moments, and the one
-// before. Writes within one microsecond belong to one request, and count as one moment.
+// before. Writes within one microsecond or span belong to one request, and count as one moment.
 Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::KeyName& name,
                                                        time::Hlc until, std::size_t most) {
     std::set<time::Hlc> moments;
@@ -35,8 +35,9 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
         const time::Hlc kept_from = replica.machine.past_kept_from();
         auto rows = CO_TRY(storage::history(store_.engine(), name, from, kRowsAtOnce, nullptr));
         for (const crdt::Effect& row : rows.items) {
-            if (row.cell.dot.hlc <= until) {
-                moments.insert(row.cell.dot.hlc.end_of_micro());
+            if (const time::Hlc at = replica.machine.now().spans.moment_for(row.cell.dot.hlc);
+                at <= until) {
+                moments.insert(at);
             }
         }
         // Before `kept_from` only the last moment counts: it gave the key its oldest kept state.

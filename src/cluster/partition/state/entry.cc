@@ -44,7 +44,8 @@ constexpr auto kFailureFields = [](auto& f, auto& error) {
 
 bool has_hints(const Changes& changes) {
     return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
-        return outcome.hints != Hints() || !outcome.messages.empty() || !outcome.steps.empty();
+        return outcome.hints != Hints() || !outcome.messages.empty() || !outcome.steps.empty() ||
+               !outcome.span.empty();
     });
 }
 
@@ -81,8 +82,9 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     bool has_messages = !outcome.messages.empty();
     bool has_steps = !outcome.steps.empty();
+    bool has_span = !outcome.span.empty();
     f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps,
-           outcome.hints.is_guarded);
+           outcome.hints.is_guarded, has_span);
     f.list(outcome.hints.increments, kUnbounded, "increment",
            [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
     f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {
@@ -95,6 +97,10 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     if (has_steps) {
         f.list(outcome.steps, kUnbounded, "step");
         f.check(!outcome.steps.empty(), "a request has steps, but none follow");
+    }
+    if (has_span) {
+        f(outcome.span.first, outcome.span.last);
+        f.check(!outcome.span.empty(), "a request has an empty span");
     }
 }
 

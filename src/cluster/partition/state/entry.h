@@ -23,10 +23,10 @@
 //             none: too long to be remembered
 //         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
-//       then, if any request has hints, messages or steps, of each: byte 1 skips the standbys + 2
-//         is strong + 4 has messages + 8 has steps; varint number of increments, of each: varint
-//         place, signed varint amount, sum; varint number of summaries, bytes of each; the messages
-//         (model/event.h); the steps (transactions.h)
+//       then, if any request has one of these, of each: byte 1 skips the standbys + 2 is strong + 4
+//         has messages + 8 has steps + 16 is guarded + 32 has a span; varint number of increments,
+//         of each: varint place, signed varint amount, sum; varint number of summaries, bytes of
+//         each; the messages (model/event.h); the steps (transactions.h); the span's two stamps
 #pragma once
 
 #include <cstdint>
@@ -44,6 +44,7 @@
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
 #include "partition/state/reigns.h"
+#include "partition/state/spans.h"
 #include "partition/state/transactions.h"
 #include "raft/entry.h"
 #include "storage/change_set.h"
@@ -85,6 +86,7 @@ struct Outcome {
     Hints hints = {};
     std::vector<model::Event> messages = {};
     std::vector<TxnStep> steps = {};
+    Span span = {};
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }

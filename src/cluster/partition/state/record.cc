@@ -22,9 +22,14 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f(copying.as_of.source, copying.as_of.index, copying.attempt, copying.next_piece);
     f(record.reigns, record.retries, record.cuts);
     f(record.rows_until.index, record.rows_until.term);
-    if (f.goes_on(record.transactions != Transactions())) {
+    const auto has_tail = [&] {
+        return record.transactions != Transactions() || record.spans != Spans();
+    };
+    if (f.goes_on(has_tail())) {
         f(record.transactions);
-        f.check(record.transactions != Transactions(), "a record ends with no transactions");
+        f.list(record.spans.all, Spans::kKeptMax, "span",
+               [](auto& f, auto& span) { f(span.first, span.last); });
+        f.check(has_tail(), "a record ends with no transactions and no spans");
     }
 }
 

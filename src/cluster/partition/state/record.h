@@ -10,7 +10,8 @@
 //     varint  of the copy: group, position, attempt, next piece
 //     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
 //     varint  index, term of rows_until
-//     ...     intents and decisions (transactions.h), unless there never were any
+//     ...     intents and decisions (transactions.h), then the spans, each as two stamps; neither
+//             if there never were any
 #pragma once
 
 #include "model/version_vector.h"
@@ -21,6 +22,7 @@
 #include "partition/state/reigns.h"
 #include "partition/state/remembered.h"
 #include "partition/state/retries.h"
+#include "partition/state/spans.h"
 #include "partition/state/transactions.h"
 
 namespace distkv::partition {
@@ -60,6 +62,7 @@ struct Record {
     // The state was loaded with rows of later entries, up to this one (machine.h, is_exact).
     raft::Position rows_until;
     Transactions transactions = {};
+    Spans spans = {};
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

@@ -134,6 +134,11 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
         }
         shown = std::max(shown, home.here.machine.last_transacted(key));
     }
+    if (const time::Hlc moment = home.record().spans.moment_for(fetch.as_of);
+        moment > fetch.as_of.end_of_micro()) {
+        reply = {.status = TxnReply::Status::kLost, .at = moment};
+        return Attempt{Answered{}};
+    }
     PastKeys past(replicas_.store(), home.here.machine, home.leading, fetch.as_of);
     reply.fetched = {.floor = fetch.as_of,
                      .now = fetch.as_of,

@@ -50,6 +50,7 @@ struct Fetch {
 };
 
 // Reads keys as of a moment, and locks nothing. The reply's stamp covers the entries that it shows.
+// kLost: the moment is within a span (state/spans.h), and must move to the stamp of the reply.
 struct FetchPast {
     time::Hlc as_of;
     WantedKeys keys;

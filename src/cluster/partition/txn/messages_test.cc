@@ -40,7 +40,7 @@ TEST(TxnFormats, ARecordEndsWithItsIntentsAndDecisions) {
     record.transactions.apply({.what = example_intent()}, {13});
     const base::Bytes bytes = encode(Record()) + "\2\0\0"s + intent_bytes() +
                               "\0\1\1\2\4\14\0\0\0\0\0\0\0\1\5\1"  // The decision.
-                              "\14"s;                              // The last commit.
+                              "\14\0"s;                            // The last commit, no spans.
     EXPECT_EQ(encode(record), bytes);
     const Record decoded = decode_record(bytes).value();
     EXPECT_EQ(decoded, record);

@@ -62,7 +62,8 @@ Attempt pending(const Leading& leading, const GroupState& state, const Request& 
 }
 
 Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
-               const Reply& reply, commands::Written written, const KeyCounts& adds) {
+               time::Hlc first, const Reply& reply, commands::Written written,
+               const KeyCounts& adds) {
     Entry entry{.header = std::move(header), .what = {}};
     Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
     outcome.request = request.id;
@@ -70,6 +71,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.client = request.context.client;
     outcome.answer = answer_to_keep(reply);
     outcome.adds = adds;
+    outcome.span = span_of(first, reply.at);
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
     if (state.has_branches) {
@@ -411,7 +413,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     Reply reply = plain_sets_.stamp({first, state.origin});
     CHECK(reply.answers.size() == request.ops.size());
     Entry entry = entry_of(header_of(leading, state, reply.at), here.machine.now().state, request,
-                           reply, {}, plain_sets_.adds());
+                           first, reply, {}, plain_sets_.adds());
     // The entry borrows the changes, so that the next request finds their buffers again.
     storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
     std::swap(borrowed, plain_sets_.changes());
@@ -427,6 +429,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
 Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader header,
                                const Request& request, Evaluation& evaluation, Reply reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
+    const time::Hlc first = reply.at;
     header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
     // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
@@ -441,7 +444,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
-    const Entry entry = entry_of(std::move(header), record.state, request, reply,
+    const Entry entry = entry_of(std::move(header), record.state, request, first, reply,
                                  std::move(written), evaluation.adds());
     const std::uint64_t index = TRY(append(id, leading, entry, request.id));
     if (evaluation.state().limit.is_set()) {

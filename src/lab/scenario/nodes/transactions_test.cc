@@ -307,6 +307,29 @@ TEST(Snapshots, ARequestOfManyWritesStaysInOneTick) {
     });
 }
 
+TEST(Snapshots, AMomentWithinARequestMovesToItsEnd) {
+    talk([](Talk& talk) -> Task<void> {
+        node::Running& node = *talk.planet.running(1);
+        for (const char* const last : {"{a}2", "b"}) {
+            std::vector<model::Op> ops(5000, {"a", model::Increment{1}});
+            ops.push_back({last, model::Increment{1}});
+            model::Context context{
+                .keyspace = node.directory.state().keyspace_named("default").value(),
+                .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
+            const auto wrote = co_await node.coordinator.execute({.context = context, .ops = ops});
+            context.as_of = wrote.value().answers.front().version.hlc;
+            co_await talk.world.sleep_for(100ms);  // Longer than the clocks differ.
+            for (const char* const first : {last, "c"}) {
+                ops = {{first, model::Get{}}, {last, model::Get{}}};
+                const auto read =
+                    co_await node.coordinator.execute({.context = context, .ops = ops});
+                EXPECT_EQ(read.value().answers.back().version, wrote->answers.back().version)
+                    << first << last;
+            }
+        }
+    });
+}
+
 TEST(HiddenKeys, NoCommandOfAClientReachesThem) {
     talk([](Talk& talk) -> Task<void> {
         const std::string key = model::hidden_key(model::Hidden::kLock, "a");
