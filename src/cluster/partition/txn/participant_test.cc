@@ -106,7 +106,8 @@ TEST(Participant, ReadersShareAKeyAndAWriteWaitsForAllOfThem) {
         EXPECT_TRUE(co_await read.is_answered());
         for (const PlayedAttempt* const reader : {&younger, &older}) {
             EXPECT_FALSE(co_await write.is_answered());
-            EXPECT_EQ((co_await reader->ask(Prepare{reader->fetched.hold})).status, Status::kDone);
+            EXPECT_EQ((co_await reader->ask(Prepare{.hold = reader->fetched.hold})).status,
+                      Status::kDone);
         }
         EXPECT_TRUE(co_await write.is_answered());
     });
@@ -123,7 +124,8 @@ TEST(Participant, AWriterWaitsOnlyForOlderReaders) {
         EXPECT_EQ(co_await younger.lock("k"), Status::kDone);
         co_await older.ask(Abort{});
         EXPECT_EQ(co_await writer.lock("k"), Status::kDone);
-        EXPECT_EQ((co_await younger.ask(Prepare{younger.fetched.hold})).status, Status::kLost);
+        EXPECT_EQ((co_await younger.ask(Prepare{.hold = younger.fetched.hold})).status,
+                  Status::kLost);
         EXPECT_EQ(co_await youngest.lock("k"), Status::kBusy);
     });
 }
