@@ -39,9 +39,10 @@ struct ClusterRun {
     std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.
 };
 
-// Few failovers finish in bad weather, so every third run has disasters and no other faults.
+// Few failovers and commits finish in bad weather. So every third run has no faults but its
+// disasters and ambushes.
 inline bool is_calm_run(const ClusterRun& run) {
-    return run.calm || (run.disasters && run.seed % 3 == 0);
+    return run.calm || ((run.disasters || run.transactions) && run.seed % 3 == 0);
 }
 
 }  // namespace distkv::workloads

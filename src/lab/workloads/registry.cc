@@ -5,36 +5,36 @@ namespace distkv::workloads {
 // Each workload, and the runs that it takes part in. NAME.cc defines make_NAME(). They are set up,
 // started and checked in this order. Each task draws from the seed when it starts, so a workload
 // changes the course of the seeds that it takes part in.
-#define DISTKV_WORKLOAD_LIST(X)                \
-    X(clocks, true)                            \
-    X(failovers, true)                         \
-    X(staleness, run.branches)                 \
-    X(replacement, true)                       \
-    X(audit, true)                             \
-    X(regions, run.branches)                   \
-    X(old_disks, run.disasters)                \
-    X(region_loss, run.disasters)              \
-    X(disasters, run.disasters)                \
-    X(durability, run.disasters)               \
-    X(health, run.disasters)                   \
-    X(upgrade, true)                           \
-    X(placement, true)                         \
-    X(users, true)                             \
-    X(travellers, run.branches)                \
-    X(owners, run.applications)                \
-    X(queues, run.applications)                \
-    X(listeners, run.applications)             \
-    X(revocations, run.applications)           \
-    X(appends, run.transactions)               \
-    X(bank, run.transactions)                  \
-    X(guards, run.transactions)                \
-    X(sales, run.transactions)                 \
-    X(sagas, run.transactions)                 \
-    X(stocks, run.transactions)                \
-    X(ids, run.transactions)                   \
-    X(twins, run.transactions&& run.branches)  \
-    X(true_time, run.transactions)             \
-    X(ambushes, run.transactions && !run.calm) \
+#define DISTKV_WORKLOAD_LIST(X)                      \
+    X(clocks, true)                                  \
+    X(failovers, true)                               \
+    X(staleness, run.branches)                       \
+    X(replacement, true)                             \
+    X(audit, true)                                   \
+    X(regions, run.branches)                         \
+    X(old_disks, run.disasters)                      \
+    X(region_loss, run.disasters)                    \
+    X(disasters, run.disasters)                      \
+    X(durability, run.disasters)                     \
+    X(health, run.disasters)                         \
+    X(upgrade, true)                                 \
+    X(placement, true)                               \
+    X(users, true)                                   \
+    X(travellers, run.branches && !run.transactions) \
+    X(owners, run.applications)                      \
+    X(queues, run.applications)                      \
+    X(listeners, run.applications)                   \
+    X(revocations, run.applications)                 \
+    X(appends, run.transactions)                     \
+    X(bank, run.transactions)                        \
+    X(guards, run.transactions)                      \
+    X(sales, run.transactions)                       \
+    X(sagas, run.transactions)                       \
+    X(stocks, run.transactions)                      \
+    X(ids, run.transactions)                         \
+    X(twins, run.transactions&& run.branches)        \
+    X(true_time, run.transactions)                   \
+    X(ambushes, run.transactions && !run.calm)       \
     X(leftovers, run.transactions)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);

@@ -28,6 +28,24 @@ void notify(const List& watchers, Arguments&... arguments) {
     }
 }
 
+// A commit takes dozens of frames and syncs, and hardly any ends if a tenth of them fail. So in a
+// third of the runs with transactions those faults are rare, and the others meet work in progress.
+sim::Weather weather_of(const ClusterRun& run) {
+    if (is_calm_run(run)) {
+        return sim::Weather::calm();
+    }
+    sim::Weather weather = weather_that_spares_disks(run.seed, run.length);
+    if (run.transactions && run.seed % 3 == 1) {
+        constexpr std::uint32_t kRarerBy = 50;
+        for (std::uint32_t* const ppm : {&weather.loss_ppm, &weather.jitter_ppm,
+                                         &weather.disk_write_error_ppm, &weather.disk_slow_ppm}) {
+            *ppm /= kRarerBy;
+        }
+        weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
+    }
+    return weather;
+}
+
 sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout& layout) {
     std::vector<sim::Site> sites = sites_in(run.regions, layout.servers + kClientMachines);
     for (std::size_t i = run.nodes; run.branches && i < layout.servers; ++i) {
@@ -37,12 +55,13 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             .sites = std::move(sites),
             .length = run.length,
             .heal_percent = 50,
-            .weather = is_calm_run(run) ? sim::Weather::calm()
-                                        : weather_that_spares_disks(run.seed, run.length),
+            .weather = weather_of(run),
             .reactors_per_node = 1,
             .clock_error_max = 50ms,
             .good_clocks = layout.good_clocks,
-            .calm_for = run.disasters ? run.length / 6 : 0ns};
+            .calm_for = run.disasters      ? run.length / 6
+                        : run.transactions ? run.length / 12
+                                           : 0ns};
 }
 
 // Runs a node on each server, and the workloads' tasks on every machine.

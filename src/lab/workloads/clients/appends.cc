@@ -46,10 +46,20 @@ private:
         return numbers_ / kAppendsToThem * kListsAtOnce;
     }
 
+    // Half of the turns begin on a beat that all clients share, so they meet at each other's locks.
+    Task<void> await_turn(World& world) {
+        const time::Duration until_beat = kAppenderPause - (bed_.now() % kAppenderPause);
+        if (!is_healed() && world.rng().below(2) == 0) {
+            co_await world.sleep_for(until_beat + up_to(world.rng(), 2ms));
+        } else {
+            co_await rest(world, kAppenderPause);
+        }
+    }
+
     Task<void> append(World& world) {
         base::Rng& rng = world.rng();
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, kAppenderPause)) {
+        for (; !bed_.is_quiet(); co_await await_turn(world)) {
             if (co_await stay_connected(world, client, "strong")) {
                 std::vector<ListStep> steps(rng.below(2) == 0 ? 1
                                                               : 2 + rng.below(kListStepsMax - 1));

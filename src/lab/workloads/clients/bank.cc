@@ -70,7 +70,7 @@ private:
     Task<void> tell(World& world) {
         base::Rng& rng = world.rng();
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, kTellerPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kTellerPause)) {
             if (!co_await stay_connected(world, client)) {
                 continue;
             }

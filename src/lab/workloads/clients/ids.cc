@@ -29,7 +29,7 @@ public:
 private:
     Task<void> draw(World& world) {
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, 1500ms)) {
+        for (; !bed_.is_quiet(); co_await rest(world, 1500ms)) {
             if (!co_await stay_connected(world, client)) {
                 continue;
             }

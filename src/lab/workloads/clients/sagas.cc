@@ -102,7 +102,7 @@ private:
     Task<void> run_sagas(World& world) {
         RespClient client(world);
         RespClient twin(world);
-        for (; !bed_.is_quiet(); co_await pause(world, kSagaPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kSagaPause)) {
             PlannedSaga& saga = plan_saga(world.rng());
             world::Scope both(world.scheduler());
             if (world.rng().below(4) == 0) {

@@ -39,7 +39,7 @@ private:
 
     Task<void> buy(World& world) {
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, 1s)) {
+        for (; !bed_.is_quiet(); co_await rest(world, 1s)) {
             const std::string stock = key_on(0, fmt::format("stock{}", bed_.now() / kStockLasts));
             if (!co_await stay_connected(world, client, "strong")) {
                 continue;

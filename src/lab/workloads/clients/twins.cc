@@ -30,7 +30,7 @@ public:
 private:
     Task<void> write(World& world) {
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, kTwinWriterPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kTwinWriterPause)) {
             const std::uint64_t first = world.rng().below(2);
             // It does not use INCR, because the short way of a GET takes only plain strings.
             std::vector<Words> requests{
@@ -45,7 +45,7 @@ private:
     }
 
     Task<void> read(World& world) {
-        for (; !bed_.is_quiet(); co_await pause(world, kTwinReaderPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kTwinReaderPause)) {
             RespClient client(world);
             std::int64_t seen = 0;
             co_await stay_connected(world, client, "session");

@@ -17,7 +17,7 @@ public:
     using Workload::Workload;
 
     void start_on_client(world::Scope& tasks, World& world) override {
-        for (std::uint64_t i = 0; i < kUsersPerMachine; ++i) {
+        for (std::uint64_t i = 0; i < (run_.transactions ? 1 : kUsersPerMachine); ++i) {
             tasks.spawn("client", users_.be_client(world, world.node().value * 100 + i));
         }
     }

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAmbushPauseMax = 6s;
+constexpr time::Duration kAmbushPauseMax = 3s;
 constexpr time::Duration kNodeAmbushMax = 4s;     // Longer than a lock or a call to an owner lasts.
 constexpr time::Duration kRegionAmbushMax = 14s;  // Longer than most failovers take.
 
@@ -39,7 +39,8 @@ bool has_just_taken(CommitStep step, const partition::Locks& locks,
 class Ambushes final : public Workload {
 public:
     explicit Ambushes(Testbed& bed) : Workload(bed) {
-        lie_in_wait(std::max(run_.length / 8, bed.facts.disasters_begin_at));
+        lie_in_wait(
+            std::max(run_.length / (run_.disasters ? 8 : 16), bed.facts.disasters_begin_at));
         bed.on.home_leader.emplace_back(
             [this](node::Running& running, base::GroupId group, const partition::Record& record) {
                 if (bed_.now() < from_ || bed_.now() > until_) {

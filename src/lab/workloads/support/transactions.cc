@@ -64,6 +64,11 @@ std::int64_t integer_of(const wire::RespValue& value) {
     return number;
 }
 
+Task<void> Transacting::rest(world::World& world, time::Duration longest) const {
+    const time::Duration more = std::min(10 * longest, bed_.time_until(bed_.quiet_from()));
+    return pause(world, is_healed() ? longest + more : longest);
+}
+
 Task<bool> Transacting::stay_connected(world::World& world, RespClient& client, std::string level) {
     if (client.is_connected() && world.rng().below(kReconnectsEvery) != 0) {
         co_return true;
@@ -77,6 +82,7 @@ Task<base::Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
     const std::string name = requests.back().front();
     Replies replies = co_await ask(client, std::move(requests));
     expect_no_blame(name, replies.back());
+    count(is_healed() ? "turns when healed" : "turns under faults", replies.back() ? 1 : 0);
     co_return std::move(replies.back());
 }
 

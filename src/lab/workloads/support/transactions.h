@@ -22,6 +22,13 @@ public:
     using Application::Application;
 
 protected:
+    // Pauses between two turns. After the healing it pauses longer, so that a run spends its time
+    // on work that faults can strike.
+    world::Task<void> rest(world::World& world, time::Duration longest) const;
+    [[nodiscard]] bool is_healed() const {
+        return bed_.planet.stage().now() > bed_.planet.heals_at();
+    }
+
     // Connects to any server, unless the client is connected. Returns whether it is.
     world::Task<bool> stay_connected(world::World& world, RespClient& client,
                                      std::string level = "default");
