@@ -212,8 +212,9 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
     CHECK(state.has_branches);
     const std::uint64_t epoch = state.epoch;
     const WriteLevel level = context.write_level;
-    const bool waits =
-        level == WriteLevel::kStrong || (level == WriteLevel::kKeyspace && !state.standbys.empty());
+    // A retry may have found the answer of a transaction, which waits at every level.
+    const bool is_protected = level == WriteLevel::kKeyspace || reply.transacted != time::Hlc{};
+    const bool waits = level == WriteLevel::kStrong || (is_protected && !state.standbys.empty());
     if (waits && !MUTANT(partition_acknowledges_alone)) {
         const time::MonoTime began = world_.mono_now();
         if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {

@@ -245,7 +245,7 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
     outcomes[0] = std::move(decide.changes);
     outcomes[0].steps = {{.what = decision}};
     for (const auto& [request, reply] : decide.answers) {
-        reply->at = decision.at;
+        reply->at = reply->transacted = decision.at;
         Outcome& own = request->id == outcomes[0].request ? outcomes[0] : outcomes.emplace_back();
         own.request = request->id;
         own.needs_from = request->needs_from;

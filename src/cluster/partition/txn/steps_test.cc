@@ -159,6 +159,22 @@ TEST(TxnSteps, AConfirmAndAnInquiryWaitUntilTheStandbysHaveWhatTheyRestOn) {
     });
 }
 
+TEST(TxnSteps, ARetryWaitsUntilTheStandbysHaveTheDecisionEvenAtQuorum) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        co_await add_standby(leader);
+        Request request = request_of({{"first", Set{.value = "v"}}}, 1);
+        request.context.write_level = model::WriteLevel::kQuorum;
+        Reply reply{.answers = {{.answer = MaybeBytes("decided")}}};
+        PlayedAttempt attempt{leader, 1};
+        co_await decide_for(attempt, {.answers = {{&request, &reply}}});
+        Bystander retry(leader, request);
+        EXPECT_FALSE(co_await retry.is_answered());
+        standby_catches_up(leader);
+        EXPECT_TRUE(co_await retry.is_answered());
+        EXPECT_EQ(retry.value(), "decided");
+    });
+}
+
 // The standby has everything up to the moment, so a read of another key does not wait.
 TEST(TxnSteps, ASnapshotWaitsUntilTheStandbysHaveTheEntriesThatItShows) {
     on_a_leader([](Leader& leader) -> Task<void> {
