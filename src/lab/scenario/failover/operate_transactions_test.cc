@@ -6,7 +6,7 @@
 #include "admin/api/transactions.h"
 #include "model/slot.h"
 #include "scenario/failover/split_brain_test.h"
-#include "txn/snapshot.h"
+#include "scenario/nodes/talk_test.h"
 #include "wire/base64.h"
 
 namespace distkv::scenario::test {
@@ -21,10 +21,17 @@ public:
     explicit TwoAccounts(Acknowledge acknowledge, std::uint64_t regions = 3)
         : SplitBrain(acknowledge, directory::OrphanRule::kSum, regions, 2) {}
 
-    static Task<bool> transfer(Shopper one) {
+    // For stories that need more time than there is before the split.
+    static constexpr time::Duration kMended = kSplit + 3s;
+    void mend_the_split() {
+        at(kSplit + 301ms, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
+    }
+
+    static Task<bool> transfer(Shopper one, model::WriteLevel level = {}) {
         const std::vector<model::Op> ops{{"a", model::Increment{-5}}, {"b", model::Increment{5}}};
-        const auto reply =
-            co_await one.node.coordinator.execute({.context = one.context(), .ops = ops});
+        model::Context context = one.context();
+        context.write_level = level;
+        const auto reply = co_await one.node.coordinator.execute({.context = context, .ops = ops});
         co_return reply.has_value();
     }
 
@@ -40,6 +47,24 @@ public:
         const auto reply = co_await one.node.coordinator.ask_partition(call, context.budget);
         call.step = partition::Prepare{.hold = reply.value().fetched.hold};
         co_return call;
+    }
+
+    // Takes step 3 too. A lock at the primary keeps the attempt alive. Returns the intent's stamp.
+    static Task<std::pair<partition::TxnCall, time::Hlc>> prepare(Shopper one, base::Bytes key) {
+        const time::Hlc began = one.node.clock.stamp_now().value();
+        co_await lock(one, "{a}" + key, began);
+        partition::TxnCall call = co_await lock(one, key, began);
+        partition::Outcome changes{.request = call.attempt};
+        changes.set.keys.push_back(
+            {.name = {.slot = call.slot, .key = key},
+             .effects = {{.cell = {.dot = {began, {{1}, 1}}, .kind = crdt::Kind::kValue}}}});
+        std::get<partition::Prepare>(call.step).intent = {.attempt = call.attempt,
+                                                          .request = call.attempt,
+                                                          .primary = model::slot_of("a"),
+                                                          .keys = {.all = {{key}}},
+                                                          .changes = encode(changes)};
+        const auto reply = co_await one.node.coordinator.ask_partition(call, one.context().budget);
+        co_return std::pair(call, reply.value().at);
     }
 
     static Task<std::string> get(Shopper one, std::string target, std::string login = "") {
@@ -60,6 +85,12 @@ public:
             values += all.substr(from, all.find('\n', from) - from);
         }
         co_return values.substr(1);
+    }
+
+    static Task<void> await_any(Shopper one, std::string metric) {
+        while (co_await metrics(one, {metric}) == "0") {
+            co_await one.node.world.sleep_for(5ms);
+        }
     }
 
     // Returns "driver state waiters: key waiters key waiters; " for each attempt.
@@ -176,27 +207,80 @@ TEST(HeldKeys, AnIntentShowsAndSoDoSilentNodes) {
     shop.play();
 }
 
-// The moment lies between the rows and the decision. A round trip to the standby takes over 50 ms.
-TEST(StepsOfTransactions, ASnapshotWaitsUntilTheStandbysHaveTheDecision) {
+TEST(StepsOfTransactions, WaitForTheStandbysEvenAtQuorum) {
     using Shop = TwoAccounts;
     Shop shop(Acknowledge::kSync, 2);
-    shop.act(Shop::kBefore, Shop::kOldHome,
-             [](Shopper one) -> Task<void> { EXPECT_TRUE(co_await Shop::transfer(one)); });
-    shop.act(Shop::kBefore + 30ms, Shop::kOldHome, [](Shopper one) -> Task<void> {
+    shop.act(Shop::kBefore, Shop::kOldHome, [](Shopper one) -> Task<void> {
         world::World& world = one.node.world;
-        const model::Context context = one.context();
-        const time::Hlc moment = one.node.clock.stamp_now().value();
-        while (co_await Shop::metrics(one, {"decisions"}) == "0") {
-            co_await world.sleep_for(1ms);
-        }
-        const time::MonoTime decided = world.mono_now();
-        txn::Snapshot snapshot(one.node.driver.parts(), context.keyspace, moment);
-        std::vector<model::Op> get{{"a", model::Get()}};
-        const auto reply = co_await snapshot.run(std::move(get), context.budget);
-        EXPECT_EQ(std::get<model::MaybeBytes>(reply.value().answers[0].answer), "-5");
-        EXPECT_GT(world.mono_now() - decided, 50ms);
+        const time::MonoTime began = world.mono_now();
+        EXPECT_EQ(co_await one.add("c", 1), "1");
+        const time::Duration round_trip = world.mono_now() - began;
+        EXPECT_TRUE(co_await Shop::transfer(one, model::WriteLevel::kQuorum));
+        EXPECT_GT(world.mono_now() - began - round_trip, round_trip * 3 / 2);
     });
     shop.play();
+}
+
+TEST(StepsOfTransactions, ANewLeaderEndsWhatTheDriverHasLeft) {
+    using Shop = TwoAccounts;
+    for (const bool is_decided : {false, true}) {
+        Shop shop(Acknowledge::kSync, 2);
+        shop.mend_the_split();
+        shop.spawn_at(Shop::kMended, Shop::kOldHome,
+                      [](node::Running& node) -> Task<void> { co_await Shop::transfer({node}); });
+        shop.act(Shop::kMended, Shop::kOldHome, [&](Shopper one) -> Task<void> {
+            co_await Shop::await_any(one, is_decided ? "decisions" : "intents");
+            shop.crash(1ms, Shop::kOldHome);
+        });
+        shop.act(Shop::kMended + 10s, Shop::kOldHome, [&](Shopper one) -> Task<void> {
+            EXPECT_EQ(co_await Shop::metrics(one, {"intents", "decisions"}), "0 0");
+            EXPECT_EQ(co_await one.get("b"), is_decided ? "5" : "nil");
+        });
+        shop.play();
+    }
+}
+
+TEST(StepsOfTransactions, AReadAtABranchWaitsForNoLaterIntent) {
+    using Shop = TwoAccounts;
+    Shop shop(Acknowledge::kAsync);
+    shop.act(Shop::kBefore, Shop::kNewHome, [](Shopper one) -> Task<void> {
+        world::World& world = one.node.world;
+        auto [found, at] = co_await Shop::prepare(one, "{b}1");
+        co_await world.sleep_for(100ms);
+        int answered = 0;
+        const auto read = [&](model::Level level, time::Hlc seen) -> Task<void> {
+            model::Request request{.context = one.context(),
+                                   .ops = {{"{b}1", model::Get()}, {"{b}2", model::Get()}}};
+            request.context.level = level;
+            request.context.age_max_ms = 5000;
+            request.context.seen = seen;
+            answered += (co_await one.node.coordinator.execute(request)) ? 1 : 0;
+        };
+        world::Scope readers(world.scheduler());
+        readers.spawn("bounded", read(model::Level::kBounded, {}));
+        readers.spawn("session", read(model::Level::kSession, at));
+        co_await Shop::prepare(one, "{b}2");
+        EXPECT_EQ(answered, 0);
+        found.step = partition::Abort();
+        EXPECT_TRUE(co_await one.node.coordinator.ask_partition(found, one.context().budget));
+        co_await world.sleep_for(100ms);
+        EXPECT_EQ(answered, 2);
+    });
+    shop.play();
+}
+
+// The client's region is paused, so its branches have nothing of the transaction.
+TEST(StepsOfTransactions, CountAsTheirClientsOwnWritesInEveryPartition) {
+    ThreeNodes planet(1, 60s, three_continents(), true);
+    planet.act(12s, 3, [&planet](node::Running& node) -> Task<void> {
+        co_await ThreeNodes::pause(node, "asia-pac");
+        co_await node.world.sleep_for(1s);
+        Talk talk(planet, node.world);
+        EXPECT_EQ(co_await talk.say(2, "CONSISTENCY session"), "OK");
+        EXPECT_EQ(co_await talk.say(2, "MULTI, SET a 1, SET b 1, EXEC, GET b"), "\"1\"");
+        EXPECT_EQ(co_await talk.say(2, "WITH eventual GET b"), "(nil)");
+    });
+    planet.play();
 }
 
 TEST(StepsOfTransactions, CountAsTheWritesOfTheirRequestInTheRpo) {
@@ -292,21 +376,8 @@ TEST(LostTransactions, APartThatWasOnlyPreparedIsListed) {
 TEST(LostTransactions, ASuccessorListsAnIntentThatLosesItsDecision) {
     using Shop = TwoAccounts;
     Shop shop(Acknowledge::kAsync);
-    shop.act(Shop::kSplit - 1s, Shop::kOldHome, [](Shopper one) -> Task<void> {
-        const time::Hlc began = one.node.clock.stamp_now().value();
-        co_await Shop::lock(one, "a", began);
-        partition::TxnCall call = co_await Shop::lock(one, "b", began);
-        partition::Outcome changes{.request = call.attempt};
-        changes.set.keys.push_back(
-            {.name = {.slot = call.slot, .key = "b"},
-             .effects = {{.cell = {.dot = {began, {{1}, 1}}, .kind = crdt::Kind::kValue}}}});
-        std::get<partition::Prepare>(call.step).intent = {.attempt = call.attempt,
-                                                          .request = call.attempt,
-                                                          .primary = model::slot_of("a"),
-                                                          .keys = {.all = {{"b"}}},
-                                                          .changes = encode(changes)};
-        EXPECT_TRUE(co_await one.node.coordinator.ask_partition(call, one.context().budget));
-    });
+    shop.act(Shop::kSplit - 1s, Shop::kOldHome,
+             [](Shopper one) -> Task<void> { co_await Shop::prepare(one, "b"); });
     shop.act(Shop::kReturns - 1s, Shop::kThird, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(co_await clerk.orphans({"key", "part", "state"}), "b prepared open");
         const auto report =
