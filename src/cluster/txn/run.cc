@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "commands/evaluate.h"
 #include "model/scan.h"
 #include "model/slot.h"
@@ -51,6 +52,10 @@ Result<model::Reply> Run::add(const model::Request& request) {
     }
     for (const model::Watched& watched : request.watched) {
         if (!TRY(is_unchanged(watched, request.replay.has_value()))) {
+            // The client of a COMMIT has its replies already, and they rest on the watched keys.
+            if (!request.replay && TRY(commands::has_used_key(keys_, request.ops))) {
+                break;
+            }
             return model::Reply{.watched_changed = true};
         }
     }

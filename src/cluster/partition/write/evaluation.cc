@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/coordination/guard.h"
 #include "model/slot.h"
 #include "storage/packed_state.h"
 
@@ -127,6 +128,13 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
                              model::Reply& reply) {
     for (const model::Watched& watched : request.watched) {
         if (!is_as_it_was(watched, TRY(keys_.open(watched.key))->core, keys_.now(), gone)) {
+            Result<bool> is_repeat = commands::has_used_key(keys_, request.ops);
+            if (!is_complete()) {
+                return false;
+            }
+            if (TRY(std::move(is_repeat))) {
+                break;
+            }
             reply.watched_changed = true;
             return true;
         }

@@ -311,6 +311,18 @@ std::vector<Op> ops_within(const Op& op) {
     return within ? std::move(within->ops) : std::vector<Op>();
 }
 
+Result<bool> has_used_key(Workspace& keys, std::span<const Op> ops) {
+    if (ops.size() != 1 || !is_guarded(ops.front())) {
+        return false;
+    }
+    const std::span words(std::get<model::Call>(ops.front().action).words);
+    if (words.size() < 2) {
+        return false;
+    }
+    const auto guard = TRY(base::from_bytes<Guard>(words.last(2)[0], {}, kGuardFields));
+    return guard.key && TRY(first_use_of(keys, *guard.key)).has_value();
+}
+
 Verdict verdict_of(const OpReply& reply) {
     const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
     return bytes == nullptr || !*bytes || (*bytes)->empty()

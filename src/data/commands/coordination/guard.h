@@ -2,8 +2,8 @@
 // operation. That one checks the guard's hidden keys and runs the others in the same workspace, so
 // the check, the writes and the stored answers commit together.
 //
-// The idempotency key is checked first. A repeat gets its answers even if a fence is stale by now,
-// because FENCED would say that nothing has happened.
+// The idempotency key is checked first. A repeat gets its answers even if a fence is stale by now
+// or a watched key has changed, because FENCED or a null would say that nothing has happened.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,8 @@
 #include "commands/plan.h"
 
 namespace distkv::commands {
+
+class Workspace;
 
 // The row of the wrapping operation. Neither a client nor a script may name it.
 inline constexpr base::ByteView kGuardedRow = "guarded";
@@ -49,6 +51,10 @@ base::Result<model::Op> guarded(Guard guard, std::vector<model::Op> ops);
 
 // `op` must come from guarded().
 std::vector<model::Op> ops_within(const model::Op& op);
+
+// Whether the operations are one guard whose idempotency key is used already. Nothing within it
+// will run then.
+base::Result<bool> has_used_key(Workspace& keys, std::span<const model::Op> ops);
 
 enum class Verdict : std::uint8_t {
     kRan = 0,

@@ -52,6 +52,22 @@ TEST(Guards, AKeyIsFoundWhereverItsCommandGoes) {
     });
 }
 
+TEST(Guards, ARepeatIsAnsweredAlthoughItsWatchFails) {
+    talk([](Talk& talk) -> Task<void> {
+        for (const std::string key : {"{a}1", "c"}) {  // In one partition, and in two.
+            const std::string spoiled = "WATCH a, SET a 5, MULTI, ";
+            const std::string exec = ", IDEMPOTENT " + key + " EXEC";
+            EXPECT_EQ(co_await talk.say(0, spoiled + "INCR a" + exec), "(nil)");
+            EXPECT_EQ(co_await talk.say(0, "WATCH a, MULTI, INCR a" + exec), "[6]");
+            EXPECT_EQ(co_await talk.say(1, spoiled + "INCR a" + exec), "[6]");
+            EXPECT_EQ(co_await talk.say(1, "GET a"), "\"5\"");
+            EXPECT_SAYS(co_await talk.say(2, spoiled + "DECR a" + exec), "MISMATCH");
+            EXPECT_SAYS(co_await talk.say(2, "IDEMPOTENCY SHOW " + key),
+                        R"("repeats", 1, "refused", 1)");
+        }
+    });
+}
+
 TEST(Guards, CommitChecksThemAgain) {
     talk([](Talk& talk) -> Task<void> {
         const std::string token = (co_await talk.say(0, "LOCK c 60000")).substr(1, 16);
