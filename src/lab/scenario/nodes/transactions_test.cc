@@ -205,6 +205,17 @@ TEST(Snapshots, ACommitDoesWhatItsClientWasTold) {
     });
 }
 
+// A token is the stamp of its write, so it differs although no key has changed.
+TEST(Snapshots, ACommitThatWouldReplyOtherwiseIsRefused) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "BEGIN, SET a 1");
+        co_await talk.script(0, "return redis.call('LOCK', 'b', 60000)", "b");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "another reply");
+        EXPECT_EQ(co_await talk.say(1, "GET a"), "(nil)");
+        EXPECT_EQ(co_await talk.say(1, "LOCKS SHOW b"), "(nil)");
+    });
+}
+
 TEST(Snapshots, WhatFailsChangesNothingAndSaysWhy) {
     talk([](Talk& talk) -> Task<void> {
         EXPECT_SAYS(co_await talk.say(0, "BEGIN, SET a 1, LPUSH a x, SET b 1, COMMIT"), "ABORTED");
