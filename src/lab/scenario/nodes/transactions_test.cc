@@ -106,6 +106,20 @@ TEST(Guards, NoWriteLandsAfterItsLockHasGone) {
     });
 }
 
+// The keyspace is async, so the home still takes plain writes while it is cut off.
+TEST(Sequences, NoNumberIsGivenBeforeASecondRegionHasItsBlock) {
+    ThreeNodes planet(1, 120s, regions_of(1), true);
+    planet.act(30s, 1, [&](node::Running& running) -> Task<void> {
+        Talk talk(planet, running.world);
+        EXPECT_EQ(co_await talk.say(0, "SEQUENCE a"), "1");
+        planet.cut({1}, {2});
+        planet.cut({1}, {3});
+        EXPECT_EQ(co_await talk.say(0, "INCR a"), "1");
+        EXPECT_SAYS(co_await talk.say(0, "SEQUENCE a"), "TRYAGAIN");
+    });
+    planet.play();
+}
+
 // ---- The table of anomalies in docs/guide/transactions.md. `begin` and `end` enclose a client's
 // commands. Each function returns whether the anomaly has shown.
 
