@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""How many instructions and allocations a SET and a GET take: one node, durable, under callgrind.
+"""How many instructions and allocations the plain commands take: one node, durable, under callgrind.
 
 Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another distkv than build/distkv.
 16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
-counts. Then they get keys in the same way. What an idle node does is subtracted. FOLDER gets
-callgrind.set and callgrind.get, for `callgrind_annotate`. Needs valgrind (Debian's package), and
-two minutes of an idle machine. Run it with PYTHONPATH=tests/system.
+counts. Then they get keys in the same way. MSET, MGET and DEL name each key once, four in a request,
+from four partitions. What an idle node does is subtracted. FOLDER gets callgrind.set,
+callgrind.get and so on, for `callgrind_annotate`. Needs valgrind (Debian's package), and
+three minutes of an idle machine. Run it with PYTHONPATH=tests/system.
 """
+import binascii
 import functools
 import pathlib
 import random
@@ -20,12 +22,17 @@ import time
 import real_nodes
 
 KEYS, CLIENTS, PIPELINE, REQUESTS = 30_000, 16, 16, 38_400
+WIDTH, SLOTS = 4, 16_384  # MSET, MGET and DEL name WIDTH keys.
+KEY = b"$16\r\n%016d\r\n"
 VALUE = b"$100\r\n" + b"v" * 100 + b"\r\n"
 REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
 
 
 def run(clients, keys, request, answer):
-    """Each client sends its share, then all wait for the answers. `request` has room for a key."""
+    """Each client sends its share, then all wait for the answers.
+
+    `request` has room for one item of `keys`: a key, or a tuple of keys.
+    """
     for at in range(0, len(keys), CLIENTS * PIPELINE):
         shares = [keys[at + i * PIPELINE:at + (i + 1) * PIPELINE] for i in range(CLIENTS)]
         for client, share in zip(clients, shares):
@@ -37,12 +44,36 @@ def run(clients, keys, request, answer):
 
 
 def set_all(clients, keys):
-    run(clients, keys, b"*3\r\n$3\r\nSET\r\n$16\r\n%016d\r\n" + VALUE, b"+OK\r\n")
+    run(clients, keys, b"*3\r\n$3\r\nSET\r\n" + KEY + VALUE, b"+OK\r\n")
     time.sleep(REPLACED_GOES)
 
 
 def get_all(clients, keys):
-    run(clients, keys, b"*2\r\n$3\r\nGET\r\n$16\r\n%016d\r\n", VALUE)
+    run(clients, keys, b"*2\r\n$3\r\nGET\r\n" + KEY, VALUE)
+
+
+def spread_keys():
+    """Returns tuples of keys, one from each WIDTH-th of the slots. No key comes twice."""
+    ranges = [[] for _ in range(WIDTH)]
+    for key in random.Random(1).sample(range(KEYS), KEYS):
+        slot = binascii.crc_hqx(b"%016d" % key, 0) % SLOTS
+        ranges[slot * WIDTH // SLOTS].append(key)
+    return list(zip(*ranges))
+
+
+def mset_all(clients, keys):
+    run(clients, keys, b"*%d\r\n$4\r\nMSET\r\n" % (1 + 2 * WIDTH) + (KEY + VALUE) * WIDTH, b"+OK\r\n")
+    time.sleep(REPLACED_GOES)
+
+
+def mget_all(clients, keys):
+    run(clients, keys, b"*%d\r\n$4\r\nMGET\r\n" % (1 + WIDTH) + KEY * WIDTH,
+        b"*%d\r\n" % WIDTH + VALUE * WIDTH)
+
+
+def del_all(clients, keys):
+    run(clients, keys, b"*%d\r\n$3\r\nDEL\r\n" % (1 + WIDTH) + KEY * WIDTH, b":%d\r\n" % WIDTH)
+    time.sleep(REPLACED_GOES)
 
 
 def log_in(clients):
@@ -91,21 +122,25 @@ def main():
     node.start()
     try:
         node.wait_until_ready()
-        clients = [socket.create_connection(("127.0.0.1", node.resp)).makefile("rwb")
-                   for _ in range(CLIENTS)]
+        clients, users = ([socket.create_connection(("127.0.0.1", node.resp)).makefile("rwb")
+                           for _ in range(CLIENTS)] for _ in range(2))
         set_all(clients, range(KEYS))
         *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
-        keys = random.Random(1).choices(range(KEYS), k=REQUESTS)
+        single, spread = random.Random(1).choices(range(KEYS), k=REQUESTS), spread_keys()
         counts = {}
-        for name, work in ("set", set_all), ("get", get_all), ("acl-set", set_all), ("acl-get", get_all):
+        for name, work, who, keys in (
+                ("set", set_all, clients, single), ("get", get_all, clients, single),
+                ("acl-set", set_all, users, single), ("acl-get", get_all, users, single),
+                ("mset", mset_all, clients, spread), ("mget", mget_all, clients, spread),
+                ("del", del_all, clients, spread)):
             if name == "acl-set":
-                log_in(clients)
-            *used, took = counted(node, folder, name, functools.partial(work, clients, keys))
-            instructions, allocations = ((busy - anyway / idle_took * took) / REQUESTS
+                log_in(users)
+            *used, took = counted(node, folder, name, functools.partial(work, who, keys))
+            instructions, allocations = ((busy - anyway / idle_took * took) / len(keys)
                                          for busy, anyway in zip(used, idle))
             counts[name] = instructions
             print(f"{name.upper()}: {instructions:,.0f} instructions and {allocations:.1f} "
-                  f"allocations; {REQUESTS:,} requests, {took:.0f} s")
+                  f"allocations; {len(keys):,} requests, {took:.0f} s")
         for name in "set", "get":
             ratio = counts["acl-" + name] / counts[name]
             print(f"{name.upper()} as a user with rules: {ratio:.3f} (target 1.03)")
