@@ -154,7 +154,13 @@ void print_failovers(const FailoverReport& all, const Output& output) {
         if (each.obstacle) {
             output.out << "Keyspace " << what_stops(each) << ".\n";
         }
-        if (each.may_be_torn) {
+        if (each.may_be_torn && each.lossy == 0) {
+            output.out << fmt::format(
+                "The failover of {} from {} kept all transactions whole, unless a node of its "
+                "standby was\nstarted on an older copy of its disk. That could not be checked: "
+                "the standby has restarted or\nchanged a leader since it last caught up.\n",
+                shown(each.keyspace), shown(each.from));
+        } else if (each.may_be_torn) {
             output.out << fmt::format(
                 "The failover of {} from {} may have torn transactions: its partitions were not "
                 "cut at\none moment, so some keys may have a transaction's writes while others "

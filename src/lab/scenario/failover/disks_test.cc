@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
+#include "directory/branch.h"
 #include "orphans/search.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "workloads/support/ledger.h"
@@ -224,6 +225,39 @@ TEST(OldDisk, AStandbyThatTakesOverAfterARestartIsUnverified) {
     const directory::Failover& failover = planet.keyspace().failovers.front();
     EXPECT_TRUE(failover.is_finished() && failover.is_unverified);
     EXPECT_TRUE(orphans::may_have_lost({failover}, *failover.quorum_kept_until));
+}
+
+// Hands each branch that the node leads to the next node.
+Task<void> hand_branches_over(node::Running& running) {
+    const directory::State& state = running.directory.state();
+    std::size_t handed = 0;
+    for (const base::GroupId group : running.host.groups()) {
+        if (running.partitions.replicas.age_of(group)) {
+            const raft::ReplicaId next =
+                directory::wanted_on(*state.find(group), {running.world.node().value + 1});
+            handed += (co_await running.host.transfer(group, next)) ? 1 : 0;
+        }
+    }
+    EXPECT_GT(handed, 0U);
+}
+
+// A new leader cannot tell whether those who elected it have forgotten entries.
+TEST(OldDiskLong, APausedHomeLeavesDoubtOnlyIfItsStandbyChangesALeader) {
+    for (const bool changes : {false, true}) {
+        Disks planet(3, 10s);
+        for (const std::uint64_t node : planet.region(0)) {
+            planet.at(kDiskFailsAt, [=](ThreeNodes& its) { its.planet().node({node}).pause(); });
+        }
+        if (changes) {
+            planet.act(kDiskFailsAt + 500ms, 4, hand_branches_over);
+            planet.act(kDiskFailsAt + 500ms, 7, hand_branches_over);
+        }
+        planet.run();
+        ASSERT_EQ(planet.first_failover(), FailoverCause::kSilence);
+        const directory::Failover& failover = planet.keyspace().failovers.front();
+        EXPECT_TRUE(failover.is_finished() && failover.lossy == 0);
+        EXPECT_EQ(failover.is_unverified, changes);
+    }
 }
 
 // Tokyo is cut off while the home goes to Europe and back. Then it hears only Europe, and its
