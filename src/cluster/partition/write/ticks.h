@@ -1,6 +1,6 @@
 // A request with thousands of writes has stamps in several microseconds. But they all lie in one
-// *tick* of 256 microseconds, and BEGIN takes the end of a tick as its moment. So that moment is within
-// no request's span (state/spans.h), and never has to move after the client has seen replies.
+// *tick* of 256 microseconds, and BEGIN takes the end of a tick as its moment. So that moment is
+// within no span (state/spans.h), and never has to move after the client has seen replies.
 #pragma once
 
 #include "base/result.h"
