@@ -60,20 +60,19 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
 Task<std::optional<Failure>> Attempt::decide() {
     co_await evaluate();
     const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
-    if (!failure_ && !needs_entry()) {
+    if (!failure_ && has_stalled_ && !replies_.front()) {
+        fail({Failure::Kind::kRefusal, replies_.front().error()});
+    } else if (!failure_ && !needs_entry()) {
         co_await confirm(run_->reads(partition));
-        // An endless script may cost its node the lead, and would then stall the next leader. So
-        // its error stands, unless an owner has said that it rests on a lock that was lost.
-        if (failure_ && failure_->kind != Failure::Kind::kConflict && has_stalled_ &&
-            !replies_.front()) {
-            failure_ = {Failure::Kind::kRefusal, replies_.front().error()};
-        }
     } else if (!failure_) {
         if (auto shares = run_->split(partition, primary_)) {
             co_await commit(*std::move(shares));
         } else {
             fail_here(std::move(shares).error());
         }
+    }
+    if (failure_ && failure_->kind == Failure::Kind::kRefusal && !has_prepared_) {
+        co_await confirm_refusal();
     }
     if (failure_) {
         explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error.detail});
@@ -112,7 +111,9 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
         }
         owner.call.step =
             partition::Prepare{.hold = owner.hold, .expired_until = shares[slot].expired_until};
-        asked.push_back(&owner);
+        if (owner.hold != partition::Hold()) {  // Else it has refused the fetch.
+            asked.push_back(&owner);
+        }
     }
     co_await ask_all(asked, model::StepKind::kPrepared);
     for (const Owner* const owner : asked) {
@@ -122,6 +123,17 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
         if (reply) {
             reply->at = reply->transacted = shown_;
         }
+    }
+}
+
+// A request may have passed a limit only because it ran on keys whose locks were lost. But such a
+// request may also cost its node the lead, and would then stall the next leader. So the refusal
+// stands unless an owner says that a lock was lost.
+Task<void> Attempt::confirm_refusal() {
+    Failure refusal = *std::exchange(failure_, std::nullopt);
+    co_await confirm({});
+    if (!failure_ || failure_->kind != Failure::Kind::kConflict) {
+        failure_ = std::move(refusal);
     }
 }
 
@@ -277,6 +289,7 @@ Attempt::Owner& Attempt::owner_at(SlotId partition) {
 // The first failure ends all calls, so that the locks are freed at once.
 Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
     const time::MonoTime began = parts_.world.mono_now();
+    has_prepared_ = has_prepared_ || kind == model::StepKind::kPrepared;
     if (owners.size() == 1) {
         co_await ask(*owners.front());
     } else {

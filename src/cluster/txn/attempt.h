@@ -81,6 +81,7 @@ private:
 
     // attempt.cc
     world::Task<void> confirm(std::map<model::SlotId, Share> shares);
+    world::Task<void> confirm_refusal();
     world::Task<void> commit(std::map<model::SlotId, Share> shares);
     base::Result<partition::Prepare> prepare_for(Share& share, const Owner& owner);
     void describe(partition::Outcome& changes) const;
@@ -118,7 +119,8 @@ private:
     std::vector<base::Result<model::Reply>> replies_;
     bool has_stalled_ = false;  // The last request that ran has failed, after a long time.
 
-    time::Hlc shown_;  // No write that the replies show is later.
+    bool has_prepared_ = false;  // Step 3 has begun.
+    time::Hlc shown_;            // No write that the replies show is later.
 
     std::optional<Failure> failure_;  // The first one.
     std::optional<partition::Decision> decision_;

@@ -61,6 +61,15 @@ TEST(Attempts, AnErrorIsConfirmedToo) {
     });
 }
 
+TEST(Attempts, ARefusalIsConfirmedToo) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await run_and_lose_a_lock(talk,
+                                               "return redis.call('MGET', 'b', 'c')[1] or "
+                                               "redis.call('SETRANGE', 'c', 9000000, 'x')"),
+                  "\"new\"");
+    });
+}
+
 // Each key names the next one, so the first attempt needs a round for each.
 TEST(Attempts, ANewOneFetchesAtOnceWhatTheLastOneKnew) {
     talk([](Talk& talk) -> Task<void> {
