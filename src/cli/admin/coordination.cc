@@ -44,6 +44,7 @@ struct CallOptions {
     std::map<std::string_view, std::optional<std::string>> given;
     std::vector<std::string> steps;
     std::uint64_t limit = 1000;
+    std::map<std::string, std::optional<std::string>> headers;
 };
 
 const CoordinationCall& call_named(std::string_view name) {
@@ -114,6 +115,14 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
     // The node gives up before this program does, so that it can say what has happened.
     admin::HttpQuestion question{
         .method = std::string(call.method), .target = "", .fields = {{"X-DistKV-Timeout", "9s"}}};
+    for (const auto& [name, value] : options.headers) {
+        if (value && printable(*value) != *value) {
+            return base::fail(Errc::kInvalid, in_quotes(*value) + " must be printable text");
+        }
+        if (value) {
+            question.fields.push_back({name, *value});
+        }
+    }
     const wire::HttpTarget path = *wire::parse_http_target(call.path);
     for (const std::string_view segment : path.segments) {
         wire::append_path_segment(question.target,
@@ -304,6 +313,13 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
                 added.required();
             }
         }
+    }
+    if (call.takes_guards()) {
+        added
+            .option({"--idempotent", "KEY"}, options.headers["Idempotency-Key"],
+                    "A repeat with this key changes nothing, and gets the first answer")
+            .option({"--fence", "'LOCK TOKEN'"}, options.headers["X-DistKV-Fence"],
+                    "Only while that token holds that lock");
     }
     added.option({"--keyspace", "NAME"}, options.keyspace, "The keyspace (default: default)")
         .check([verb, &options](const std::string&) -> Result<void> {

@@ -2,9 +2,11 @@
 #include "node/clients/coordination_calls.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/check.h"
 #include "base/format.h"
+#include "resp/command_table.h"
 
 namespace distkv::node {
 
@@ -185,6 +187,12 @@ constexpr ByteView kCoordinationAnswers = R"json({
 })json";
 
 }  // namespace
+
+bool CoordinationCall::takes_guards() const {
+    std::vector<ByteView> words;
+    std::ranges::transform(arguments(), std::back_inserter(words), &Argument::keyword);
+    return method != "GET" && resp::is_planned(*resp::command_table().row_for(words));
+}
 
 std::vector<CoordinationCall::Argument> CoordinationCall::arguments() const {
     std::vector<Argument> all;

@@ -44,6 +44,8 @@ struct CoordinationCall {
     Refusal refusal = {};
 
     [[nodiscard]] std::vector<Argument> arguments() const;
+    // IDEMPOTENT and FENCE can stand before a command that is one request to the cluster.
+    [[nodiscard]] bool takes_guards() const;
     [[nodiscard]] bool lists() const { return command.contains(" LIST "); }
 };
 

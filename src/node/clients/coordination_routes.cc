@@ -11,7 +11,6 @@
 #include "http/names.h"
 #include "node/clients/commands_route.h"
 #include "node/clients/coordination_calls.h"
-#include "resp/command_table.h"
 
 namespace distkv::node {
 
@@ -201,13 +200,6 @@ Json schemas_of(const CoordinationCall& call) {
     return all;
 }
 
-// IDEMPOTENT and FENCE can stand before a command that is one request to the cluster.
-bool takes_guards(const CoordinationCall& call) {
-    std::vector<ByteView> words;
-    std::ranges::transform(call.arguments(), std::back_inserter(words), &CallArgument::keyword);
-    return call.method != "GET" && resp::is_planned(*resp::command_table().row_for(words));
-}
-
 http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& call) {
     const bool reads = call.method == "GET";
     std::vector<Bytes> query = names_at(call, CallArgument::Place::kQuery);
@@ -229,7 +221,7 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
         .body_bytes_max = call.example.empty() ? 0 : CommandBatch::kBodyBytesMax,
         .name = Bytes(call.name),
         .query = std::move(query),
-        .headers = takes_guards(call) ? http::guard_headers() : http::context_headers(),
+        .headers = call.takes_guards() ? http::guard_headers() : http::context_headers(),
         .body = "Request",
         .answers = {std::move(success)},
         .schemas = [&call] { return schemas_of(call); },
