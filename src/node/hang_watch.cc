@@ -12,11 +12,29 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kWatchDiskEvery = 250ms;
+constexpr time::Duration kHomeWaitsAfter = 2s;  // A new leader has its permission sooner.
+
+bool leads_a_waiting_home(Running& running) {
+    const directory::State& state = running.directory.state();
+    return std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+        const directory::Branch* const branch = state.find(group);
+        const multiraft::GroupView* const here = running.host.find(group);
+        return branch != nullptr && branch->is_home() && here != nullptr && here->is_leader() &&
+               state.find(branch->keyspace)->state == directory::KeyspaceState::kActive &&
+               !running.partitions.standbys.has_permission(group);
+    });
+}
 
 }  // namespace
 
 world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
+    time::MonoTime permitted_at = running.world.mono_now();
     for (bool hung = false;; co_await running.world.sleep_for(kWatchDiskEvery)) {
+        const time::MonoTime now = running.world.mono_now();
+        permitted_at = leads_a_waiting_home(running) ? permitted_at : now;
+        running.probes.set_condition(control::Condition::kHomeWaits,
+                                     now - permitted_at >= kHomeWaitsAfter);
+
         const time::Duration waited =
             std::max(running.clock.writing_for(), running.host.log().writing_for());
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);

@@ -4,6 +4,9 @@
 // Such a node can store nothing, not even a vote or a change of the directory, but its process
 // would go on answering. So it stops listening to the other nodes until the disk is back. They
 // replace it as they replace a node that is cut off, and its probes tell them why.
+//
+// It also notices a home that waits for its permission. All nodes may be up meanwhile, so only its
+// leader can tell the status that clients cannot write.
 #pragma once
 
 #include "node/assembly.h"

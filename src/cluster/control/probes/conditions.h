@@ -1,5 +1,5 @@
-// Reasons why a node should lead nothing for now. While it has one, its groups move to leaders that
-// have none; they come back afterwards. Each probe carries the node's conditions.
+// What is wrong with a node for now. Most conditions bar it from leading: its groups move to other
+// leaders, and come back afterwards. Each probe carries the node's conditions.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@ enum class Condition : std::uint8_t {
     kDiskLow = 1,    // Its disk is nearly full.
     kDiskHangs = 2,  // Its disk finishes no write. It still sends probes, but hears nothing.
     kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
+    kHomeWaits = 4,  // A home that it leads has no permission. A new leader would not help.
 };
 
 class Conditions {
@@ -20,7 +21,7 @@ public:
     explicit Conditions(std::uint64_t bits) : bits_(bits) {}
 
     // Also counts conditions that this version does not know.
-    [[nodiscard]] bool any() const { return bits_ != 0; }
+    [[nodiscard]] bool bar_leading() const { return (bits_ & ~bit(Condition::kHomeWaits)) != 0; }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }
 

@@ -231,7 +231,7 @@ bool Reconciler::may_take_over(const multiraft::GroupView& group, ReplicaId id) 
 bool Reconciler::may_lead(NodeId node) const {
     const directory::Member* member = client_.state().find(node);
     return member != nullptr && member->state == directory::MemberState::kActive &&
-           !probes_.conditions_of(node).any();
+           !probes_.conditions_of(node).bar_leading();
 }
 
 Leadership Reconciler::leadership(const multiraft::GroupView& group) const {

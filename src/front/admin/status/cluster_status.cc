@@ -247,6 +247,15 @@ std::string stopped_homes(const directory::State& state) {
     return "";
 }
 
+std::string waiting_homes(const ClusterStatus& status) {
+    const auto leaders =
+        those(status, [&](NodeId node) { return status.nodes.at(node).home_waits; });
+    return leaders.empty() ? ""
+                           : "Some partitions led by " + names_of(leaders) +
+                                 " take no writes: they wait for another region, or for the "
+                                 "directory. If that lasts: distkv region status.";
+}
+
 std::string stopped_commit_waits(const ClusterStatus& status) {
     const std::string missing = missing_clock_bounds(status);
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
@@ -319,6 +328,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.heard_ago = probes.heard_ago(node);
         seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
+        seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
@@ -366,7 +376,8 @@ Verdict verdict_on(const ClusterStatus& status) {
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
           lost_partitions(overview), replaced_nodes(status), silent_or_short(status),
           cut_links(status), troubled_nodes(status), stopped_homes(status.directory),
-          stopped_commit_waits(status), missing_replicas(status, overview)}) {
+          stopped_commit_waits(status), waiting_homes(status),
+          missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

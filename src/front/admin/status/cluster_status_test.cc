@@ -179,6 +179,8 @@ TEST(ClusterStatus, ACutLinkIsNoSilentNode) {
 TEST(ClusterStatus, WhatANodeSuffersFromIsSaid) {
     const State state = cluster_of(3, 3, 3);
     ClusterStatus status = status_of(state);
+    status.nodes.at({1}).home_waits = true;
+    EXPECT_TRUE(verdict_on(status).text.contains("led by node 1 take no writes"));
     status.nodes.at({2}).clock_is_off = true;
     EXPECT_TRUE(verdict_on(status).text.starts_with("The clock of node 2 disagrees"));
     status.nodes.at({3}).disk = control::DiskUse{.is_short = true};

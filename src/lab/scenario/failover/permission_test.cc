@@ -1,0 +1,31 @@
+// Homes that lose their permission while all nodes are up.
+#include <gtest/gtest.h>
+
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+TEST(Permission, AHomeThatWaitsForItSaysSo) {
+    ThreeNodes planet(1, 45s, three_continents(), true);
+    planet.keep_defaults();
+    const auto expect_at = [&planet](time::Duration when, bool waits) {
+        planet.at(when, [waits](ThreeNodes& its) {
+            const node::Running& home = *its.running(1);
+            const auto status = admin::gather_status(home.directory.state(), home.probes);
+            EXPECT_EQ(status.nodes.at({1}).home_waits, waits);
+        });
+    };
+    expect_at(19s, false);
+    planet.at(20s, [](ThreeNodes& its) {
+        its.cut({1}, {2});
+        its.cut({1}, {3});
+    });
+    expect_at(26s, true);
+    planet.at(27s, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
+    expect_at(44s, false);
+    planet.run();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
