@@ -13,6 +13,8 @@ namespace {
 
 constexpr time::Duration kWatchDiskEvery = 250ms;
 constexpr time::Duration kHomeWaitsAfter = 2s;  // A new leader has its permission sooner.
+constexpr time::Duration kCutOffAfter = 6s;     // The directory elects a new leader sooner.
+static_assert(kCutOffAfter < control::kDirectoryPermission);
 
 bool leads_a_waiting_home(Running& running) {
     const directory::State& state = running.directory.state();
@@ -25,16 +27,30 @@ bool leads_a_waiting_home(Running& running) {
     });
 }
 
+struct PermissionWatch {
+    Running& running;
+    time::MonoTime permitted_at = running.world.mono_now();
+    time::MonoTime renews_since = permitted_at;  // A cluster of one region needs no permission.
+
+    void look() {
+        using enum control::Condition;
+        const time::MonoTime now = running.world.mono_now();
+        permitted_at = leads_a_waiting_home(running) ? permitted_at : now;
+        running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);
+
+        renews_since = running.directory.state().cluster().regions.size() > 1 ? renews_since : now;
+        running.probes.set_condition(
+            kCutOff, now - renews_since >= kCutOffAfter &&
+                         !running.directory.copy().was_current_since(now - kCutOffAfter));
+    }
+};
+
 }  // namespace
 
 world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
-    time::MonoTime permitted_at = running.world.mono_now();
+    PermissionWatch permission{running};
     for (bool hung = false;; co_await running.world.sleep_for(kWatchDiskEvery)) {
-        const time::MonoTime now = running.world.mono_now();
-        permitted_at = leads_a_waiting_home(running) ? permitted_at : now;
-        running.probes.set_condition(control::Condition::kHomeWaits,
-                                     now - permitted_at >= kHomeWaitsAfter);
-
+        permission.look();
         const time::Duration waited =
             std::max(running.clock.writing_for(), running.host.log().writing_for());
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);

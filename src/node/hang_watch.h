@@ -6,7 +6,8 @@
 // replace it as they replace a node that is cut off, and its probes tell them why.
 //
 // It also notices a home that waits for its permission. All nodes may be up meanwhile, so only its
-// leader can tell the status that clients cannot write.
+// leader can tell the status that clients cannot write. And it notices that this node cannot reach
+// the directory's leader: Raft's messages take no detour, so other replicas must lead then.
 #pragma once
 
 #include "node/assembly.h"

@@ -42,6 +42,9 @@ public:
     void note_current(time::MonoTime at) {
         permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
     }
+    [[nodiscard]] bool was_current_since(time::MonoTime at) const {
+        return permits_until_ >= at + kDirectoryPermission;
+    }
     [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
 
     // These three are for DirectoryMachine only.

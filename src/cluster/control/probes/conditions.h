@@ -13,6 +13,7 @@ enum class Condition : std::uint8_t {
     kDiskHangs = 2,  // Its disk finishes no write. It still sends probes, but hears nothing.
     kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
     kHomeWaits = 4,  // A home that it leads has no permission. A new leader would not help.
+    kCutOff = 5,  // It cannot read the directory, so its homes are about to lose their permission.
 };
 
 class Conditions {

@@ -79,6 +79,11 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
         world_.log().info("members_changed",
                           {{"group", group}, {"now", to_string(here->core.membership())}});
     }
+    // Any voter may lead, so this alone needs no fresh copy.
+    if (probes_.reports(world_.node(), Condition::kCutOff) &&
+        CO_TRY(co_await hand_to_better(group))) {
+        co_return Result<void>();
+    }
     if (led_group.read_in_life != client_.copy().life()) {
         const std::uint64_t copy = client_.copy().life();
         CO_TRY(co_await client_.catch_up());

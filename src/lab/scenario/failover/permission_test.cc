@@ -27,5 +27,19 @@ TEST(Permission, AHomeThatWaitsForItSaysSo) {
     planet.run();
 }
 
+// Nodes 1 to 3 are the home. All other links stay up.
+TEST(PermissionLong, ANodeThatCannotReachTheDirectorysLeaderHandsItsHomesOver) {
+    ThreeNodes planet(1, 70s, regions_of(3), true);
+    planet.keep_defaults();
+    planet.at(45s, [](ThreeNodes& its) {
+        const base::NodeId leader = its.running(1)->probes.leader_of(directory::kDirectoryGroup);
+        const std::uint64_t victim = leader.value == 1 ? 2 : 1;
+        EXPECT_GT(its.led_by(victim), 0U);
+        its.cut({victim}, leader);
+    });
+    planet.run();
+    EXPECT_LT(planet.expect_writes(3, 20, 58s), 1000);
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
