@@ -47,19 +47,6 @@ Bytes end_of_core(const KeyName& name) {
     return end;
 }
 
-// Takes the row that a lookup of a register found. Returns false if that version does not count.
-Result<bool> take_register(const First& first, std::size_t prefix_bytes,
-                           const model::VersionVector* as_of, Load& load) {
-    const auto dot = TRY(decode_register_suffix(first.key.substr(prefix_bytes + 1)));
-    if (as_of != nullptr && !as_of->covers(dot)) {
-        return false;
-    }
-    crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, dot))};
-    TRY(crdt::check_cell(effect.field, effect.cell));
-    load.state->put(std::move(effect));
-    return true;
-}
-
 // Loads a key that is only a register, or absent, in one lookup. Returns false for any other key.
 Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
     const Bytes prefix = key_prefix(name);
@@ -72,40 +59,14 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
     if (first.presence == Presence::kAbsent) {
         return true;
     }
-    return first.key[prefix.size()] == static_cast<char>(Tag::kRegister) &&
-           TRY(take_register(first, prefix.size(), nullptr, load));
-}
-
-// Like load_plain(), for the past. Returns false if the key is or was more than a register, or if a
-// version of another origin is in the way. (Anything removed since still has its rows, and every
-// row that could change the meaning of a register sorts before it.)
-Result<bool> load_plain_as_of(Engine& engine, const KeyName& name,
-                              const model::VersionVector& as_of, Load& load) {
-    Bytes prefix = key_prefix(name);
-    const std::size_t prefix_bytes = prefix.size();
-    const Bytes end = end_of_core(name);
-    First first = TRY(engine.first(prefix, end));
-    if (first.presence == Presence::kFound) {
-        if (first.key[prefix_bytes] != static_cast<char>(Tag::kRegister)) {
-            return false;
-        }
-        if (TRY(take_register(first, prefix_bytes, &as_of, load))) {
-            return true;
-        }
-        time::Hlc newest;
-        for (const auto& [origin, stamp] : as_of.entries()) {
-            newest = std::max(newest, stamp);
-        }
-        prefix += static_cast<char>(Tag::kRegister);
-        prefix = versions_from(std::move(prefix), newest);
-        first = TRY(engine.first(prefix, end));
+    if (first.key[prefix.size()] != static_cast<char>(Tag::kRegister)) {
+        return false;
     }
-    if (first.presence == Presence::kWouldBlock) {
-        load = {.state = {}, .missing = {std::move(prefix), end}};
-        return true;
-    }
-    return first.presence == Presence::kAbsent ||
-           TRY(take_register(first, prefix_bytes, &as_of, load));
+    const auto dot = TRY(decode_register_suffix(first.key.substr(prefix.size() + 1)));
+    crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, dot))};
+    TRY(crdt::check_cell(effect.field, effect.cell));
+    load.state->put(std::move(effect));
+    return true;
 }
 
 }  // namespace
@@ -179,12 +140,11 @@ Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView
     return Load{.state = std::move(cells), .missing = {}};
 }
 
+// The past has no short way. A collection that was emptied since has lost its summary, so its core
+// looks like that of a plain key.
 Result<Load> load_key_as_of(Engine& engine, const KeyName& name, const model::VersionVector& as_of,
                             std::size_t cells_max) {
     Load load{.state = KeyState{}, .missing = {}};
-    if (TRY(load_plain_as_of(engine, name, as_of, load))) {
-        return load;
-    }
     const Range range = everything_below(key_prefix(name));
     auto walk = TRY(VersionWalk::over(engine, range, nullptr, &as_of));
     if (!TRY(add_range(walk, range.from, range.until, load, cells_max))) {

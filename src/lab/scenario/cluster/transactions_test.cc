@@ -30,6 +30,7 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "transfers",
                                "watched transfers",
                                "sums checked",
+                               "purses checked",
                                "regions audited",
                                "retried payments checked",
                                "fenced writes checked",

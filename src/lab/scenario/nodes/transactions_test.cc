@@ -169,6 +169,37 @@ TEST(Snapshots, WhatFailsChangesNothingAndSaysWhy) {
     });
 }
 
+TEST(Snapshots, ShowAKeyAsItWasWhateverHappensToItLater) {
+    talk([](Talk& talk) -> Task<void> {
+        const std::vector<std::string> writes{
+            "SET a 1",       "INCR a",     "DEL a",        "PEXPIRE a 1",     "EXPIRE a 999",
+            "RENAME a b",    "RENAME b a", "RPUSH a x",    "LPOP a",          "LMOVE a b LEFT LEFT",
+            "SADD a x",      "SREM a x",   "HSET a f 1",   "HINCRBY a f 1",   "HDEL a f",
+            "ZINCRBY a 1 m", "ZPOPMIN a",  "XADD a * f v", "XTRIM a MAXLEN 0"};
+        const TxnWords show{
+            "EVAL_RO",
+            "local how = {none = {'GET'}, string = {'GET'}, list = {'LRANGE', 0, -1}, "
+            "set = {'SMEMBERS'}, hash = {'HGETALL'}, stream = {'XRANGE', '-', '+'}, "
+            "zset = {'ZRANGE', 0, -1, 'WITHSCORES'}} how = how[redis.call('TYPE', 'a').ok] "
+            "return {redis.call(how[1], 'a', unpack(how, 2)), redis.call('PEXPIRETIME', 'a')}",
+            "1", "a"};
+        for (const std::string& before : writes) {
+            for (const std::string& after : writes) {
+                const std::string& last = writes[talk.world.rng().below(writes.size())];
+                co_await talk.say(0, "DEL a, " + before);
+                const std::string then = co_await talk.ask(0, show);
+                co_await talk.say(0, "BEGIN, GET {a}2");  // Closes the past of that partition.
+                co_await talk.say(1, fmt::format("{}, {}", after, last));
+                if (!before.starts_with("RENAME")) {  // It may bring a lifetime that ends now.
+                    EXPECT_EQ(co_await talk.ask(0, show), then)
+                        << before << ", " << after << ", " << last;
+                }
+                co_await talk.say(0, "ROLLBACK");
+            }
+        }
+    });
+}
+
 TEST(Snapshots, LargeCollectionsAreReadByParts) {
     talk([](Talk& talk) -> Task<void> {
         co_await talk.script(0,

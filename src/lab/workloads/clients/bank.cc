@@ -2,9 +2,10 @@
 // are fields of hashes. One is hot, so that convoys form. All begin at 0, and may go below it.
 //
 // - The sum is 0 in every transaction and snapshot that reads all accounts.
+// - A coin moves between purses, which are collections. Each snapshot finds it in exactly one.
 // - In the end every region shows the same balances as the home.
 //
-// Both hold after a failover with loss too, if it has cut the keyspace (decision 27).
+// All this holds after a failover with loss too, if it has cut the keyspace (decision 27).
 #include <algorithm>
 #include <numeric>
 #include <optional>
@@ -23,6 +24,13 @@ constexpr time::Duration kTellerPause = 700ms;
 constexpr std::uint64_t kTellersPerMachine = 4;
 constexpr std::uint64_t kAccounts = 6;  // Account 0 is the hot one.
 constexpr std::int64_t kAmountMax = 1000;
+
+// KEYS: a list, a set, and a mark that the coin exists.
+constexpr const char* kMovesTheCoin =
+    "if redis.call('LPOP', KEYS[1]) then return redis.call('SADD', KEYS[2], 'coin') end "
+    "if redis.call('SPOP', KEYS[2]) or redis.call('SETNX', KEYS[3], 1) == 1 then "
+    "  return redis.call('RPUSH', KEYS[1], 'coin') "
+    "end";
 
 using Balances = std::vector<std::int64_t>;
 
@@ -53,6 +61,7 @@ public:
         for (std::uint64_t i = 0; i < kTellersPerMachine; ++i) {
             tasks.spawn("teller", tell(world));
         }
+        tasks.spawn("juggler", juggle(world));
         for (std::uint64_t region = 0; region < regions(); ++region) {
             tasks.spawn("auditor", audit_region(world, region));
         }
@@ -83,6 +92,34 @@ private:
                 co_await add(world, client, transfer);
             } else {
                 co_await read_and_set(client, transfer);
+            }
+        }
+    }
+
+    // The coin moves between two reads of a snapshot, which must find it in a purse that is gone.
+    Task<void> juggle(World& world) {
+        const Words move{
+            "EVAL", kMovesTheCoin, "3", key_on(0, "list purse"), key_on(1, "set purse"), "minted"};
+        const std::vector<Words> begin{Words{"BEGIN", "READONLY"}, Words{"EXISTS", move[5]}};
+        const std::vector<Words> end{Words{"LLEN", move[3]}, Words{"SCARD", move[4]},
+                                     Words{"COMMIT"}};
+        RespClient mover(world);
+        for (; !bed_.is_quiet(); co_await rest(world, 4 * kTellerPause)) {
+            RespClient reader(world);
+            if (!co_await stay_connected(world, reader) || !co_await stay_connected(world, mover)) {
+                continue;
+            }
+            const auto minted = co_await numbers_from(reader, begin);
+            static_cast<void>(co_await ask_last(mover, std::vector<Words>(1, move)));
+            if (!minted) {
+                continue;
+            }
+            if (const auto found = co_await numbers_from(reader, end)) {
+                if (const std::int64_t coins = found->at(0) + found->at(1);
+                    coins != minted->at(1)) {
+                    violate(fmt::format("the purses do not add up: they hold {} coins", coins));
+                }
+                count("purses checked");
             }
         }
     }
