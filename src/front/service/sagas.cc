@@ -52,8 +52,13 @@ Task<Result<Saga>> Sagas::run(model::Context& context, ByteView id, Saga saga) {
     time::Duration pause = kSagaPauseMin;
     while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
         Result<SagaAnswer> answer = co_await step(context, id, saga);
-        if (!answer && (answer.error().code == Errc::kNotFound ||
-                        model::is_lost_in_failover(answer.error()))) {
+        // LOST would say that nothing has happened. The session hears it with its next request.
+        if (!answer && model::is_lost_in_failover(answer.error())) {
+            co_return base::fail(Errc::kUnknown,
+                                 "a failover has lost writes while the saga ran, and the saga may "
+                                 "go on; send it again with the same id");
+        }
+        if (!answer && answer.error().code == Errc::kNotFound) {
             co_return std::unexpected(std::move(answer).error());
         }
         if (answer && answer->saga.digest != saga.digest) {

@@ -145,6 +145,17 @@ TEST(Sagas, TakeNoTransientErrorForAFailure) {
     }
 }
 
+TEST(Sagas, HaveAnUnknownOutcomeIfAFailoverLosesWritesMeanwhile) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        co_await client.send("SAGA RUN s STEP 2 INCR n STEP 2 INCR n\r\n");
+        while (stage.cluster.requests < 3) {
+            co_await stage.world.sleep_for(stage.cluster.round / 4);
+        }
+        stage.cluster.fails = model::lost_in_failover("this request was not executed");
+        EXPECT_TRUE((co_await client.reply()).contains("UNKNOWN"));
+    });
+}
+
 TEST(Sagas, AreResumedOnlyIfNobodyMovesThem) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         const Saga begun = co_await begin_two_increments(stage);
