@@ -54,6 +54,13 @@ private:
     std::map<NodeId, time::Duration> used_;
 };
 
+// A large request takes long even at a healthy leader, and each retry would add to the load.
+time::Duration time_for_size(const Asked& asked) {
+    constexpr std::int64_t kOpsOfAttempt = 1000;
+    const auto* request = std::get_if<model::Request>(&asked);
+    return kAttempt * (request == nullptr ? 0 : std::ssize(request->ops) / kOpsOfAttempt);
+}
+
 bool writes(const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
     return request != nullptr && request->writes();
@@ -330,7 +337,8 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
                                             time::Budget budget) {
     CHECK(node != NodeId{});
     const time::MonoTime now = parts_.world.mono_now();
-    const time::Duration timeout = std::min(timeout_for(group), budget.left(now));
+    const time::Duration timeout =
+        std::min(timeout_for(group) + time_for_size(asked), budget.left(now));
     if (node == parts_.world.node()) {
         auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + timeout,
                                                     ask_here(group, asked));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "commands/table.h"
 #include "txn/snapshot.h"
 
 namespace distkv::txn {
@@ -19,6 +20,7 @@ namespace {
 constexpr std::size_t kConvoyMax = 256;
 constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
 constexpr std::size_t kConvoyBytesOfOp = 256;  // At least. So a run does not stall the node.
+constexpr std::size_t kLargeFromKeys = 1000;   // A step then takes milliseconds.
 constexpr time::Duration kResultKeptFor = std::chrono::seconds(2);
 constexpr time::Duration kProbeTimeout = std::chrono::seconds(1);
 
@@ -28,6 +30,14 @@ std::size_t bytes_of(const Request& request) {
         bytes += std::max(model::bytes_of(op), kConvoyBytesOfOp);
     }
     return bytes;
+}
+
+bool is_large(const Request& request) {
+    std::size_t keys = request.watched.size();
+    for (const model::Op& op : request.ops) {
+        keys += commands::keys_named_by(op).size();
+    }
+    return keys >= kLargeFromKeys;
 }
 
 // Whether a retry may take the result. One of a write that has succeeded must find it in the log.
@@ -165,25 +175,43 @@ Task<void> Driver::drop_later(model::ProposalId id) {
 // The next convoy begins while the last one still waits for its standbys.
 Task<void> Driver::serve(LineName name) {
     for (Line& line = lines_.at(name); !line.empty();) {
-        const std::vector<Member*> convoy = take_convoy(line);
-        if (convoy.empty()) {
-            break;
+        const bool takes_turn = is_large(line.begin()->second->request);
+        if (takes_turn) {
+            co_await await_turn();
         }
-        Result<std::unique_ptr<Attempt>> attempt = begin_attempt(convoy);
-        if (!attempt) {
-            for (Member* const member : convoy) {
-                settle(*member, std::unexpected(attempt.error()));
-            }
-        } else if (const std::optional<Failure> failure = co_await (*attempt)->decide()) {
-            after_failure(**attempt, *failure);
-        } else {
-            tasks_.spawn("answer", answer(*std::move(attempt)));
+        if (std::vector<Member*> convoy = take_convoy(line); !convoy.empty()) {
+            co_await run(std::move(convoy));
+        }
+        if (takes_turn) {
+            ++turns_ended_;
+            turn_ended_.wake_all();
         }
         if (!line.empty()) {
             co_await parts_.world.yield();  // Those that wait for the freed keys go first.
         }
     }
     lines_.erase(name);
+}
+
+// Each step of a large request holds the reactor. Dozens in a row would silence the node's
+// heartbeats, and outlast each other's timeouts. A line that waits here holds no locks.
+Task<void> Driver::await_turn() {
+    for (const std::uint64_t turn = turns_drawn_++; turns_ended_ < turn;) {
+        co_await turn_ended_.wait();
+    }
+}
+
+Task<void> Driver::run(std::vector<Member*> convoy) {
+    Result<std::unique_ptr<Attempt>> attempt = begin_attempt(convoy);
+    if (!attempt) {
+        for (Member* const member : convoy) {
+            settle(*member, std::unexpected(attempt.error()));
+        }
+    } else if (const std::optional<Failure> failure = co_await (*attempt)->decide()) {
+        after_failure(**attempt, *failure);
+    } else {
+        tasks_.spawn("answer", answer(*std::move(attempt)));
+    }
 }
 
 std::vector<Member*> Driver::take_convoy(Line& line) {

@@ -46,6 +46,8 @@ private:
     world::Task<void> drop_later(model::ProposalId id);
 
     world::Task<void> serve(LineName name);
+    world::Task<void> await_turn();
+    world::Task<void> run(std::vector<Member*> convoy);
     std::vector<Member*> take_convoy(Line& line);
     base::Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& convoy);
     world::Task<void> answer(std::unique_ptr<Attempt> attempt);
@@ -62,6 +64,10 @@ private:
     std::map<LineName, Line> lines_;  // Each has a task, serve().
     // A request that needs one of these is refused before it locks hot keys. Each has a probe().
     std::set<Partition> silent_;
+    // Large requests take turns. Invariant: ended <= drawn.
+    std::uint64_t turns_drawn_ = 0;
+    std::uint64_t turns_ended_ = 0;
+    world::Signal turn_ended_{parts_.world.scheduler()};
     world::Scope tasks_{parts_.world.scheduler()};  // Last, so its tasks end first.
 };
 

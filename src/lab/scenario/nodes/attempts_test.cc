@@ -106,6 +106,31 @@ TEST(Attempts, AWatchSeesTheEarlierMembersOfItsConvoy) {
     });
 }
 
+// All three have the same primary, and the first one waits for a rival.
+TEST(Attempts, LargeOnesTakeTurnsAndSmallOnesPass) {
+    talk([](Talk& talk) -> Task<void> {
+        Rival rival(talk);
+        co_await rival.lock("c");
+        int answered = 0;
+        const auto unite = [&](std::size_t client, std::string key,
+                               std::size_t times) -> Task<void> {
+            TxnWords words{"SUNION", fmt::format("{{a}}{}", client)};
+            words.insert(words.end(), times, key);
+            answered += co_await talk.ask(client, std::move(words)) == "[]" ? 1 : 0;
+        };
+        world::Scope clients(talk.world.scheduler());
+        clients.spawn("first", unite(0, "c", 1000));
+        co_await talk.world.sleep_for(100ms);
+        clients.spawn("large", unite(1, "b", 1000));
+        clients.spawn("small", unite(2, "b", 1));
+        co_await talk.world.sleep_for(200ms);
+        EXPECT_EQ(answered, 1);
+        co_await rival.unlock("c");
+        co_await clients.join();
+        EXPECT_EQ(answered, 3);
+    });
+}
+
 TEST(Attempts, AnExpiredKeyStaysGoneWhicheverPartitionIsAhead) {
     talk([](Talk& talk) -> Task<void> {
         co_await talk.say(0, "SET b v EX 20, SET d v EX 20");
