@@ -110,6 +110,14 @@ private:
         bed_.restart(node, 1s);
     }
 
+    // Counts the running replicas whose log reaches the index. Nothing can repair the only one.
+    [[nodiscard]] std::ptrdiff_t copies_of(base::GroupId group, std::uint64_t index) const {
+        return std::ranges::count_if(bed_.up, [&](const auto& at) {
+            const multiraft::GroupView* const here = at.second->host.find(group);
+            return here != nullptr && here->core.log().last_index() >= index;
+        });
+    }
+
     // Plants a key in one replica, as a faulty disk or a bug would. The other replicas must notice
     // it and replace that replica.
     Task<void> corrupt_a_replica(node::Running& running) {
@@ -128,7 +136,8 @@ private:
                 const partition::Record& record = machine->now();
                 const directory::Branch* wanted = running.directory.state().find(group);
                 if (!record.state.is_decided() || wanted == nullptr ||
-                    wanted->replicas.size() != 3 || directory::is_changing(*wanted)) {
+                    wanted->replicas.size() != 3 || directory::is_changing(*wanted) ||
+                    copies_of(group, record.mark.at.index) < 2) {
                     continue;
                 }
                 const model::KeyName name{record.state.space(), record.state.slots.from, "rot"};
