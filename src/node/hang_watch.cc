@@ -23,7 +23,8 @@ bool leads_a_waiting_home(Running& running) {
         const multiraft::GroupView* const here = running.host.find(group);
         return branch != nullptr && branch->is_home() && here != nullptr && here->is_leader() &&
                state.find(branch->keyspace)->state == directory::KeyspaceState::kActive &&
-               !running.partitions.standbys.has_permission(group);
+               (!running.partitions.replicas.lead_now(group) ||
+                !running.partitions.standbys.has_permission(group));
     });
 }
 

@@ -250,10 +250,11 @@ std::string stopped_homes(const directory::State& state) {
 std::string waiting_homes(const ClusterStatus& status) {
     const auto leaders =
         those(status, [&](NodeId node) { return status.nodes.at(node).home_waits; });
-    return leaders.empty() ? ""
-                           : "Some partitions led by " + names_of(leaders) +
-                                 " take no writes: they wait for another region, or for the "
-                                 "directory. If that lasts: distkv region status.";
+    return leaders.empty()
+               ? ""
+               : "Some partitions led by " + names_of(leaders) +
+                     " take no writes: they wait for their replicas, another region or the "
+                     "directory. If that lasts, see the logs and `distkv region status`.";
 }
 
 std::string stopped_commit_waits(const ClusterStatus& status) {
