@@ -21,6 +21,15 @@ namespace {
 
 constexpr time::Duration kLeadTimeout = 5s;
 
+// Whether `other` would be a better leader of the directory than this node, because it reaches a
+// node that is cut off. It must hear more nodes in all, or the two could swap for ever.
+bool reaches_more(const Probes& probes, NodeId other) {
+    const AddressGossip::Last* const last = probes.gossip().last_of(other);
+    const auto is_cut_off = [&](NodeId node) { return probes.reports(node, Condition::kCutOff); };
+    return last != nullptr && std::ranges::any_of(last->news.hears, is_cut_off) &&
+           last->news.hears.size() > probes.hears().size();
+}
+
 }  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
@@ -249,6 +258,9 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
         for (const auto& [node, member] : state.contents().members) {
             if (member.directory_voter && may_lead(node)) {
                 wanted.insert(member.directory_replica);
+                if (probes_.is_up(node) && reaches_more(probes_, node)) {
+                    now.preferred = member.directory_replica;
+                }
             }
         }
     } else if (const auto* partition = state.find(group.id)) {

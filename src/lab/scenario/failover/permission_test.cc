@@ -27,6 +27,19 @@ TEST(Permission, AHomeThatWaitsForItSaysSo) {
     planet.run();
 }
 
+TEST(Permission, TheDirectoryMovesToALeaderThatReachesTheHome) {
+    ThreeNodes planet(1, 50s, three_continents(), true);
+    planet.keep_defaults();
+    planet.set_regions_at(15s, 1, {"eu-west", "us-east", "asia-pac"});
+    planet.at(25s, [](ThreeNodes& its) {
+        EXPECT_NE(its.running(1)->directory.leads_in_term(), 0U);
+        its.cut({1}, {2});
+    });
+    planet.run();
+    EXPECT_NE(planet.running(3)->directory.leads_in_term(), 0U);
+    planet.expect_writes(2, 10, 36s);
+}
+
 // Nodes 1 to 3 are the home. All other links stay up.
 TEST(PermissionLong, ANodeThatCannotReachTheDirectorysLeaderHandsItsHomesOver) {
     ThreeNodes planet(1, 70s, regions_of(3), true);
