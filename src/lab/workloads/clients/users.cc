@@ -1,5 +1,7 @@
 // Clients use registers, counters, pairs of keys and keys that expire. support/kv_history.h says
 // what is checked.
+#include <algorithm>
+
 #include "workloads/support/kv_users.h"
 #include "workloads/workload.h"
 
@@ -38,8 +40,12 @@ public:
         undecided_ = verdict.undecided;
     }
 
-    void check_settled(const node::Running& /*leader*/) override {
-        if (after_healing_ == 0) {
+    // A lost home may wait for an operator. durability.cc checks that it does so only if it must.
+    void check_settled(const node::Running& leader) override {
+        const directory::State& state = leader.directory.state();
+        const auto is_lost = [&](base::GroupId home) { return bed_.is_lost(*state.find(home)); };
+        if (after_healing_ == 0 &&
+            !std::ranges::all_of(state.branches_in(kDefaultKeyspace), is_lost)) {
             bed_.miss("no request was answered after the healing");
         }
     }
