@@ -291,6 +291,8 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
             }
         } else if (const Intent* const intent = record.transactions.intent_on(name);
                    intent != nullptr && intent->at <= until) {
+            // If the home regains its permission, this intent must not pass for a later holder.
+            progress.waits = {};
             return Attempt{AwaitLock{name}};
         }
     }

@@ -256,5 +256,27 @@ TEST(TxnSteps, AWatchOfAMissingKeyWaitsForALaterHolderToo) {
     });
 }
 
+// A home answers a session as a strong read only while it has its permission.
+TEST(TxnSteps, ASessionWaitsForAnIntentWhileThePermissionComesAndGoes) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        GroupState state = state_of(0, model::kSlots);
+        state.has_branches = true;
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
+        co_await serve_op(leader, {"k", Set{.value = "old"}});
+        PlayedAttempt attempt{leader, 1};
+        Request request = request_of({{"k", Get{}}});
+        request.context.level = model::Level::kSession;
+        request.context.seen = (co_await attempt.prepare("k", "new")).at;
+        Bystander read(leader, request);
+        for (const bool is_permitted : {true, false, true}) {
+            leader.permitted = is_permitted;
+            co_await leader.world.sleep_for(200ms);
+        }
+        co_await attempt.ask(Finish{request.context.seen});
+        EXPECT_TRUE(co_await read.is_answered());
+        EXPECT_EQ(read.value(), "new");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::partition::test
