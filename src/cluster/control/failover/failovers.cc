@@ -20,6 +20,8 @@ namespace {
 constexpr time::Duration kWatchEvery = 100ms;
 constexpr time::Duration kSurvivorTimeout = 1s;
 constexpr time::Duration kCommandTimeout = 3s;
+// Longer than an election takes, and than a leader of the directory stays one without a majority.
+constexpr time::Duration kAbsentFor = 3s;
 
 }  // namespace
 
@@ -118,8 +120,25 @@ Task<void> Failovers::run() {
         if (parts_.directory.leads_in_term() != 0 && !parts_.clock.asks() &&
             !homes_in_doubt().empty()) {
             co_await decide(co_await ask_survivors());
+        } else {
+            absent_.clear();
         }
     }
+}
+
+// A branch that has not answered may have what the move would lose. One round proves nothing: its
+// answer may be lost, or this node may be the one that is cut off.
+bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& survivors) {
+    const time::MonoTime now = parts_.world.mono_now();
+    bool waits = false;
+    for (const GroupId branch : parts_.directory.state().followers_of(move.group)) {
+        if (survivors.contains(branch)) {
+            absent_.erase(branch);
+        } else if (move.lossy) {
+            waits = now - absent_.try_emplace(branch, now).first->second < kAbsentFor || waits;
+        }
+    }
+    return waits;
 }
 
 Task<void> Failovers::decide(Survivors survivors) {
@@ -148,6 +167,10 @@ Task<void> Failovers::decide(Survivors survivors) {
         }
     }
     for (auto& [keyspace, moves] : successors) {
+        const auto waits = [&](const auto& move) { return awaits_absent(move, survivors); };
+        if (std::ranges::count_if(moves, waits) > 0) {
+            continue;  // All wait, so that they can still cut together.
+        }
         cut_together(state, survivors, last_deposed.at(keyspace), moves);
         for (directory::MoveHome& move : moves) {
             CHECK(move.to != move.group);

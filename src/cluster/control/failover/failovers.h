@@ -44,11 +44,14 @@ private:
     [[nodiscard]] Survivors led_here() const;
     [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
     world::Task<void> decide(Survivors survivors);
+    [[nodiscard]] bool awaits_absent(const directory::MoveHome& move, const Survivors& survivors);
     world::Task<void> submit(directory::Command command);
 
     Parts parts_;
     // When this node first knew of each deposed home, by its group and epoch.
     std::map<std::pair<base::GroupId, std::uint64_t>, time::MonoTime> deposed_;
+    // Since when each branch has given no answer, while a failover with loss waited for it.
+    std::map<base::GroupId, time::MonoTime> absent_;
 };
 
 }  // namespace distkv::control

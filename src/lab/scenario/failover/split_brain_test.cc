@@ -221,6 +221,30 @@ TEST(SplitBrainGuardsLong, NoRuleAppliesAGuardedWrite) {
     shop.play();
 }
 
+// The survivors lose each other just when the old home's permission ends. In one of the two runs,
+// the directory's leader then hears only of the branch that lags.
+TEST(Successors, ABranchThatMissesOneRoundIsNotPassedOver) {
+    for (const std::string_view lagging : {"eu-west", "asia-pac"}) {
+        Split shop(Acknowledge::kAsync, OrphanRule::kReview);
+        shop.act(Split::kBefore - 2s, Split::kThird, [&](Shopper here) -> Task<void> {
+            const directory::State& state = here.node.directory.state();
+            const model::KeyspaceId keyspace = here.context().keyspace;
+            co_await Split::submit(
+                here.node, directory::PauseRegion{keyspace, *state.region_named(lagging), true});
+            while (state.find(*state.branch_of(keyspace, {}))->deposed == directory::Deposed::kNo) {
+                co_await here.node.world.sleep_for(20ms);
+            }
+            co_await here.node.world.sleep_for(control::kDirectoryPermission - 800ms);
+            shop.cut({Split::kNewHome}, {Split::kThird});
+            co_await here.node.world.sleep_for(1s);
+            shop.mend({Split::kNewHome}, {Split::kThird});
+        });
+        shop.expect(Split::kBefore, Split::kOldHome, {"sold", model::Increment{1}}, "1");
+        shop.expect(Split::kTakenOver, Split::kThird, {"sold", model::Get{}}, "1");
+        shop.play();
+    }
+}
+
 INSTANTIATE_TEST_SUITE_P(, SplitBrainLong,
                          testing::Values(Acknowledge::kAsync, Acknowledge::kSemiSync,
                                          Acknowledge::kSync),
