@@ -1,6 +1,8 @@
 // The rules of a driver whose attempt meets a rival, or clocks that differ.
 #include "model/slot.h"
 #include "scenario/nodes/talk_test.h"
+#include "scenario/swarm_test.h"
+#include "world/deadline.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -177,6 +179,51 @@ TEST(Attempts, AReadersSessionGetsTheStampOfTheDecision) {
         const std::string token = co_await talk.say(0, "MULTI, SET a 1, SET b 1, EXEC, SESSION");
         EXPECT_EQ(co_await talk.say(1, "GET a, SESSION"), token);
     });
+}
+
+// The decision of a strong write waits for a second region for longer than its driver does.
+TEST(Attempts, ADecisionStandsAlthoughItsDriverTimesOut) {
+    ThreeNodes planet(1, 60s, three_continents(), true);
+    planet.act(20s, 1, [&](node::Running& node) -> Task<void> {
+        const base::GroupId primary = *node.directory.state().branch_of({1}, model::slot_of("a"));
+        while (node.store.find(primary)->now().transactions.decisions().empty()) {
+            co_await node.world.sleep_for(1ms);
+        }
+        isolate(planet.planet(), {1}, kServers, 5s);
+    });
+    planet.act(20s, 1, [&](node::Running& node) -> Task<void> {
+        Talk talk(planet, node.world);
+        EXPECT_EQ(co_await talk.say(0, "CONSISTENCY WRITE strong, MULTI, INCR a, INCR b, EXEC"),
+                  "[1, 1]");
+        EXPECT_EQ(node.driver.counts().commits, 0U) << "the driver has not timed out";
+        EXPECT_EQ(co_await talk.say(0, "MGET a b"), R"(["1", "1"])");
+    });
+    planet.play();
+}
+
+TEST(Attempts, ALeaderWithoutItsLeaseCallsNoAttemptAborted) {
+    ThreeNodes planet(1, 60s);
+    planet.act(12s, 1, [&](node::Running& node) -> Task<void> {
+        const directory::State& state = node.directory.state();
+        partition::TxnCall call{.keyspace = {1},
+                                .policy_version = state.find(model::KeyspaceId{1})->policy_version,
+                                .attempt = {9, 9, 9},
+                                .step = partition::Inquire()};
+        while (!node.host.is_current(*state.branch_of({1}, call.slot))) {
+            ++call.slot.value;
+        }
+        const base::GroupId group = *state.branch_of({1}, call.slot);
+        EXPECT_TRUE(co_await node.partitions.participant.serve(group, call));
+        isolate(planet.planet(), {1}, kServers, 1h);
+        while (node.world.mono_now() < node.host.find(group)->core.lease_until()) {
+            co_await node.world.sleep_for(1ms);
+        }
+        EXPECT_TRUE(node.partitions.replicas.lead_now(group));
+        EXPECT_FALSE(co_await world::with_deadline(node.world.scheduler(),
+                                                   node.world.mono_now() + 5s,
+                                                   node.partitions.participant.serve(group, call)));
+    });
+    planet.play();
 }
 
 }  // namespace

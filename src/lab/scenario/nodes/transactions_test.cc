@@ -432,6 +432,10 @@ TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
         while (leader_of_key(node, hot).value != 1) {
             hot += 'a';
         }
+        std::string near = "c";
+        while (leader_of_key(node, near).value != 3) {
+            near += 'c';
+        }
         while (leader_of_key(node, far).value != 2) {
             far += 'b';
         }
@@ -446,7 +450,12 @@ TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
         for (int n = 0; n < 8; ++n) {
             clients.spawn("client", transfer());
         }
-        co_await talk.world.sleep_for(2s);  // The first attempt has found the silence.
+        // This one waits in the same line, and needs only owners that answer.
+        const std::string beside = fmt::format("MULTI, GET {}, INCR {}, EXEC", hot, near);
+        co_await talk.world.sleep_for(100ms);
+        const time::MonoTime joined = talk.world.mono_now();
+        EXPECT_EQ(co_await talk.say(0, beside), "[(nil), 1]");
+        EXPECT_LT(talk.world.mono_now() - joined, 2s);
         for (int n = 1; n <= 20; ++n, co_await talk.world.sleep_for(50ms)) {
             const time::MonoTime began = talk.world.mono_now();
             EXPECT_EQ(co_await talk.say(0, "INCR " + hot), std::to_string(n));
