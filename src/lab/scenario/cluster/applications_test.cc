@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
+#include "node/assembly.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 
@@ -48,25 +49,22 @@ TEST(ApplicationsLong, AreCheckedWhileRegionsDie) {
 
 #if DISTKV_MUTANTS
 
-void expect_found(const char* bug, std::string_view words,
-                  const std::function<void(sim::Planet&)>& plan = {}) {
-    expect_caught(bug, words, 40, [&plan](std::uint64_t seed) {
-        ClusterRun run = run_of(seed);
-        run.plan = plan;
-        return run_cluster(run);
-    });
+void expect_found(const char* bug, std::string_view words) {
+    expect_caught(bug, words, 40, [](std::uint64_t seed) { return run_cluster(run_of(seed)); });
 }
 
 TEST(PlantedBugs, AnElementOnItsWayThatIsNotSeenIsNoticed) {
     expect_found("partition_ignores_pending_elements", "the model says");
 }
 
-// Nodes restart in turn, so that their memory tiers are empty again and again.
-TEST(PlantedBugs, AnElementOnTheDiskThatIsNotSeenIsNoticed) {
-    const auto plan = [](sim::Planet& planet) {
-        for (std::uint64_t turn = 0; turn < 12; ++turn) {
+// Elements must come from the disk: the memory tiers are emptied again and again, and restarts
+// empty the caches of the engines.
+ClusterReport with_cold_tiers(std::uint64_t seed) {
+    ClusterRun run{.seed = seed, .calm = true, .applications = true};
+    run.plan = [](sim::Planet& planet) {
+        for (std::uint64_t turn = 0; turn < 30; ++turn) {
             sim::Node& victim = planet.node({1 + (turn % 3)});
-            planet.stage().events.schedule_in(20s + 6s * turn, [&victim] {
+            planet.stage().events.schedule_in(10s + 3s * turn, [&victim] {
                 if (victim.up()) {
                     victim.kill();
                     victim.start();
@@ -74,7 +72,16 @@ TEST(PlantedBugs, AnElementOnTheDiskThatIsNotSeenIsNoticed) {
             });
         }
     };
-    expect_found("partition_ignores_missing_elements", "the model says", plan);
+    run.watch = [events = 0](const node::Running& node) mutable {
+        if (++events % 100 == 0) {
+            node.store.tier().forget(model::SlotRange{{0}, {model::kSlots}});
+        }
+    };
+    return run_cluster(run);
+}
+
+TEST(PlantedBugs, AnElementOnTheDiskThatIsNotSeenIsNoticed) {
+    expect_caught("partition_ignores_missing_elements", "the model says", 40, with_cold_tiers);
 }
 
 TEST(PlantedBugs, ASweepThatTakesTheLivingIsNoticed) {

@@ -351,10 +351,9 @@ INSTANTIATE_TEST_SUITE_P(
                       "partition_needs_no_permission", "partition_joins_past_the_cutoff",
                       "coordinator_admits_lost_sessions"));
 
-// Few seeds have a write above the cut at a successor. The first is 63.
+// About one seed in 35 has a write above the cut at a successor.
 TEST(SkippedCutBug, IsFound) {
-    expect_caught("partition_skips_the_cut", "was written after the cut", 1,
-                  [](std::uint64_t) { return with_disasters(63); });
+    expect_caught("partition_skips_the_cut", "was written after the cut", 200, with_disasters);
 }
 #endif
 
