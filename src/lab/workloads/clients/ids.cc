@@ -1,5 +1,5 @@
 // Clients draw ids and numbers in bursts, at all nodes. None may come twice, not even after a
-// failover with loss. Only the loss of two regions excuses a number, and nothing excuses an id.
+// failover with loss. Only two regions that fail at once excuse a number; nothing excuses an id.
 #include <algorithm>
 #include <set>
 
@@ -18,7 +18,11 @@ constexpr std::uint64_t kBurstMax = 8;
 
 class Ids final : public Transacting {
 public:
-    using Transacting::Transacting;
+    explicit Ids(Testbed& bed) : Transacting(bed) {
+        if (run_.disasters) {
+            bed.on.event.emplace_back([this](node::Running& running) { watch_regions(running); });
+        }
+    }
 
     void start_on_client(world::Scope& tasks, World& world) override {
         for (std::uint64_t i = 0; i < kDrawersPerMachine; ++i) {
@@ -56,7 +60,23 @@ private:
 
     [[nodiscard]] bool is_excused() const override { return false; }
 
-    // A lease is in two regions. It may be lost if one fails over while another has lost its disks.
+    // Notes each region that is being failed over while a second one is silent.
+    void watch_regions(const node::Running& running) {
+        if (running.directory.leads_in_term() == 0) {
+            return;
+        }
+        const directory::State& state = running.directory.state();
+        for (const auto& [group, branch] : state.contents().branches) {
+            const directory::Branch* const home = state.find(branch.follows);
+            if (home != nullptr && home->deposed != directory::Deposed::kNo &&
+                running.failovers.silence_of(branch) >= control::kFailoverSilence) {
+                failed_beside_another_.insert(home->region);
+            }
+        }
+    }
+
+    // A lease is in two regions. It may be lost if one fails over while another is silent, or has
+    // lost its disks.
     [[nodiscard]] bool may_have_lost_a_lease() const {
         const directory::State* const state = bed_.newest_directory();
         for (const auto& [which, failover] : bed_.facts.failovers) {
@@ -64,7 +84,8 @@ private:
                 return state->region_named(bed_.layout.regions.at(dead)) != from;
             };
             if (state != nullptr && failover.lossy > 0 &&
-                std::ranges::any_of(bed_.dead(), is_elsewhere)) {
+                (failed_beside_another_.contains(which.second) ||
+                 std::ranges::any_of(bed_.dead(), is_elsewhere))) {
                 return true;
             }
         }
@@ -72,6 +93,7 @@ private:
     }
 
     std::set<std::string> drawn_;
+    std::set<directory::RegionId> failed_beside_another_;
 };
 
 }  // namespace
