@@ -16,7 +16,7 @@ using namespace flag;
 namespace {
 
 constexpr std::uint64_t kHoldSeconds = 300;
-constexpr std::uint64_t kHoldSecondsMax = 30 * 24 * 3600;
+constexpr std::uint64_t kHoldSecondsMax = std::uint64_t{30} * 24 * 3600;
 constexpr std::size_t kReservationIdBytesMax = 256;
 constexpr std::uint64_t kFailuresShown = 100;
 

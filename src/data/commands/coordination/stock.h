@@ -18,7 +18,7 @@ inline constexpr std::uint64_t kUnitsMax = (std::uint64_t{1} << 53) - 1;
 // A command may walk over all held reservations, and an audit walks over all that are kept.
 inline constexpr std::uint64_t kHeldReservationsMax = 50'000;
 inline constexpr std::uint64_t kKeptReservationsMax = 100'000;
-inline constexpr std::uint64_t kReservationKeptMs = 24 * 3600 * 1000;  // After its end.
+inline constexpr std::uint64_t kReservationKeptMs = 86'400'000;  // A day after its end.
 inline constexpr std::uint64_t kKeptFailuresMax = 1000;
 
 struct Reservation {

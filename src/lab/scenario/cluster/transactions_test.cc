@@ -10,10 +10,6 @@
 namespace distkv::scenario {
 namespace {
 
-ClusterReport transact_in_one_region(std::uint64_t seed) {
-    return run_cluster({.seed = seed, .nodes = 3, .transactions = true});
-}
-
 ClusterReport transact_while_regions_die(std::uint64_t seed) {
     return run_cluster({.seed = seed,
                         .nodes = 3,
@@ -62,6 +58,10 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
 #if DISTKV_MUTANTS
 
 constexpr std::uint64_t kTxnSeedsMax = 20;
+
+ClusterReport transact_in_one_region(std::uint64_t seed) {
+    return run_cluster({.seed = seed, .nodes = 3, .transactions = true});
+}
 
 TEST(PlantedBugs, AReadThatPassesALockIsNoticed) {
     expect_caught("partition_reads_past_locks", "a cycle", kTxnSeedsMax, transact_in_one_region);

@@ -102,7 +102,8 @@ private:
         command = {"RESERVATION", commits ? "COMMIT" : "CANCEL", stock, id};
         if (co_await attempt(world, client, command, "EXPIRED") && commits) {
             count("reservations committed");
-            if ((sold.certainly += units) > kStockUnits) {
+            sold.certainly += units;
+            if (sold.certainly > kStockUnits) {
                 violate(
                     fmt::format("{} is oversold: {} of {}", stock, sold.certainly, kStockUnits));
             }

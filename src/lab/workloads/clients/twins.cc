@@ -33,11 +33,11 @@ private:
         for (; !bed_.is_quiet(); co_await rest(world, kTwinWriterPause)) {
             const std::uint64_t first = world.rng().below(2);
             // It does not use INCR, because the short way of a GET takes only plain strings.
+            constexpr const char* kRaisesBoth =
+                "local n = (redis.call('get', KEYS[1]) or 0) + 1 "
+                "redis.call('set', KEYS[1], n) redis.call('set', KEYS[2], n)";
             std::vector<Words> requests{
-                Words{"EVAL",
-                      "local n = (redis.call('get', KEYS[1]) or 0) + 1 "
-                      "redis.call('set', KEYS[1], n) redis.call('set', KEYS[2], n)",
-                      "2", keys_.at(first), keys_.at(1 - first)}};
+                Words{"EVAL", kRaisesBoth, "2", keys_.at(first), keys_.at(1 - first)}};
             if (co_await stay_connected(world, client)) {
                 static_cast<void>(co_await ask_last(client, std::move(requests)));
             }
