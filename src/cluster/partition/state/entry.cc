@@ -301,16 +301,6 @@ base::Bytes encode_answer(const Result<model::Reply>& answer) {
     return answer ? model::encode(*answer) : base::to_bytes(answer.error(), kFailureFields);
 }
 
-// A longer answer would be in the log beside the value that it repeats.
-base::Bytes answer_to_keep(const model::Reply& reply) {
-    constexpr std::size_t kAnswerBytesMax = 4096;
-    base::Bytes answer = model::encode(reply);
-    if (answer.size() > kAnswerBytesMax) {
-        answer.clear();
-    }
-    return answer;
-}
-
 Result<model::Reply> decode_answer(base::ByteView bytes) {
     if (!is_failure(bytes)) {
         return model::decode_reply(bytes);

@@ -226,8 +226,6 @@ bool is_steering(base::ByteView bytes);
 // Encodes the field `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);
 base::Result<model::Reply> decode_answer(base::ByteView bytes);
-// Returns the encoded reply, or nothing if it is too long to be remembered.
-base::Bytes answer_to_keep(const model::Reply& reply);
 bool is_failure(base::ByteView answer);
 
 }  // namespace distkv::partition

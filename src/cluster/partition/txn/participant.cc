@@ -249,7 +249,7 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
         Outcome& own = request->id == outcomes[0].request ? outcomes[0] : outcomes.emplace_back();
         own.request = request->id;
         own.needs_from = request->needs_from;
-        own.answer = answer_to_keep(*reply);
+        own.answer = writes_.long_replies().keep(home.id, home.leading.tenure, request->id, *reply);
     }
     PendingWrite pending = TRY(writes_.append_step(home.id, home.leading, decision.attempt,
                                                    decision.at, std::move(outcomes), decide.keys));

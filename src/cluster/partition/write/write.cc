@@ -62,16 +62,16 @@ Attempt pending(const Leading& leading, const GroupState& state, const Request& 
 }
 
 Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
-               time::Hlc first, const Reply& reply, commands::Written written,
+               time::Hlc first, base::Bytes answer, commands::Written written,
                const KeyCounts& adds) {
     Entry entry{.header = std::move(header), .what = {}};
     Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
     outcome.request = request.id;
     outcome.needs_from = request.needs_from;
     outcome.client = request.context.client;
-    outcome.answer = answer_to_keep(reply);
+    outcome.answer = std::move(answer);
     outcome.adds = adds;
-    outcome.span = span_of(first, reply.at);
+    outcome.span = span_of(first, entry.header.hlc);
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
     if (state.has_branches) {
@@ -195,8 +195,11 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     if (const auto index = leading->writes.overlay_.find(request.id)) {
         return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
     }
-    if (const auto answer = TRY(replica.machine.now().remembered.find(request.id))) {
-        if (answer->empty()) {
+    if (const auto logged = TRY(replica.machine.now().remembered.find(request.id))) {
+        const std::optional<base::ByteView> answer =
+            logged->empty() ? long_replies_.find(id, leading->tenure, request.id)
+                            : base::ByteView(*logged);
+        if (!answer) {
             // A sender that is in doubt stops at a refusal, and reports an unknown outcome.
             return base::fail(request.is_repeated ? Errc::kInvalid : Errc::kUnknown,
                               "the write was applied, but its reply was too large to keep");
@@ -412,8 +415,9 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     }
     Reply reply = plain_sets_.stamp({first, state.origin});
     CHECK(reply.answers.size() == request.ops.size());
-    Entry entry = entry_of(header_of(leading, state, reply.at), here.machine.now().state, request,
-                           first, reply, {}, plain_sets_.adds());
+    Entry entry =
+        entry_of(header_of(leading, state, reply.at), here.machine.now().state, request, first,
+                 long_replies_.keep(id, leading.tenure, request.id, reply), {}, plain_sets_.adds());
     // The entry borrows the changes, so that the next request finds their buffers again.
     storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
     std::swap(borrowed, plain_sets_.changes());
@@ -444,7 +448,8 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
-    const Entry entry = entry_of(std::move(header), record.state, request, first, reply,
+    const Entry entry = entry_of(std::move(header), record.state, request, first,
+                                 long_replies_.keep(id, leading.tenure, request.id, reply),
                                  std::move(written), evaluation.adds());
     const std::uint64_t index = TRY(append(id, leading, entry, request.id));
     if (evaluation.state().limit.is_set()) {

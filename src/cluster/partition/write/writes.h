@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "partition/regions/standby_gate.h"
+#include "partition/write/long_replies.h"
 #include "partition/write/plain_sets.h"
 
 namespace distkv::partition {
@@ -67,6 +68,7 @@ public:
                                            const AttemptId& attempt, time::Hlc at,
                                            std::vector<Outcome> outcomes,
                                            const WrittenKeys& written = {});
+    LongReplies& long_replies() { return long_replies_; }
 
 private:
     // await.cc
@@ -121,6 +123,7 @@ private:
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
     PlainSets plain_sets_;
+    LongReplies long_replies_;
     base::Encoder encoded_;  // The buffer of append().
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
 };

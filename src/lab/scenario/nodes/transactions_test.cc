@@ -388,28 +388,6 @@ TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
     });
 }
 
-TEST(Driver, ARetryWhoseReplyWasTooLargeToKeepEndsAtOnce) {
-    talk([](Talk& talk) -> Task<void> {
-        node::Running& node = *talk.planet.running(1);
-        for (const std::string large : {"{a}2", "b"}) {  // In one partition, and in two.
-            co_await talk.say(0, "DEL a, SETRANGE " + large + " 5000 x");
-            const time::MonoTime began = talk.world.mono_now();
-            model::Request request{
-                .context = {.keyspace = node.directory.state().keyspace_named("default").value(),
-                            .budget = time::Budget::starting(began, 5s)},
-                .id = {9, 9, node.clock.stamp_now()->word},
-                .ops = {{"a", model::Increment{1}}, {large, model::Get{}}}};
-            EXPECT_TRUE(co_await node.coordinator.execute(request));
-            request.is_repeated = true;
-            const auto again = co_await node.coordinator.execute(request);
-            EXPECT_TRUE(!again && again.error().code == base::Errc::kUnknown) << large;
-            EXPECT_SAYS(again ? "" : again.error().detail, "too large to keep");
-            EXPECT_LT(talk.world.mono_now() - began, 1s);
-            EXPECT_EQ(co_await talk.say(1, "GET a"), "\"1\"");
-        }
-    });
-}
-
 base::NodeId leader_of_key(node::Running& node, base::ByteView key) {
     const directory::State& state = node.directory.state();
     const model::KeyspaceId keyspace = state.keyspace_named("thin").value();

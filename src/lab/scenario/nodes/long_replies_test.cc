@@ -1,0 +1,51 @@
+// Retries of writes whose replies are too long for the log.
+#include "scenario/nodes/talk_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+TEST(LongReplies, ARetryGetsALongReplyUntilLaterOnesDisplaceIt) {
+    talk([](Talk& talk) -> Task<void> {
+        node::Running& node = *talk.planet.running(1);
+        for (const std::string large : {"{a}2", "b"}) {  // In one partition, and in two.
+            co_await talk.say(0, "DEL a, SETRANGE " + large + " 5000 x");
+            time::MonoTime began = talk.world.mono_now();
+            model::Request request{
+                .context = {.keyspace = node.directory.state().keyspace_named("default").value(),
+                            .budget = time::Budget::starting(began, 5s)},
+                .id = {9, 9, node.clock.stamp_now()->word},
+                .ops = {{"a", model::Increment{1}}, {large, model::Get{}}}};
+            const auto first = co_await node.coordinator.execute(request);
+            request.is_repeated = true;
+            const auto kept = co_await node.coordinator.execute(request);
+            EXPECT_TRUE(first && kept && kept->answers == first->answers) << large;
+
+            for (int n = 0; n < 9; ++n) {
+                co_await talk.script(0, "redis.call('INCR', KEYS[1]) return ('x'):rep(4e6)",
+                                     "{a}3");
+            }
+            began = talk.world.mono_now();
+            request.context.budget = time::Budget::starting(began, 5s);
+            const auto again = co_await node.coordinator.execute(request);
+            EXPECT_TRUE(!again && again.error().code == base::Errc::kUnknown) << large;
+            EXPECT_SAYS(again ? "" : again.error().detail, "too large to keep");
+            EXPECT_LT(talk.world.mono_now() - began, 1s);
+            EXPECT_EQ(co_await talk.say(1, "GET a"), "\"1\"");
+        }
+    });
+}
+
+TEST(LongReplies, AWriteThatWaitsForSlowDisksGetsItsLongReply) {
+    talk([](Talk& talk) -> Task<void> {
+        for (std::size_t client = 0; client < kServers; ++client) {
+            co_await talk.say(client, "SETRANGE a 5000 end");
+            for (std::uint64_t node = 1; node <= kServers; ++node) {
+                talk.planet.planet().node({node}).disk().hang_for(1100ms);
+            }
+            EXPECT_SAYS(co_await talk.say(client, "GETDEL a"), "end\"");
+        }
+    });
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
