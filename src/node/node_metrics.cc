@@ -20,6 +20,22 @@ void one(MetricsText& text, base::ByteView name, Kind kind, base::ByteView help,
     text.sample({}, value);
 }
 
+void write_levels(const Running& node, MetricsText& text) {
+    const partition::Reads::Counts& reads = node.partitions.reads.counts();
+    const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
+    one(text, "distkv_follower_reads_total", Kind::kCounter,
+        "Reads that a replica here answered without being its group's leader.", reads.by_followers);
+    one(text, "distkv_freshness_polls_total", Kind::kCounter,
+        "Calls that asked leaders how recent the replicas here are.",
+        node.coordinator.polls().sent());
+    one(text, "distkv_snapshot_reads_total", Kind::kCounter,
+        "Reads of a partition here at the level prefix or causal.", reads.snapshots);
+    one(text, "distkv_snapshot_second_rounds_total", Kind::kCounter,
+        "Snapshots of several partitions that had to read one again.", asked.second_rounds);
+    one(text, "distkv_reads_downgraded_total", Kind::kCounter,
+        "Reads of a partition that fell back to the eventual level.", asked.downgrades);
+}
+
 void write_groups(const Running& node, MetricsText& text) {
     const multiraft::HostCounts& host = node.host.counts();
     std::uint64_t led = 0;
@@ -298,6 +314,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     one(text, "distkv_retries_total", Kind::kCounter, "Attempts after the first.", asked.retries);
     one(text, "distkv_outcomes_unknown_total", Kind::kCounter, "Writes with an unknown outcome.",
         asked.unknown);
+    write_levels(node, text);
     write_groups(node, text);
     write_log(node, text);
     write_store(node, text);

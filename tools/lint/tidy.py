@@ -18,7 +18,7 @@ FOLDER_FILES_MAX = 60
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
 MECHANISMS = {"time", "geo", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
-              "lua", "access", "placement"}
+              "lua", "access", "placement", "consistency"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
 REAL_WORLD = {"os", "rocks_engine", "bench"}

@@ -43,9 +43,10 @@ Result<CommandWords> parse_level_words(const std::string& text) {
     const std::vector<base::ByteView> views(words.begin(), words.end());
     wire::RespArguments rest = views;
     if (rest.empty() || !service::take_consistency(rest) || !rest.empty()) {
-        return fail(Errc::kInvalid, in_quotes(text) +
-                                        " is not a level; use strong, session, eventual or "
-                                        "'bounded 500ms'");
+        return fail(Errc::kInvalid,
+                    in_quotes(text) +
+                        " is not a level; use strong, quorum, causal, session, prefix, eventual or "
+                        "'bounded 500ms'");
     }
     return words;
 }
@@ -234,7 +235,9 @@ void add_shell_verb(CLI::App& program, Actions& actions, ShellOptions& into) {
     app.add_option("--region", into.region, "Be a client in this region, and prefer its nodes")
         ->type_name("REGION");
     add_parsed(app, {.name = "--level", .type = "LEVEL"}, into.level, parse_level_words)
-        ->description("strong, session, eventual or 'bounded 500ms' (default: the keyspace's)");
+        ->description(
+            "strong, quorum, causal, session, prefix, eventual or 'bounded 500ms' (default: the "
+            "keyspace's)");
     app.add_option("--keyspace", into.keyspace, "The keyspace (default `default`)")
         ->type_name("NAME");
     add_flag(app, "--json", into.json, "Print one line of JSON for each reply");

@@ -137,8 +137,10 @@ constexpr Syntax kSyntaxes[] = {
     {"function|list", "[LIBRARYNAME pattern] [WITHCODE]"},
     {"function|restore", "dump [FLUSH|APPEND|REPLACE]"},
     // The connection and the server.
-    {"with", "strong|session|eventual|bounded [age] [ONLAG how] [WRITE level] command [...]"},
-    {"consistency", "[strong|session|eventual|bounded age|default] [ONLAG how] [WRITE level]"},
+    {"with", "strong|quorum|causal|session|prefix|eventual|bounded [age] [ONLAG how] "
+             "[ONPARTITION cp|ap] [WRITE level] command [...]"},
+    {"consistency", "[strong|quorum|causal|session|prefix|eventual|bounded age|default] "
+                    "[ONLAG how] [ONPARTITION cp|ap] [WRITE level]"},
     {"asof", "time command [...]"},
     {"idempotent", "key command [...]"},
     {"fence", "lock token command [...]"},

@@ -12,7 +12,10 @@ using base::NodeId;
 using base::Result;
 using world::Task;
 
-Coordinator::Coordinator(Parts parts) : parts_(std::move(parts)) {
+Coordinator::Coordinator(Parts parts)
+    : parts_(std::move(parts)),
+      polls_(parts_.world, parts_.calls, parts_.partitions.recency,
+             [this](GroupId group) { return leader_of(group); }) {
     parts_.calls.serve(peer::Service::kPartitions,
                        [this](world::Address, base::Bytes question, time::Budget) {
                            return serve(std::move(question));

@@ -13,6 +13,7 @@
 
 #include "clock/durable_clock.h"
 #include "coordinator/backoff.h"
+#include "coordinator/polls.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
 #include "model/losses.h"
@@ -27,6 +28,8 @@ struct CoordinatorCounts {
     std::uint64_t local = 0;  // Answered by a replica here, at the first attempt.
     std::uint64_t retries = 0;
     std::uint64_t unknown = 0;
+    std::uint64_t downgrades = 0;     // Reads that went on at the eventual level.
+    std::uint64_t second_rounds = 0;  // Snapshots that had to read a partition again.
 };
 
 class Coordinator {
@@ -62,6 +65,7 @@ public:
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     // If an operation may touch keys beside its own, all go in one request, to keep their order.
+    // At a level with snapshots, operations that all read are as of one moment.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);
 
@@ -107,6 +111,7 @@ public:
     const model::Losses& losses();
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
+    [[nodiscard]] const Polls& polls() const { return polls_; }
 
 private:
     struct Route {
@@ -116,11 +121,13 @@ private:
 
         // Returns Request::epoch. A new session has lost nothing, and eventual promises nothing.
         [[nodiscard]] std::uint64_t epoch_for(const model::Context& context) const {
-            return context.seen == time::Hlc{} || context.level == model::Level::kEventual ? 0
-                                                                                           : epoch;
+            return context.seen == time::Hlc{} || consistency::need_of(context).takes_anything()
+                       ? 0
+                       : epoch;
         }
     };
     struct Batch;
+    struct Errand;
 
     // coordinator.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
@@ -141,8 +148,15 @@ private:
     [[nodiscard]] base::NodeId likely_leader(base::GroupId group);
     // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
+    // Picks the node for attempt number `n`.
+    [[nodiscard]] base::NodeId node_for(const consistency::Need& need, base::GroupId group, int n);
+    // Whether the replica here follows, and can find out by itself whether it meets the need.
+    [[nodiscard]] bool has_follower_for(const consistency::Need& need, base::GroupId group);
+    [[nodiscard]] bool is_out_of_reach(base::NodeId node) const;
+    [[nodiscard]] bool is_out_of_reach(base::GroupId group) const;
     // Records the answer's level, age and node in the request's certificate, if it has one.
-    void certify(const model::Request& request, base::NodeId node, const model::Reply& reply);
+    void certify(const model::Request& request, base::GroupId group, base::NodeId node,
+                 const model::Reply& reply);
     void forget_guess(base::GroupId group, base::NodeId tried);
 
     // sessions.cc
@@ -151,6 +165,7 @@ private:
     // Adds the answer of that attempt to the session.
     void add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
                     bool writes);
+    static void add_snapshot(const model::Context& context, const model::Reply& reply);
 
     // keep_trying.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
@@ -181,6 +196,7 @@ private:
     model::Losses losses_;
     std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
     CoordinatorCounts counts_;
+    Polls polls_;
 };
 
 }  // namespace distkv::coordinator

@@ -33,7 +33,7 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
     const directory::Member* const here = directory.find(parts.world.node());
     const directory::Branch* const home = directory.find(group);
     const auto& regions = directory.cluster().regions;
-    const bool needs_home = request.writes() || request.context.level == model::Level::kStrong;
+    const bool needs_home = request.writes() || consistency::need_of(request.context).needs_home();
     if (!needs_home || here == nullptr || home == nullptr || here->region == home->region ||
         !regions.contains(home->region)) {
         return {};
@@ -55,8 +55,7 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 
 }  // namespace
 
-// A write gets an id, so that it takes effect once, however often it is tried. It travels at the
-// session level, because only that level sends Context::seen: the leader stamps above it.
+// A write gets an id, so that it takes effect once, however often it is tried.
 Task<Result<Reply>> Coordinator::execute(Request request) {
     const std::optional<model::SlotId> first = request.slot();
     if (!first) {
@@ -64,8 +63,10 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
     }
     const model::SlotId slot = *first;
     CO_TRY(model::check(request));
-    if (!request.context.needs_home() && !request.writes() && spans_partitions(request, slot)) {
-        request.context.level = model::Level::kStrong;  // Only homes take part in transactions.
+    // Only the leaders of homes take part in transactions.
+    if (request.writes() || !request.watched.empty() ||
+        (!consistency::is_snapshot(request.context.level) && spans_partitions(request, slot))) {
+        consistency::make_strong(request.context);
     }
     const time::Budget budget = request.context.budget;
     const bool is_new = request.id.sequence == 0;
@@ -81,7 +82,6 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
             co_return base::fail(
                 Errc::kRetry, "this node's clock cannot issue timestamps; its disk may be stuck");
         }
-        request.context.level = model::Level::kSession;
         request.id = id_of(*stamp);
         request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
     }
@@ -153,7 +153,8 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
         return std::nullopt;  // The slow path may still succeed.
     }
     if (reply) {
-        certify(asked_now_, parts_.world.node(), **reply);
+        certify(asked_now_, where->group, parts_.world.node(), **reply);
+        add_snapshot(context, **reply);
     }
     counts_.requests += reply ? 1 : 0;
     counts_.local += reply ? 1 : 0;

@@ -36,6 +36,7 @@ struct Coordinator::Batch {
         std::span<const Place> places;
         model::ProposalId id;  // Set only if the write was tried here.
         std::optional<partition::PendingWrite> pending;
+        time::Hlc holds_until = {};  // Of its reply.
     };
 
     // Whether it may use a partition besides that of its key. Nothing tells what a script will use.
@@ -53,11 +54,8 @@ struct Coordinator::Batch {
                std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
     }
 
-    // An operation that may leave its partition must keep its order with all others. So they become
-    // one request.
-    void split() {
+    void split(bool stay_together) {
         places.reserve(ops.size());
-        const bool stay_together = ops.size() > 1 && std::ranges::any_of(ops, may_leave);
         for (std::size_t i = 0; i < ops.size(); ++i) {
             const model::SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
             if (const Result<Route> where = owner.route(context.keyspace, slot)) {
@@ -87,7 +85,7 @@ struct Coordinator::Batch {
             request.ops[i] = ops[part.places[i].op];
         }
         if (request.writes()) {
-            request.context.level = model::Level::kSession;  // As in execute().
+            consistency::make_strong(request.context);
         }
         request.epoch = part.route().epoch_for(request.context);
         request.id = part.id;
@@ -140,7 +138,7 @@ struct Coordinator::Batch {
     }
 
     // A write that was tried here keeps its id, so it takes effect once.
-    Task<void> execute_alone(const Part& part, bool may_have_happened) {
+    Task<void> execute_alone(Part& part, bool may_have_happened) {
         CHECK(!may_have_happened || part.id.sequence != 0);
         Request request;
         fill(part, request);
@@ -167,7 +165,58 @@ struct Coordinator::Batch {
         return base::fail(Errc::kInvalid, model::reply_too_large(context.reply_bytes_max));
     }
 
-    void settle(const Part& part, Result<Reply> reply) {
+    // Each partition answers at its own safe time, and says since when that answer holds. The
+    // moment is the least of those times. Only a partition whose answer is later is read again.
+    Task<void> read_at_one_moment() {
+        co_await read_parts([](const Part&) { return true; });
+        const time::Hlc moment =
+            std::ranges::min_element(parts, {}, &Part::holds_until)->holds_until;
+        if (moment == time::Hlc{}) {  // A part has failed, or was downgraded.
+            co_return fail_together();
+        }
+        const auto is_later = [&](const Part& part) {
+            return done[part.places[0].op]->at > moment;
+        };
+        if (std::ranges::none_of(parts, is_later) || MUTANT(coordinator_mixes_moments)) {
+            co_return;
+        }
+        ++owner.counts_.second_rounds;
+        context.moment = moment;
+        co_await read_parts(is_later);
+        const auto is_too_old = [](const auto& one) {
+            return !one && one.error().code == Errc::kInvalid;
+        };
+        if (std::ranges::any_of(done, is_too_old)) {  // The homes find a moment together.
+            context.moment = {};
+            places.clear();
+            parts.clear();
+            split(true);
+            co_await read_parts([](const Part&) { return true; });
+        } else if (context.session != nullptr) {  // The client never sees the later answers.
+            context.session->snapshot = std::min(context.session->snapshot, moment);
+        }
+        fail_together();
+    }
+
+    Task<void> read_parts(std::function<bool(const Part&)> is_wanted) {
+        reply_bytes = 0;
+        for (Part& part : parts) {
+            if (is_wanted(part)) {
+                tasks.spawn("part", execute_alone(part, false));
+            }
+        }
+        co_await tasks.join();
+    }
+
+    void fail_together() {
+        const auto failed = std::ranges::find_if_not(done, &Result<Done>::has_value);
+        if (failed != done.end()) {
+            std::ranges::fill(done, Result<Done>(*failed));
+        }
+    }
+
+    void settle(Part& part, Result<Reply> reply) {
+        part.holds_until = reply ? reply->holds_until : time::Hlc{};
         CHECK(!reply || reply->answers.size() == part.places.size());
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
             std::ranges::all_of(reply->answers, [](const model::OpReply& each) {
@@ -201,7 +250,13 @@ struct Coordinator::Batch {
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
     Batch batch{*this, std::move(context), ops};
-    batch.split();
+    // An operation that may leave its partition must keep its order with all others.
+    batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave));
+    if (batch.parts.size() > 1 && consistency::need_of(batch.context).is_snapshot &&
+        std::ranges::none_of(ops, model::writes, &Op::action)) {
+        co_await batch.read_at_one_moment();
+        co_return std::move(batch.done);
+    }
     for (Batch::Part& part : batch.parts) {
         batch.begin(part);
     }

@@ -16,6 +16,7 @@ using base::Errc;
 using base::GroupId;
 using base::NodeId;
 using base::Result;
+using consistency::Next;
 using world::Task;
 
 namespace {
@@ -30,6 +31,9 @@ constexpr int kRoundTrips = 5;
 
 // The pause between two questions to a branch that has not caught up.
 constexpr time::Duration kLook = std::chrono::milliseconds(20);
+
+// A read that may do without the home gives it this long. An attempt is not cut short.
+constexpr time::Duration kHomeMissedAfter = std::chrono::milliseconds(500);
 
 // Adds up the failed attempts at each node, and the pauses before them.
 class TimeUsed {
@@ -73,9 +77,9 @@ auto* level_context_of(auto& asked) {
     return request != nullptr ? &request->context : scan != nullptr ? &scan->context : nullptr;
 }
 
-bool takes_any_replica(const Asked& asked) {
+consistency::Need need_of(const Asked& asked) {
     const model::Context* const context = level_context_of(asked);
-    return context != nullptr && context->level == model::Level::kEventual && !context->as_of;
+    return context == nullptr ? consistency::Need() : consistency::need_of(*context);
 }
 
 void note_route(Asked& asked, std::uint64_t policy_version, std::uint64_t epoch) {
@@ -115,30 +119,6 @@ bool note_doubt(Asked& asked, const base::Error& error) {
     bool& is_repeated = std::get<model::Request>(asked).is_repeated;
     is_repeated = is_repeated || error.code == Errc::kUnknown || error.code == Errc::kCorrupt;
     return is_repeated;
-}
-
-// Says where a read goes when the nearest branch could not answer it.
-enum class Next : std::uint8_t { kNearby, kHome, kFail };
-Next after_lag(model::Context& context, bool is_home, bool is_misled) {
-    if (is_home &&
-        (context.on_lag == model::OnLag::kRedirect || context.on_lag == model::OnLag::kWait)) {
-        return Next::kHome;
-    }
-    if (is_misled) {
-        return Next::kNearby;
-    }
-    switch (context.on_lag) {
-        case model::OnLag::kRedirect:
-            return Next::kHome;
-        case model::OnLag::kWait:
-            return Next::kNearby;
-        case model::OnLag::kFail:
-            return Next::kFail;
-        case model::OnLag::kDowngrade:
-            break;
-    }
-    const auto level = std::exchange(context.level, model::Level::kEventual);
-    return level == model::Level::kEventual ? Next::kHome : Next::kNearby;
 }
 
 // Whether another attempt would get the same error.
@@ -213,43 +193,100 @@ Task<void> await_retry(world::World& world, time::MonoTime again, std::optional<
 
 }  // namespace
 
+// Where a question goes, from one attempt to the next.
+struct Coordinator::Errand {
+    Errand(Coordinator& coordinator, Asked& asked, model::SlotId slot)
+        : owner(coordinator),
+          request(std::get_if<model::Request>(&asked)),
+          context(level_context_of(asked)) {
+        const consistency::Need need = need_of(asked);
+        needs_homes =
+            need.is_snapshot && request != nullptr && owner.spans_partitions(*request, slot);
+        is_nearby = !need.needs_home() && !needs_homes;
+    }
+
+    // A read with `ap` turns to the nearest replica.
+    void check_home(GroupId home) {
+        if (is_nearby || needs_homes || context == nullptr ||
+            context->on_partition == model::OnPartition::kConsistent) {
+            return;
+        }
+        const time::MonoTime now = owner.parts_.world.mono_now();
+        home_asked_at = home_asked_at.value_or(now);
+        if (now - *home_asked_at >= kHomeMissedAfter || owner.is_out_of_reach(home)) {
+            is_nearby = consistency::without_home(*context) == Next::kNearby;
+        }
+    }
+
+    // A follower on this node saves a hop, so it comes first. Its refusal decides nothing.
+    NodeId pick(const consistency::Need& need, GroupId group) {
+        is_at_follower = !is_at_follower && failures == 0 && (is_nearby || need.needs_home()) &&
+                         owner.has_follower_for(need, group);
+        if (is_at_follower) {
+            return owner.parts_.world.node();
+        }
+        return is_nearby || need.needs_home() ? owner.node_for(need, group, failures)
+                                              : owner.likely_leader(group);
+    }
+
+    void note_answer(GroupId group, NodeId node, std::uint64_t admitted,
+                     const Answered& answer) const {
+        owner.retries_.succeeded();
+        if (context == nullptr) {
+            return;
+        }
+        if (request != nullptr) {
+            const auto& reply = std::get<model::Reply>(answer);
+            owner.certify(*request, group, node, reply);
+            owner.add_answer(*context, admitted, reply.at, request->writes());
+            add_snapshot(*context, reply);
+        } else {
+            owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
+        }
+        owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
+        owner.counts_.downgrades += context->level != level ? 1 : 0;
+    }
+
+    Coordinator& owner;
+    model::Request* const request;  // Null for other questions.
+    model::Context* const context;  // Null for a question without a level.
+    const model::Level level = context == nullptr ? model::Level() : context->level;  // As asked.
+    bool needs_homes = false;  // One command reads a snapshot of several partitions.
+    bool is_nearby = false;    // Else it goes to the home.
+    bool is_at_follower = false;
+    int failures = 0;
+    std::optional<time::MonoTime> home_asked_at;
+};
+
 Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
                                                 time::Budget budget) {
     const model::KeyspaceId keyspace = std::visit(KeyspaceOf{}, asked);
-    auto* const request = std::get_if<model::Request>(&asked);
-    model::Context* const context = level_context_of(asked);
-    bool nearby = context != nullptr && !context->needs_home() && !writes(asked);
+    Errand errand(*this, asked, slot);
+    const model::Request* const request = errand.request;
+    model::Context* const context = errand.context;
     CHECK(!writes(asked) || request->id.sequence != 0, "only a write with an id may be retried");
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = request != nullptr && request->is_repeated;
     base::Error last{Errc::kRetry, "the timeout passed before the first attempt"};
     TimeUsed used(parts_.world.mono_now());
-    for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
+    while (!budget.spent(parts_.world.mono_now())) {
         // Route again each time: the directory may have changed.
         const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
-        const Route where = nearby ? CO_TRY(route_nearby(*context, slot)) : home;
+        errand.check_home(home.group);
+        const Route where = errand.is_nearby ? CO_TRY(route_nearby(*context, slot)) : home;
         note_route(asked, where.policy_version, context != nullptr ? where.epoch_for(*context) : 0);
         const auto admitted = context != nullptr ? admit(*context) : std::uint64_t{0};
         if (!admitted) {
             last = admitted.error();
             break;
         }
-        const bool any_replica = nearby && takes_any_replica(asked);
-        const NodeId node = any_replica ? any_voter(where.group) : likely_leader(where.group);
+        const NodeId node = errand.pick(need_of(asked), where.group);
         const time::MonoTime began = parts_.world.mono_now();
         Result<Answered> answer = co_await attempt(node, where.group, asked, budget);
         const time::Duration took = parts_.world.mono_now() - began;
         explain_attempt(asked, parts_.world.node(), node, where.group, answer, took);
         if (answer) {
-            if (request != nullptr) {
-                const model::Reply& reply = std::get<model::Reply>(*answer);
-                certify(*request, node, reply);
-                add_answer(request->context, *admitted, reply.at, request->writes());
-            } else if (context != nullptr) {
-                add_answer(*context, *admitted, std::get<model::ScanPage>(*answer).at, false);
-            }
-            retries_.succeeded();
-            counts_.local += n == 0 && node == parts_.world.node() && context != nullptr ? 1 : 0;
+            errand.note_answer(where.group, node, *admitted, *answer);
             co_return answer;
         }
         last = std::move(answer).error();
@@ -257,21 +294,26 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (is_final(last.code)) {
             break;
         }
+        if (errand.is_at_follower) {
+            continue;
+        }
         may_have_happened = note_doubt(asked, last);
         ++counts_.retries;
-        if (nearby) {
-            // The first node may have answered only that another one leads the branch.
-            const bool is_misled =
-                n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
-            const Next next = after_lag(*context, where.group == home.group, is_misled);
+        const bool is_first = errand.failures++ == 0;
+        const bool is_redirect = last.code == Errc::kRedirect;
+        if (errand.is_nearby) {
+            const bool is_misled = is_first && is_redirect && likely_leader(where.group) != node;
+            const Next next =
+                consistency::after_lag(*context, where.group == home.group, is_misled);
             if (next == Next::kFail) {
                 co_return base::fail(Errc::kRedirect, last.detail);
             }
-            nearby = next == Next::kNearby;
-            co_await parts_.world.sleep_for(n > 0 && nearby ? kLook : time::Duration::zero());
+            errand.is_nearby = next == Next::kNearby;
+            co_await parts_.world.sleep_for(!is_first && errand.is_nearby ? kLook
+                                                                          : time::Duration::zero());
             continue;
         }
-        const bool moved = last.code == Errc::kRedirect && likely_leader(where.group) == node;
+        const bool moved = is_redirect && likely_leader(where.group) == node;
         const auto pause = std::max(backoff.next(retries_), moved ? took : time::Duration{});
         const time::MonoTime again = std::min(parts_.world.mono_now() + pause, budget.deadline());
         co_await await_retry(parts_.world, again, moved ? std::optional(where.group) : std::nullopt,
@@ -377,7 +419,8 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         co_return base::fail(Errc::kCorrupt,
                              fmt::format("the reply of node {} does not match the request", node));
     }
-    if (!takes_any_replica(asked)) {
+    // Any other answer may be a follower's.
+    if (need_of(asked).who == consistency::Answerer::kHomeLeader) {
         guesses_[group] = node;
     }
     co_return *std::move(answered);

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "coordinator/polls.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
@@ -16,6 +17,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (const auto answer = coordinator::decode_answer(bytes)) {
         const auto again = coordinator::decode_answer(coordinator::encode(*answer));
         CHECK(again.has_value() && *again == *answer);
+    }
+    if (const auto groups = coordinator::decode_poll(bytes)) {
+        CHECK(coordinator::decode_poll(coordinator::encode_poll(*groups)).value() == *groups);
+    }
+    if (const auto vouchers = coordinator::decode_vouchers(bytes)) {
+        CHECK(coordinator::decode_vouchers(coordinator::encode_vouchers(*vouchers)).value() ==
+              *vouchers);
     }
     return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "commands/table.h"
+#include "consistency/certify.h"
 #include "coordinator/coordinator.h"
 #include "model/slot.h"
 
@@ -27,7 +28,8 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
 
 Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
                                                    model::SlotId slot) const {
-    return context.needs_home() ? route(context.keyspace, slot) : route_nearby(context, slot);
+    return consistency::need_of(context).needs_home() ? route(context.keyspace, slot)
+                                                      : route_nearby(context, slot);
 }
 
 Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& context,
@@ -73,26 +75,27 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     return best;
 }
 
-void Coordinator::certify(const model::Request& request, NodeId node, const model::Reply& reply) {
+void Coordinator::certify(const model::Request& request, GroupId group, NodeId node,
+                          const model::Reply& reply) {
     const model::Context& context = request.context;
     if (context.certificate == nullptr) {
         return;
     }
-    // The home has every write, so its answer is strong, unless it is to an eventual read.
-    const bool writes = request.writes();
-    const bool strong = writes || context.level == model::Level::kStrong ||
-                        (context.level != model::Level::kEventual && reply.age_us == 0);
-    const std::optional<time::Duration> epsilon = parts_.clock.epsilon();
-    const auto micros = [](time::Duration span) -> std::uint64_t {
-        return std::chrono::ceil<std::chrono::microseconds>(span).count();
-    };
-    context.certificate->add(
-        {.level = strong ? model::Level::kStrong : context.level,
-         .age_us = strong ? 0 : reply.age_us,
-         .at = reply.at,
-         .node = node,
-         .write_level = writes ? std::optional(context.write_level) : std::nullopt,
-         .epsilon_us = epsilon ? std::optional(micros(*epsilon)) : std::nullopt});
+    consistency::Witness witness{.node = node, .epsilon = parts_.clock.epsilon()};
+    const directory::State& directory = parts_.directory();
+    if (const directory::Branch* const branch = directory.find(group)) {
+        witness.replicas = directory.replicas_wanted(*branch);
+        const directory::Member* const member = directory.find(node);
+        for (const auto& [id, region] : directory.cluster().regions) {
+            if ((member != nullptr && id == member->region) ||
+                (reply.replicated_to >> id.value & 1U) != 0) {
+                witness.regions.push_back(region.name);
+            }
+        }
+        std::ranges::sort(witness.regions);
+    }
+    consistency::add_part(*context.certificate,
+                          consistency::certify(request, reply, std::move(witness)));
 }
 
 bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {
@@ -140,11 +143,43 @@ NodeId Coordinator::any_voter(GroupId group) const {
     }
     std::vector<NodeId> there;
     for (const auto& [id, replica] : branch->replicas) {
-        if (replica.is_wanted() && replica.role == directory::Role::kVoter) {
+        if (replica.is_wanted() && replica.role == directory::Role::kVoter &&
+            !is_out_of_reach(replica.node)) {
             there.push_back(replica.node);
         }
     }
     return there.empty() ? parts_.world.node() : there[parts_.world.rng().below(there.size())];
+}
+
+NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n) {
+    if (need.takes_anything()) {
+        return any_voter(group);
+    }
+    const NodeId leader = likely_leader(group);
+    const bool asks_majority =
+        need.who == consistency::Answerer::kHomeMajority && (n % 2 == 1 || is_out_of_reach(leader));
+    return asks_majority ? any_voter(group) : leader;
+}
+
+bool Coordinator::has_follower_for(const consistency::Need& need, GroupId group) {
+    if (need.who == consistency::Answerer::kHomeLeader || need.takes_anything()) {
+        return false;
+    }
+    const auto here = parts_.partitions.replicas.here(group);
+    return here && !here->group.is_leader() &&
+           (need.needs_home() || parts_.partitions.recency.of_follower(group, *here));
+}
+
+bool Coordinator::is_out_of_reach(NodeId node) const {
+    const world::Address at = world::data_address(node);
+    return node != parts_.world.node() && parts_.host.is_silent(at) && !parts_.calls.has_detour(at);
+}
+
+bool Coordinator::is_out_of_reach(GroupId group) const {
+    const directory::Branch* const branch = parts_.directory().find(group);
+    return branch != nullptr && std::ranges::all_of(branch->replicas, [this](const auto& at) {
+               return is_out_of_reach(at.second.node);
+           });
 }
 
 // `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.

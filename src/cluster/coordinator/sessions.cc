@@ -72,4 +72,10 @@ void Coordinator::add_answer(const model::Context& context, std::uint64_t admitt
     }
 }
 
+void Coordinator::add_snapshot(const model::Context& context, const model::Reply& reply) {
+    if (context.session != nullptr && reply.holds_until != time::Hlc{}) {
+        context.session->snapshot = std::max(context.session->snapshot, reply.at);
+    }
+}
+
 }  // namespace distkv::coordinator

@@ -30,7 +30,7 @@ base::Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
                     "bounded needs a staleness limit, which only a request can give; a keyspace's "
-                    "level is strong, session or eventual");
+                    "level is strong, quorum, causal, session, prefix or eventual");
     }
     return {};
 }

@@ -24,6 +24,7 @@ struct Policy {
     model::MemoryLimit limit = {};  // Each partition has an equal share.
     bool is_atomic = false;         // MSET, MGET, DEL and their kin are not split by partition.
     bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
+    model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
 
     bool operator==(const Policy&) const = default;
 };
@@ -42,7 +43,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
     f.sparse([&policy](auto part) {
         part(policy.history_ms);
         part(policy.level, [](auto& io, auto& level) {
-            io.choice(level, model::Level::kStrong, model::Level::kSession);
+            io.choice(level, model::Level::kStrong, model::kLastLevel);
         });
         part(policy.level_is_named);
         part(policy.protection);
@@ -52,6 +53,9 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         });
         part(policy.is_atomic);
         part(policy.commit_wait);
+        part(policy.on_partition, [](auto& io, auto& choice) {
+            io.choice(choice, model::OnPartition::kConsistent, model::OnPartition::kAvailable);
+        });
     });
     f(policy.replication_factor);
 }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "clock/durable_clock.h"
+#include "consistency/need.h"
 #include "model/request.h"
 #include "partition/state/group_state.h"
 
@@ -22,8 +23,8 @@ public:
     base::Result<time::Hlc> floor();
 
     // Rule 2. An eventual read promises nothing, and does not wait.
-    [[nodiscard]] static bool holds_back(const GroupState& state, const model::Context& context) {
-        return state.commit_wait && context.level != model::Level::kEventual;
+    [[nodiscard]] static bool holds_back(const GroupState& state, const consistency::Need& need) {
+        return state.commit_wait && !need.takes_anything();
     }
     // Returns a stamp that true time has passed. It stands still while the clock has no bound.
     [[nodiscard]] time::Hlc passed();

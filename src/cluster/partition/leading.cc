@@ -17,4 +17,13 @@ void Following::inherit(const Following& before) {
     is_verified_ = before.is_verified_;
 }
 
+consistency::Freshness Leading::freshness(time::MonoTime now) const {
+    const std::optional<time::MonoTime> current_at = following.current_at();
+    return {.age = current_at ? now - *current_at : consistency::kAnyAge,
+            .closed = promises.closed(),
+            .acknowledged = acknowledgements.until(),
+            .safe = safe_time.safe(),
+            .safe_age = safe_time.age(now)};
+}
+
 }  // namespace distkv::partition

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "consistency/freshness.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
 #include "partition/txn/locks.h"
@@ -206,9 +207,13 @@ struct Leading {
     LeaderClock clock;
     Acknowledgements acknowledgements;
     Following following;
+    consistency::SafeTime safe_time;
     ReapSchedule reaping;
     Locks locks;
     Cache cache;  // Only used under a memory limit.
+
+    // The age is that of a following branch. A home does not know its own by this alone.
+    [[nodiscard]] consistency::Freshness freshness(time::MonoTime now) const;
 };
 
 }  // namespace distkv::partition

@@ -104,7 +104,7 @@ std::uint64_t LocalReplicas::requests_of(GroupId id) const {
     return found == nullptr ? 0 : found->requests;
 }
 
-std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
+std::optional<consistency::Freshness> LocalReplicas::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
     const multiraft::GroupView* const group = host_.find(id);
     if (found == nullptr || !found->following.current_at() || group == nullptr ||
@@ -113,8 +113,7 @@ std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
         found->tenure.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return Freshness{world_.mono_now() - *found->following.current_at(), found->promises.closed(),
-                     found->acknowledgements.until()};
+    return found->freshness(world_.mono_now());
 }
 
 std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {

@@ -50,14 +50,6 @@ struct LocalReplica {
     const StoreMachine& machine;
 };
 
-// What the leader of a following branch knows: an upper bound on the age of its data, and the
-// stamp up to which nothing more will be written.
-struct Freshness {
-    time::Duration age;
-    time::Hlc closed;
-    time::Hlc acknowledged;
-};
-
 class LocalReplicas {
 public:
     LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
@@ -77,7 +69,7 @@ public:
     [[nodiscard]] std::uint64_t requests_of(base::GroupId id) const;
 
     // Both return nullopt unless the branch is led here, and has heard from its home.
-    [[nodiscard]] std::optional<Freshness> freshness_of(base::GroupId id) const;
+    [[nodiscard]] std::optional<consistency::Freshness> freshness_of(base::GroupId id) const;
     [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId id) const;
 
     // Copies a home that is led here, for a branch that follows it.

@@ -22,7 +22,8 @@ struct Partitions {
     LocalReplicas replicas;
     StandbyGate standbys{replicas};
     Follower follower{replicas, standbys};
-    Reads reads{replicas, standbys, follower};
+    Recency recency{replicas, standbys};
+    Reads reads{replicas, standbys, follower, recency};
     Writes writes{replicas, standbys};
     Participant participant{replicas, standbys, reads, writes};
     Upkeep upkeep{replicas, follower, reads, writes};

@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
+#include "consistency/need.h"
 
 namespace distkv::partition {
 
@@ -52,7 +53,7 @@ Result<void> check_slot(const GroupState& state, model::SlotId slot) {
 
 Result<void> check_route(const GroupState& state, const Request& request) {
     TRY(check_route(state, request.context.keyspace, request.policy_version));
-    if (request.writes() || request.context.needs_home()) {
+    if (request.writes() || consistency::need_of(request.context).needs_home()) {
         TRY(check_takes_writes(state));
     }
     const std::optional<model::SlotId> slot = request.slot();

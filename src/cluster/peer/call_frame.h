@@ -36,8 +36,9 @@ enum class Service : std::uint8_t {
     kRegions = 10,
     kSurvivors = 11,
     kFates = 12,
+    kPolls = 13,
 };
-inline constexpr std::size_t kServices = 13;
+inline constexpr std::size_t kServices = 14;
 
 struct Question {
     std::uint64_t number = 0;

@@ -44,6 +44,7 @@ public:
     // is heard, or if there is no such node.
     using Detour = std::function<std::optional<world::Address>(world::Address to)>;
     void set_detour(Detour detour) { detour_ = std::move(detour); }
+    [[nodiscard]] bool has_detour(world::Address to) const { return detour_(to).has_value(); }
 
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);

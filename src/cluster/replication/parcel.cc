@@ -65,7 +65,10 @@ void fields(auto& f, Like<Part> auto& part) {
     f(part.group, what.source, part.epoch, what.after, what.until);
     bool has_began = part.began.has_value();
     f.bits(part.is_all, part.asks_permission, has_began);
-    f(part.closed, part.acknowledged);
+    std::uint64_t unsettled = part.closed.word - part.settled.word;
+    f(part.closed, part.acknowledged, unsettled);
+    f.check(unsettled <= part.closed.word, "rows are settled beyond the closed time");
+    f.derive(part.settled, time::Hlc{part.closed.word - unsettled});
     if (has_began) {
         f(f.present(part.began));
     }

@@ -12,6 +12,7 @@
 //                asks for permission; + 4 if it says how its reign began
 //         8 bytes stamp: no later entry will be stamped at or below this
 //         8 bytes stamp: all other standbys have the writes up to this
+//         varint how far below the first stamp no further row will appear
 //         ...    how the reign began (partition/state/entry.h, Joined), if it says so
 //         varint number of entries, then bytes of each
 //
@@ -59,6 +60,7 @@ struct Part {
     bool asks_permission = false;
     // Set by a home that has taken over, until it knows the branch's position.
     std::optional<partition::Joined> began = {};
+    time::Hlc settled = {};  // As in partition::HomeStatus.
 
     bool operator==(const Part&) const = default;
 };

@@ -43,9 +43,9 @@ Piece piece() {
 TEST(Parcel, GoldenBytes) {
     const auto stamp = [](char low) { return low + Bytes(7, '\0'); };
     EXPECT_EQ(encode(parcel()), "\x01\x05\xac\x02\x02\x08\x07\x03\x14\x16\x03" + stamp(9) +
-                                    stamp(6) + Bytes("\x02\x01", 2) + "a\x02" + "bc" +
+                                    stamp(6) + Bytes("\x09\x02\x01", 3) + "a\x02" + "bc" +
                                     Bytes("\x0a\x09\0\0\0\x04", 6) + stamp(0) + stamp(0) +
-                                    Bytes("\x09\x04\x01\0\0\0\0\0", 8));
+                                    Bytes("\0\x09\x04\x01\0\0\0\0\0", 9));
     EXPECT_EQ(encode(receipt()),
               "\x01\x05\xac\x02\x02\x03\x14\x16" + stamp(6) + Bytes("\4\1\0", 3));
     EXPECT_EQ(encode(led_by_nine()), Bytes("\x01\0\0\x01\x02\x09", 6));

@@ -48,7 +48,8 @@ Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
          .current_at = tells_age ? std::optional(echo.at) : std::nullopt,
          .closed = part.closed,
          .acknowledged = part.acknowledged,
-         .asks_permission = part.asks_permission});
+         .asks_permission = part.asks_permission,
+         .settled = part.settled});
 }
 
 // Names the branch's leader, as far as the local replica knows.

@@ -120,6 +120,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             part->is_all = part->is_all && fresh.has_value();
             part->closed = part->is_all ? fresh->closed : time::Hlc{};
             part->acknowledged = part->is_all ? fresh->acknowledged : time::Hlc{};
+            part->settled = part->is_all ? std::min(fresh->safe, fresh->closed) : time::Hlc{};
             const bool claims_more = MUTANT(replication_relays_as_current);
             relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : time::Duration{0});
             relayed.parcel.parts.push_back(*std::move(part));
@@ -317,7 +318,8 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
                                               {.epoch = part.epoch,
                                                .current_at = current_at,
                                                .closed = part.closed,
-                                               .acknowledged = part.acknowledged}));
+                                               .acknowledged = part.acknowledged,
+                                               .settled = part.settled}));
         more = more || (!part.is_all && is_new && standing && standing->taken >= until);
         if (standing && current_at && before < *current_at) {
             relayed_[part.group] = parts_.world.mono_now() + kGoesOn;

@@ -305,7 +305,9 @@ std::optional<time::Hlc> Replicator::add_promises(Part& part) {
     part.is_all = is_last && parts_.partitions.standbys.has_permission(source) &&
                   parts_.host.is_current(source);
     if (part.is_all) {
-        part.closed = parts_.partitions.writes.close(source);
+        const partition::Recency::Closing closing = parts_.partitions.recency.close(source);
+        part.closed = closing.closed;
+        part.settled = closing.settled;
     }
     return is_last ? std::optional(record.seen.newest()) : std::nullopt;
 }

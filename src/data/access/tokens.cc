@@ -45,7 +45,11 @@ Bytes from_base64url(ByteView text) {
 constexpr auto kSessionFields = [](auto& f, auto& session) {
     f(session.seen, session.checked);
     bool is_exposed = session.unprotected != time::Hlc{};
-    f.flag(is_exposed, "has an unprotected write");
+    bool has_snapshot = session.snapshot != time::Hlc{};
+    f.bits(is_exposed, has_snapshot);
+    if (has_snapshot) {
+        f(session.snapshot);
+    }
     if (is_exposed) {
         f(session.unprotected);
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consistency/need.h"
 #include "http/caller.h"
 #include "http/problem.h"
 #include "model/session_token.h"
@@ -56,8 +57,10 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
     return HttpContext{{.keyspace = keyspace.id,
                         .level = keyspace.level,
                         .seen = session.seen,
+                        .snapshot = session.snapshot,
                         .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
                                    TRY(region_of(cluster, turn))},
+                        .on_partition = keyspace.on_partition,
                         .budget = turn.budget,
                         .session = kept},
                        std::move(at_stake),
@@ -67,7 +70,8 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
 
 std::string token_of(Cluster& cluster, const HttpContext& context) {
     return access::to_token(cluster.signer(),
-                            {context.seen, context.session->checked, context.session->unprotected});
+                            {context.seen, context.session->checked, context.session->unprotected,
+                             context.session->snapshot});
 }
 
 }  // namespace
@@ -126,7 +130,7 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
     }
     TRY(check(said));
     if (wire::find_field(turn.request.fields, kSession)) {
-        context.level = model::Level::kSession;
+        context.level = consistency::level_with_token(context.level);
     }
     said.apply(context);
     return said;
@@ -150,7 +154,7 @@ Result<void> http_write_options(const HttpTurn& turn, model::Context& context) {
     if (in_query && !TRY(service::take_parameter("write_level", *in_query, said))) {
         return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
     }
-    context.level = model::Level::kStrong;
+    consistency::make_strong(context);
     context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);
     return {};
 }
@@ -175,14 +179,22 @@ Json age_of(const model::Certificate& certificate) {
 Json json_of(const model::Certificate& certificate, Service& service, const HttpContext& context) {
     Cluster& cluster = service.cluster();
     const std::optional<std::uint64_t> epsilon = certificate.epsilon_us;
-    return Json::Object{
-        {"level", std::string(name_of(certificate.level))},
-        {"age_ms", age_of(certificate)},
-        {"region", cluster.region_of(certificate.node)},
-        {"node", certificate.node.value},
-        {"time", to_string(certificate.at)},
-        {"epsilon_ms", epsilon ? Json(static_cast<double>(*epsilon) / 1000) : Json()},
-        {"session", token_of(cluster, context)}};
+    Json::Object all{{"level", std::string(name_of(certificate.level))},
+                     {"age_ms", age_of(certificate)},
+                     {"region", cluster.region_of(certificate.node)},
+                     {"node", certificate.node.value},
+                     {"time", to_string(certificate.at)},
+                     {"epsilon_ms", epsilon ? Json(static_cast<double>(*epsilon) / 1000) : Json()},
+                     {"session", token_of(cluster, context)},
+                     {"n", certificate.quorums.n},
+                     {"r", certificate.quorums.r},
+                     {"w", certificate.quorums.w}};
+    if (certificate.write_level) {
+        all.emplace_back("regions",
+                         Json::Array(certificate.regions.begin(), certificate.regions.end()));
+        all.emplace_back("write_level", std::string(service::word_for(*certificate.write_level)));
+    }
+    return all;
 }
 
 }  // namespace distkv::http

@@ -7,6 +7,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "commands/coordination/guard.h"
+#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/error_text.h"
 #include "resp/losses.h"
@@ -155,8 +156,10 @@ Result<model::Context> context_of(const Turn& turn) {
         .keyspace = keyspace,
         .level = client.keyspace->level,
         .seen = client.at_stake.seen,
+        .snapshot = client.at_stake.snapshot,
         .as_of = {},
         .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), client.region->id},
+        .on_partition = client.keyspace->on_partition,
         .reply_bytes_max = client.login.reply_bytes_max(),
         .budget = turn.service.budget(),
         .session = &client.at_stake,
@@ -171,9 +174,10 @@ Result<model::Context> context_of(const Turn& turn) {
 
 Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops) {
     model::Context context = TRY(context_of(turn));
-    // The leader stamps writes above all that the client knows.
-    if (std::ranges::none_of(
-            ops, [](const auto& op) { return model::writes(op.action) || model::is_wide(op); })) {
+    // The leader stamps writes above all that the client knows, and a causal read shows it all.
+    if (!consistency::is_snapshot(context.level) && std::ranges::none_of(ops, [](const auto& op) {
+            return model::writes(op.action) || model::is_wide(op);
+        })) {
         context.seen = turn.client.seen;
         for (const model::Op& op : ops) {
             context.seen = std::max(context.seen, turn.client.written.of(model::slot_of(op.key)));
@@ -186,7 +190,8 @@ Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> o
 }
 
 std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
-    const bool any_replica = level_of(turn.client) != model::Level::kStrong && !plan.writes();
+    const bool any_replica =
+        !consistency::need_of({.level = level_of(turn.client)}).needs_home() && !plan.writes();
     if (!turn.client.chooses_nodes || plan.ops.empty() || any_replica ||
         is_keyless(plan.ops.front())) {
         return std::nullopt;
@@ -216,8 +221,13 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     model::Context context{.keyspace = client.keyspace->id,
                            .level = client.keyspace->level,
                            .seen = std::max(client.seen, client.written.of(slot)),
+                           .snapshot = client.at_stake.snapshot,
                            .client = {.region = client.region->id}};
     client.consistency.apply(context);
+    const bool is_snapshot = consistency::is_snapshot(context.level);
+    if (is_snapshot) {
+        context.seen = client.session();
+    }
     const auto value = turn.service.cluster().get_now(context, slot, key);
     if (!value) {
         return false;
@@ -225,6 +235,9 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     ++turn.service.counters().answered_at_once;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);
+    if (is_snapshot) {
+        client.at_stake.snapshot = std::max(context.snapshot, value->version.hlc);
+    }
     turn.out.bulk(value->bytes);
     return true;
 }
@@ -258,12 +271,14 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
     const std::size_t ops = plan.ops.size();
     service::Cluster& cluster = turn.service.cluster();
     if (writes) {
-        context.level = model::Level::kStrong;
+        consistency::make_strong(context);
     }
+    const consistency::Need need = consistency::need_of(context);
     // The keys of the past are as of one moment, even if they are read one by one.
     const bool is_split = plan.is_split && ops > 1;
-    const bool stays_whole = is_split && !context.as_of && cluster.is_atomic(context.keyspace);
-    if (!stays_whole && (is_split || context.level != model::Level::kStrong)) {
+    const bool stays_whole =
+        is_split && !context.as_of && !need.is_snapshot && cluster.is_atomic(context.keyspace);
+    if (!stays_whole && (is_split || !need.needs_home())) {
         auto results = co_await cluster.run_each(std::move(context), plan.ops);
         CHECK(results.size() == ops);
         say_results(turn, plan, std::move(results), writes);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -59,6 +60,15 @@ bool Pipeline::holds_back(model::SlotId slot) const {
     return has_wide_ || std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
 }
 
+bool Pipeline::keeps_order_with(const model::Op& op) const {
+    const auto is_beside = [slot = model::slot_of(op.key)](const Waiting& one) {
+        return one.slot == slot;
+    };
+    return std::ranges::all_of(waiting_, is_beside) ||
+           (!model::writes(op.action) &&
+            std::ranges::none_of(ops_, model::writes, &model::Op::action));
+}
+
 bool Pipeline::would_divert_message(const model::Op& op) const {
     return has_wide_ ? publishes(op) : model::is_wide(op) && std::ranges::any_of(ops_, publishes);
 }
@@ -78,9 +88,10 @@ Task<void> Pipeline::run(RespService& service, model::Context context, Connectio
         if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
             // The operations of one request were too large together, and none has happened.
             if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
-                context.level = model::Level::kStrong;  // A read must see the writes before it.
+                consistency::make_strong(context);  // A read must see the writes before it.
             }
             context.budget = service.budget();
+            context.snapshot = client.at_stake.snapshot;
             auto alone = co_await service.cluster().run_each(context, {&ops_[i], 1});
             done_[i] = std::move(alone.front());
         }

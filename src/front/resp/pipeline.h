@@ -5,7 +5,8 @@
 //
 // What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
 // the order in which they were sent; others in any order. With a script or a command on several
-// keys among them, all are one request, and keep their order. Replies always do.
+// keys among them, all are one request, and keep their order. Replies always do. So does everything
+// at the levels prefix and causal, where a write to another slot begins a new pipeline.
 #pragma once
 
 #include <cstddef>
@@ -29,6 +30,8 @@ public:
     // Whether the pipeline has an operation that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
+    // For the levels with snapshots: whether all would be one request, or one snapshot.
+    [[nodiscard]] bool keeps_order_with(const model::Op& op) const;
     // Whether a message would share a request with a wide operation, if this one were added.
     [[nodiscard]] bool would_divert_message(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
@@ -290,10 +291,12 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     RespWriter out(pipeline_.answered(), client_.version);
     const std::size_t before = out.bytes();
     Turn turn{service_, client_, command, words, out};
-    const bool is_answered = answers_get(turn);
+    const bool is_ordered = consistency::is_snapshot(level_of(client_));
+    const bool is_answered = !is_ordered && answers_get(turn);
     if (!is_answered &&
         (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
          !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
+         (is_ordered && !pipeline_.keeps_order_with(plan_.ops.front())) ||
          (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
@@ -302,7 +305,8 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
     watch_.begin(command, words);
-    if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
+    if (!is_answered &&
+        (is_ordered || pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
         add_to_pipeline();
     } else if (out.bytes() >= kRepliesBytesMax) {
         limit_reply(pipeline_.answered(), before, command);

@@ -47,6 +47,7 @@ struct Keyspace {
     model::KeyspaceId id;
     std::string name;
     model::Level level = model::Level::kStrong;  // For reads that name no level.
+    model::OnPartition on_partition = model::OnPartition::kConsistent;
 };
 
 // A scan of the keys of a keyspace. Every key that exists from the beginning to the end of the scan

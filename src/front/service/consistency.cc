@@ -60,12 +60,13 @@ void Consistency::apply(model::Context& context) const {
         context.age_max_ms = age_max_ms;
     }
     context.on_lag = on_lag.value_or(context.on_lag);
+    context.on_partition = on_partition.value_or(context.on_partition);
     context.write_level = write_level.value_or(context.write_level);
 }
 
 Result<Consistency> take_consistency(wire::RespArguments& words) {
     Consistency said;
-    if (!says(words[0], "ONLAG") && !says(words[0], "WRITE")) {
+    if (!says(words[0], "ONLAG") && !says(words[0], "ONPARTITION") && !says(words[0], "WRITE")) {
         said.level = TRY(model::parse_level(lower_case(words[0])));
         words = words.subspan(1);
         if (said.level == model::Level::kBounded) {
@@ -78,6 +79,11 @@ Result<Consistency> take_consistency(wire::RespArguments& words) {
     }
     if (!words.empty() && says(words[0], "ONLAG")) {
         said.on_lag = TRY(model::parse_on_lag(words.size() < 2 ? "" : lower_case(words[1])));
+        words = words.subspan(2);
+    }
+    if (!words.empty() && says(words[0], "ONPARTITION")) {
+        said.on_partition =
+            TRY(model::parse_on_partition(words.size() < 2 ? "" : lower_case(words[1])));
         words = words.subspan(2);
     }
     if (!words.empty() && says(words[0], "WRITE")) {
@@ -94,6 +100,8 @@ Result<bool> take_parameter(ByteView name, ByteView value, Consistency& into) {
         into.age_max_ms = TRY(parse_age(value));
     } else if (name == "on_lag" && !into.on_lag) {
         into.on_lag = TRY(model::parse_on_lag(value));
+    } else if (name == "on_partition" && !into.on_partition) {
+        into.on_partition = TRY(model::parse_on_partition(value));
     } else if (name == "write_level" && !into.write_level) {
         into.write_level = TRY(parse_write_level(value));
     } else {

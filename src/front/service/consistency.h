@@ -7,7 +7,7 @@
 //     Consistency: bounded; max-staleness=500ms; on-lag=fail
 //
 // The level of writes has words of its own, in the same places: WRITE strong, ?write_level=strong,
-// write-level=strong.
+// write-level=strong. So has the choice between cp and ap: ONPARTITION ap.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +25,7 @@ struct Consistency {
     std::uint64_t age_max_ms = 0;  // Only for kBounded.
     std::optional<model::OnLag> on_lag;
     std::optional<model::WriteLevel> write_level;
+    std::optional<model::OnPartition> on_partition = {};
 
     // Leaves those members of the context as they are that the client did not name.
     void apply(model::Context& context) const;
@@ -40,7 +41,8 @@ base::Result<Consistency> take_consistency(wire::RespArguments& words);
 // Parses the value of the HTTP field `Consistency`.
 base::Result<Consistency> parse_consistency(base::ByteView field);
 
-// Parses the query parameter level, max_staleness, on_lag or write_level; returns false for others.
+// Parses the query parameter level, max_staleness, on_lag, on_partition or write_level. Returns
+// false for others.
 base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Consistency& into);
 
 // Refuses kBounded without an age, and an age without kBounded.

@@ -21,7 +21,7 @@ TEST(Consistency, IsSaidInAField) {
     EXPECT_EQ(parse_consistency("write-level=quorum").value(),
               Consistency{.write_level = model::WriteLevel::kQuorum});
     EXPECT_TRUE(
-        refusal(parse_consistency("quorum")).contains("is not implemented yet; use strong"));
+        refusal(parse_consistency("none")).contains("is not implemented yet; use eventual"));
     EXPECT_TRUE(refusal(parse_consistency("strong; weak")).contains("unknown or repeated"));
     EXPECT_TRUE(refusal(parse_consistency("strong; max-age=5")).contains("unknown or repeated"));
     for (const std::string_view wrong :

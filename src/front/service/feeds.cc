@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "consistency/need.h"
 #include "world/deadline.h"
 
 namespace distkv::service {
@@ -64,12 +65,7 @@ time::Hlc Feeds::heard(KeyspaceId keyspace, SlotId slot) const {
 }
 
 void Feeds::catch_up(model::Context& context, SlotId slot) const {
-    context.seen = std::max(context.seen, heard(context.keyspace, slot));
-    if (context.level == model::Level::kEventual) {
-        context.level = model::Level::kSession;
-    } else if (context.level == model::Level::kBounded) {
-        context.level = model::Level::kStrong;  // No other level keeps both promises.
-    }
+    consistency::catch_up(context, heard(context.keyspace, slot));
 }
 
 Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {

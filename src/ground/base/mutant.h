@@ -140,6 +140,10 @@
     X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \
     X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")    \
     X(listener_is_not_told_of_gaps, "a listener is not told that events are missing")              \
+    X(partition_safe_time_passes_locks, "a snapshot is read where a transaction may yet write")    \
+    X(partition_trusts_a_voucher_early, "a replica passes for as fresh as a leader that it lags")  \
+    X(partition_asks_no_majority, "a follower answers a quorum read from its own state")           \
+    X(coordinator_mixes_moments, "each partition of a snapshot keeps its own moment")              \
     X(resp_tracks_stale_reads, "a tracked read may be older than the changes that were heard")     \
     X(resp_keeps_the_turn, "a blocked client that leaves does not wake the next one")              \
     X(resp_exec_ignores_watch, "EXEC takes effect though a watched key has changed")               \

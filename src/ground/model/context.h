@@ -27,14 +27,17 @@ inline constexpr std::size_t kClientNameBytesMax = 64;
 struct Context {
     KeyspaceId keyspace;  // At least 1.
     Level level = Level::kStrong;
-    std::uint64_t age_max_ms = 0;    // For kBounded.
-    time::Hlc seen;                  // For kSession.
+    std::uint64_t age_max_ms = 0;  // For kBounded.
+    time::Hlc seen;                // The latest write that the client has made or read.
+    time::Hlc snapshot = {};       // See SessionToken::snapshot.
+    time::Hlc moment = {};         // If not 0, a snapshot is as of this. Else the replica chooses.
     std::optional<time::Hlc> as_of;  // If set, reads the state as of that moment.
     Client client;
     WriteLevel write_level = WriteLevel::kKeyspace;
 
-    // Not encoded: the node that the client has asked handles it.
+    // Not encoded: the node that the client has asked handles them.
     OnLag on_lag = OnLag::kRedirect;
+    OnPartition on_partition = OnPartition::kConsistent;
 
     // If not 0, reads of several partitions fail once their answers together are larger than this.
     // Not encoded.
@@ -58,13 +61,11 @@ struct Context {
     SessionToken* session = nullptr;
     std::uint64_t cleared = 0;
 
-    // Whether only the home can answer a read. Otherwise the nearest branch is asked first.
-    [[nodiscard]] bool needs_home() const { return level == Level::kStrong || as_of; }
-
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&
-               age_max_ms == other.age_max_ms && seen == other.seen && as_of == other.as_of &&
-               client == other.client && write_level == other.write_level &&
+               age_max_ms == other.age_max_ms && seen == other.seen && snapshot == other.snapshot &&
+               moment == other.moment && as_of == other.as_of && client == other.client &&
+               write_level == other.write_level &&
                (explanation == nullptr) == (other.explanation == nullptr);
     }
 };

@@ -38,6 +38,8 @@ std::string to_string(const Step& step) {
                                step.error, took);
         case StepKind::kConfirmedLeader:
             return by_replica("confirmed that it is still the leader");
+        case StepKind::kAskedMajority:
+            return by_replica("caught up with a majority of its group");
         case StepKind::kCaughtUp:
             return by_replica("caught up with the client's session");
         case StepKind::kFoundInMemory:

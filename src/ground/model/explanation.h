@@ -32,6 +32,7 @@ enum class StepKind : std::uint8_t {
     kYielded,
     kAwaitedLock,
     kCommitWait,
+    kAskedMajority,
     kQueued,  // These five are the steps of a transaction's driver.
     kFetched,
     kPrepared,

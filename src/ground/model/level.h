@@ -1,9 +1,12 @@
-// Consistency levels of reads, and the certificate that says which level an answer reached.
+// Consistency levels of reads, and the certificate that says which level an answer reached. This
+// is only the vocabulary: the module `consistency` gives it meaning.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/id.h"
 #include "base/result.h"
@@ -17,7 +20,11 @@ enum class Level : std::uint8_t {
     kEventual = 1,  // Whatever the replica that is asked has.
     kBounded = 2,   // Everything that was acknowledged a given time before it was asked.
     kSession = 3,   // Everything up to a stamp: what the client has written and read before.
+    kPrefix = 4,    // All writes up to one moment, and no others. That moment never goes back.
+    kCausal = 5,    // The same, and the moment is not before anything that the client has seen.
+    kQuorum = 6,    // As kStrong, key by key. It needs a majority of the home, but no leader.
 };
+inline constexpr Level kLastLevel = Level::kQuorum;
 
 // Says what happens when the nearest branch has not received those writes.
 enum class OnLag : std::uint8_t {
@@ -25,6 +32,12 @@ enum class OnLag : std::uint8_t {
     kWait = 1,       // The nearest branch answers once it has them.
     kDowngrade = 2,  // The nearest branch answers with what it has.
     kFail = 3,       // The read fails.
+};
+
+// Says what happens to a read that needs the home, when the home cannot answer.
+enum class OnPartition : std::uint8_t {
+    kConsistent = 0,  // "cp": it waits, and fails in the end.
+    kAvailable = 1,   // "ap": the nearest replica answers with what it has.
 };
 
 // Says who must have a write before it is acknowledged.
@@ -36,10 +49,12 @@ enum class WriteLevel : std::uint8_t {
 
 std::string_view name_of(Level level);  // "strong"
 std::string_view name_of(OnLag on_lag);
+std::string_view name_of(OnPartition on_partition);
 
 // Names are lowercase. An unknown one is kInvalid; a planned level gets a message of its own.
 base::Result<Level> parse_level(std::string_view name);
 base::Result<OnLag> parse_on_lag(std::string_view name);
+base::Result<OnPartition> parse_on_partition(std::string_view name);
 
 // Says which level an answer reached, how old it may be, and which node gave it.
 struct Certificate {
@@ -50,9 +65,17 @@ struct Certificate {
     std::optional<WriteLevel> write_level = {};  // For a write: who had it when it was answered.
     // The clock of the client's node is this close to true time; nullopt if it has no such bound.
     std::optional<std::uint64_t> epsilon_us = {};
+    // In the region that answered: its replicas, those that a read asked, those that a write needs.
+    struct Quorums {
+        std::uint64_t n = 1;
+        std::uint64_t r = 1;
+        std::uint64_t w = 1;
 
-    // Merges in another part of the same answer. The weaker part counts.
-    void add(const Certificate& part);
+        bool operator==(const Quorums&) const = default;
+    };
+    Quorums quorums = {};
+    std::vector<std::string> regions = {};  // For a write: at least these had it by then. Sorted.
+
     bool operator==(const Certificate&) const = default;
 };
 

@@ -31,7 +31,8 @@ SessionToken Losses::join(SessionToken one, SessionToken other) const {
     }
     return {.seen = std::max(one.seen, other.seen),
             .checked = std::min(checked_for(one), checked_for(other)),
-            .unprotected = std::max(one.unprotected, other.unprotected)};
+            .unprotected = std::max(one.unprotected, other.unprotected),
+            .snapshot = std::max(one.snapshot, other.snapshot)};
 }
 
 std::optional<std::string> Losses::check(SessionToken& session, std::string_view keyspace) const {
@@ -62,6 +63,7 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
     // reads there could go back in time. The new home stamps above it in any case.
     if (cuts.size() >= keyspaces && !keeps_later_writes) {
         session.seen = kept;
+        session.snapshot = std::min(session.snapshot, kept);
     }
     session.checked = latest;
     return "data that this session wrote or read " + where +

@@ -61,7 +61,12 @@ void fields(auto& f, Like<Reply> auto& reply) {
     bool has_age = reply.age_us.has_value();
     bool has_regions = reply.replicated_to != 0;
     bool is_transacted = reply.transacted != time::Hlc{};
-    f.bits(reply.watched_changed, has_age, has_regions, is_transacted);
+    bool is_snapshot = reply.holds_until != time::Hlc{};
+    f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot);
+    if (is_snapshot) {
+        f(reply.holds_until);
+        f.check(reply.holds_until != time::Hlc{}, "a stamp is announced, and it is zero");
+    }
     if (has_age) {
         f.field(f.present(reply.age_us), "age");
     }

@@ -237,7 +237,23 @@ void fields(auto& f, Like<Watched> auto& watched) {
 // The reader gives `explanation` to a request that asks for one.
 void context_fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
-    f.maybe(context.as_of, "as of");
+    bool has_as_of = context.as_of.has_value();
+    bool has_seen = context.seen != time::Hlc{};
+    bool has_snapshot = context.snapshot != time::Hlc{};
+    bool has_moment = context.moment != time::Hlc{};
+    f.bits(has_as_of, has_seen, has_snapshot, has_moment);
+    if (has_as_of) {
+        f.field(f.present(context.as_of), "as of");
+    }
+    const auto stamp_if = [&f](bool is_there, auto& stamp, const char* name) {
+        if (is_there) {
+            f.field(stamp, name);
+            f.check(stamp != time::Hlc{}, "a stamp is announced, and it is zero");
+        }
+    };
+    stamp_if(has_seen, context.seen, "seen");
+    stamp_if(has_snapshot, context.snapshot, "snapshot");
+    stamp_if(has_moment, context.moment, "moment");
     f.bytes(context.client.name, kClientNameBytesMax, "client");
     f.field(context.client.region, "region");
     constexpr int kWishesMax = 2 * static_cast<int>(WriteLevel::kStrong) + 1;
@@ -264,12 +280,9 @@ void fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
         f.refuse("invalid keyspace id " + to_string(context.keyspace));
     }
     f.field(request.policy_version, "policy version");
-    f.choice(context.level, Level::kSession, "level");
+    f.choice(context.level, kLastLevel, "level");
     if (context.level == Level::kBounded) {
         f.field(context.age_max_ms, "greatest age");
-    }
-    if (context.level == Level::kSession) {
-        f.field(context.seen, "seen");
     }
     context_fields(f, request, explanation);
     f.field(request.id.coordinator, "coordinator");

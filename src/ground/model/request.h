@@ -82,9 +82,11 @@ struct Reply {
     std::optional<std::uint64_t> age_us;
     // For a write: bit n is set if region n, not the home, had it when it was acknowledged.
     std::uint64_t replicated_to = 0;
-    // For a read: a session that has seen this stamp sees all of each transaction that wrote these
-    // keys. Their versions do not say so: a transaction's rows are stamped before its entries.
+    // A session that has seen this stamp sees all of each transaction that wrote these keys.
+    // Their versions do not say so: a transaction's rows are stamped before its entries.
     time::Hlc transacted = {};
+    // For a snapshot: the answers are the same as of any moment from `at` to this one.
+    time::Hlc holds_until = {};
     bool operator==(const Reply&) const = default;
 };
 
@@ -106,8 +108,8 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     byte    version, 1
 //     varint  keyspace, 1 to 2147483647
 //     varint  policy version
-//     byte    level, of kBounded: varint greatest age in milliseconds; of kSession: 8 bytes stamp
-//     flag    as of, of 1: 8 bytes stamp
+//     byte    level, of kBounded: varint greatest age in milliseconds
+//     byte    1 as of + 2 seen + 4 snapshot + 8 moment, then 8 bytes for each of these stamps
 //     bytes   name of the client, varint region
 //     byte    1 wants explanation + 2 write level + 8 is repeated + 16 has an epoch
 //     varint  the epoch, if it has one
@@ -147,6 +149,7 @@ base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanat
 
 //     byte    version, 1
 //     byte    1 a watched key changed + 2 has an age + 4 names regions + 8 is transacted
+//             + 16 is of a snapshot: 8 bytes stamp until which it holds
 //     varint  age in microseconds, if it has one
 //     varint  replicated to, if it names regions
 //     8 bytes transacted, if it is

@@ -31,9 +31,10 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.field(scan.policy_version, "policy version");
     f.field(scan.from.word, "place");
     f.field(scan.keys_min, "keys");
-    f.choice(scan.context.level, Level::kSession, "level");
+    f.choice(scan.context.level, kLastLevel, "level");
     f.field(scan.context.age_max_ms, "greatest age");
     f.field(scan.context.seen, "seen");
+    f.field(scan.context.snapshot, "snapshot");
     f.number(scan.bytes_max, kScanBytesMax, "bytes");
     f.field(scan.epoch, "epoch");
     f.maybe(scan.hidden, "is of hidden keys",

@@ -6,7 +6,7 @@
 // by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
 //     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least; byte
-//               level; varint greatest age; 8 bytes seen; varint bytes at most, epoch;
+//               level; varint greatest age; 8 bytes seen, snapshot; varint bytes at most, epoch;
 //               flag, of 1: byte kind of hidden keys
 //     answer:   byte version, 1; varint keys in the partition; flag, of 1: varint place; varint
 //               count, then of each: bytes key, byte type; 8 bytes stamp; varint expiring, bytes,
@@ -50,7 +50,7 @@ inline constexpr std::size_t kScanKeysMax = 4096;
 inline constexpr std::size_t kScanBytesMax = std::size_t{1} << 20;
 
 struct Scan {
-    Context context;  // Only the keyspace, the level, its age and `seen` are encoded.
+    Context context;  // Only the keyspace, the level, its age, `seen` and `snapshot` are encoded.
     std::uint64_t policy_version = 0;
     ScanPlace from;
     std::uint64_t keys_min = 0;  // 0 asks only for the number of keys.

@@ -27,12 +27,15 @@ TEST(Scan, GoldenBytesOfAPage) {
 }
 
 TEST(Scan, GoldenBytesOfAQuestion) {
-    const Scan scan{
-        .context = {.keyspace = {1}, .level = Level::kSession, .age_max_ms = 5, .seen = {6}},
-        .bytes_max = 7,
-        .epoch = 1,
-        .hidden = Hidden::kStock};
-    EXPECT_EQ(encode(scan), Bytes("\1\1\0\0\0\3\5\6\0\0\0\0\0\0\0\7\1\1\2", 19));
+    const Scan scan{.context = {.keyspace = {1},
+                                .level = Level::kSession,
+                                .age_max_ms = 5,
+                                .seen = {6},
+                                .snapshot = {4}},
+                    .bytes_max = 7,
+                    .epoch = 1,
+                    .hidden = Hidden::kStock};
+    EXPECT_EQ(encode(scan), Bytes("\1\1\0\0\0\3\5\6\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\7\1\1\2", 27));
     EXPECT_EQ(decode_scan(encode(scan)).value(), scan);
 }
 

@@ -13,6 +13,7 @@ struct SessionToken {
     time::Hlc seen;              // The client has seen everything up to this stamp.
     std::uint64_t checked = 0;   // The last loss that it was checked against (losses.h).
     time::Hlc unprotected = {};  // Its last write that did not wait for the standbys.
+    time::Hlc snapshot = {};     // Its snapshots have shown rows up to this stamp.
 
     bool operator==(const SessionToken&) const = default;
 };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "commands/evaluate.h"
 #include "commands/workspace.h"
+#include "consistency/certify.h"
 #include "storage/change_set.h"
 
 namespace distkv::memory_cluster {
@@ -191,10 +192,11 @@ Result<bool> MemoryCluster::takes_replica(model::Context& context) const {
 
 void MemoryCluster::certify(const model::Context& context, bool by_replica, time::Hlc at) const {
     if (context.certificate != nullptr) {
-        context.certificate->add({.level = by_replica ? context.level : model::Level::kStrong,
-                                  .age_us = by_replica ? age_us : 0,
-                                  .at = at,
-                                  .node = {by_replica && context.client.region != kUs ? 1U : 2U}});
+        consistency::add_part(*context.certificate,
+                              {.level = by_replica ? context.level : model::Level::kStrong,
+                               .age_us = by_replica ? age_us : 0,
+                               .at = at,
+                               .node = {by_replica && context.client.region != kUs ? 1U : 2U}});
     }
 }
 

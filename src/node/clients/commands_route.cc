@@ -286,7 +286,7 @@ http::HttpRoute commands_route(resp::RespService& service) {
         .permission = http::Permission::kUser,
         .body_bytes_max = CommandBatch::kBodyBytesMax,
         .name = "runCommands",
-        .query = {"level", "max_staleness", "on_lag", "write_level", "certificate"},
+        .query = {"level", "max_staleness", "on_lag", "on_partition", "write_level", "certificate"},
         .headers = http::guard_headers({"X-DistKV-Certificate"}),
         .body = "CommandRequest",
         .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},

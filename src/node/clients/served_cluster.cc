@@ -137,7 +137,7 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
                                                                       std::span<const Op> ops) {
     const bool reads = std::ranges::none_of(ops, [](const Op& op) { return writes(op.action); });
     Result<std::optional<KeyspaceId>> keyspace = std::optional<KeyspaceId>();
-    if (!reads || context.level != model::Level::kEventual) {
+    if (!reads || !consistency::need_of(context).takes_anything()) {
         keyspace = co_await databases_.find(context.keyspace, context.budget);
     }
     if (keyspace && !*keyspace) {
@@ -236,9 +236,10 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
         return service::Keyspace{
             .id = stand_in,
             .name = std::string(name),
-            .level =
-                known ? directory.find(*known)->level
-                      : directory::default_level(directory::regions_with_data(directory).size())};
+            .level = known
+                         ? directory.find(*known)->level
+                         : directory::default_level(directory::regions_with_data(directory).size()),
+            .on_partition = known ? directory.find(*known)->on_partition : model::OnPartition()};
     }
     const auto found = directory.keyspace_named(name);
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {
@@ -249,8 +250,10 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
         return base::fail(Errc::kNotFound, "'" + std::string(name) +
                                                "' is closed to clients; use distkv orphans list");
     }
-    return service::Keyspace{
-        .id = *found, .name = std::string(name), .level = directory.find(*found)->level};
+    return service::Keyspace{.id = *found,
+                             .name = std::string(name),
+                             .level = directory.find(*found)->level,
+                             .on_partition = directory.find(*found)->on_partition};
 }
 
 // A database that stands in for its keyspace is not found. It has one partition anyway.

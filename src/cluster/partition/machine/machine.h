@@ -65,6 +65,7 @@ public:
     [[nodiscard]] time::Hlc last_written(base::ByteView key) const {
         return written_.last_written(key);
     }
+    [[nodiscard]] const LastWrites& written() const { return written_; }
 
     // Returns a stamp no earlier than the entry of the last transaction that wrote that key.
     [[nodiscard]] time::Hlc last_transacted(base::ByteView key) const {

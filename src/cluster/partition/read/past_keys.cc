@@ -17,11 +17,11 @@ constexpr std::size_t kWholeCellsMax = 1024;  // Recently removed ones count too
 
 }  // namespace
 
-PastKeys::PastKeys(Store& store, const StoreMachine& machine, const Leading& leading,
+PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed,
                    time::Hlc as_of)
     : store_(store),
       machine_(machine),
-      leading_(leading),
+      removed_(removed),
       as_of_(as_of),
       present_(store, machine.now().state, nullptr),
       whole_([this](base::ByteView key) -> Result<const KeyState*> {
@@ -47,9 +47,14 @@ Result<KeyState> PastKeys::take(storage::Load load) {
 
 Result<KeyState> PastKeys::core(model::KeyName& name) {
     KeyState now = TRY(present_.workspace().source().core(name));
-    const bool is_gone = crdt::type_at(now, crdt::header_of(now), {}) == crdt::Type::kNone;
-    if (crdt::last_written(now) <= as_of_ &&
-        (!is_gone || leading_.writes.removed().last_written(name.key) <= as_of_)) {
+    const crdt::Header header = crdt::header_of(now);
+    const bool is_gone = crdt::type_at(now, header, {}) == crdt::Type::kNone;
+    const time::Hlc written =
+        std::max(crdt::last_written(now), is_gone ? removed_.last_written(name.key) : time::Hlc{});
+    // Hidden keys also have expiries in their values.
+    const time::Hlc changed = model::is_hidden(name.key) ? as_of_ : gone_since(header, as_of_);
+    same_since_ = std::min(as_of_, std::max({same_since_, written, changed}));
+    if (written <= as_of_) {
         return now;
     }
     TRY(machine_.check_past(as_of_));

@@ -1,5 +1,5 @@
 // The keys of a partition as of a moment, as the source of a workspace. The past must be closed up
-// to that moment (Reads::close_past).
+// to that moment (Reads::close_past), or safe (recency.h).
 //
 // A key that has not changed since is read as it is, and needs no history. Of the others, a small
 // one is loaded whole, and a large one by parts, along its index as of that moment.
@@ -14,10 +14,14 @@ namespace distkv::partition {
 
 class PastKeys final : public commands::Source {
 public:
-    PastKeys(Store& store, const StoreMachine& machine, const Leading& leading, time::Hlc as_of);
+    // `removed` says until when a missing key may have existed.
+    PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed, time::Hlc as_of);
 
     // What the partition had seen at that moment.
     [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
+
+    // The keys that were opened have been as they are at the moment since this stamp.
+    [[nodiscard]] time::Hlc same_since() const { return same_since_; }
 
     // As in Evaluation.
     [[nodiscard]] bool is_complete() const { return missing_.empty() && present_.is_complete(); }
@@ -34,8 +38,9 @@ private:
 
     Store& store_;
     const StoreMachine& machine_;
-    const Leading& leading_;
+    const LastWrites& removed_;
     time::Hlc as_of_;
+    time::Hlc same_since_;
     model::VersionVector seen_;
     Evaluation present_;
     // The keys that have changed, with all their cells; nullopt if they are read by parts.

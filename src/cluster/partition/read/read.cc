@@ -21,35 +21,54 @@ using world::Task;
 
 namespace {
 
-constexpr time::Duration kSessionTimeout = std::chrono::milliseconds(50);
 // Longer than a home needs to hear from a standby anywhere on Earth.
 constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
 
-bool shows_the_home(const GroupState& state, const model::Context& context, bool strong) {
-    return state.is_home() && (strong || context.level == model::Level::kEventual);
+// Only the leader knows whether a transaction has committed, and what has expired for good.
+Result<void> check_needs_no_leader(const Record& record, Evaluation& evaluation) {
+    const auto needs_leader = [&](const auto& at) {
+        return record.transactions.intent_on(at.first) != nullptr || at.second.header.expires_ms ||
+               model::is_hidden(at.first);
+    };
+    if (evaluation.has_listed() ||
+        std::ranges::any_of(evaluation.workspace().keys(), needs_leader)) {
+        return base::fail(Errc::kRedirect,
+                          "only the leader can read a key that expires or is in a transaction");
+    }
+    return {};
 }
 
-// A replica that has not heard of a failover may hold writes that are lost. The session has been
-// told of that loss, and would not be told again when they vanish.
-bool misses_epoch(const GroupState& state, const model::Context& context, std::uint64_t epoch,
-                  bool strong) {
-    return !strong && context.level == model::Level::kSession && state.epoch < epoch;
+// Adds a step to the explanation, if the client asked for one.
+void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
+    if (request.context.explanation != nullptr) {
+        request.context.explanation->add({.kind = was_in_memory ? model::StepKind::kFoundInMemory
+                                                                : model::StepKind::kFoundInStore,
+                                          .node = node});
+    }
 }
 
 }  // namespace
 
-// A replica that answers without the leader may lag, but must show a state that once existed. A
-// learner has never had everything, and after a crash there may be parts of later states.
-Result<void> Reads::check_non_leader_read(const LocalReplica& here) {
-    const bool votes = here.group.core.membership().is_voter(here.group.replica);
-    if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
-        return {};
-    }
-    return base::fail(Errc::kRedirect, "this replica has not caught up yet");
+void Reads::count(const Basis& basis) {
+    ++(basis.leading != nullptr ? basis.leading->requests : counts_.by_followers);
+    counts_.snapshots += basis.need.is_snapshot ? 1 : 0;
 }
 
-// Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
-// is until the next write, so the time does not matter.
+// The long way waits for the standbys or for a transaction, and tells the session of a transaction
+// that it has not seen.
+bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc seen,
+                         base::ByteView key) {
+    const Record& record = here.machine.now();
+    const bool is_held_back = StandbyGate::holds_reads_back(record.state, basis.need) &&
+                              here.machine.last_written(key) > basis.fresh.acknowledged;
+    const bool is_locked = basis.leading != nullptr && !basis.leading->locks.empty() &&
+                           basis.leading->locks.writer_of(key) != nullptr &&
+                           !MUTANT(partition_reads_past_locks);
+    return !is_held_back && !is_locked && record.transactions.intent_on(key) == nullptr &&
+           here.machine.last_transacted(key) <= seen;
+}
+
+// A string without a lifetime stays as it is until the next write, so the time does not matter.
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                std::uint64_t epoch, const model::Context& context,
                                                model::SlotId slot, base::ByteView key) {
@@ -59,44 +78,33 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     const Record& record = replica->machine.now();
     const GroupState& state = record.state;
-    if (!check_route(state, context.keyspace, policy_version) || !state.holds(slot) ||
-        !check_reign(record.reigns, epoch)) {
+    if (!check_route(state, context.keyspace, policy_version) || !state.holds(slot)) {
         return std::nullopt;
     }
-    const bool strong = context.level != model::Level::kEventual && state.is_home() &&
-                        standbys_.check_permission(id, *replica);
-    if (strong ? !host_.lease_index(id) && !MUTANT(partition_gets_without_lease)
-               : context.level == model::Level::kStrong) {
+    Basis basis{consistency::need_of(context)};
+    if (!basis.need.needs_home()) {
+        basis.way = way_for(id, *replica, basis.need);
+    } else if (!standbys_.check_permission(id, *replica)) {
         return std::nullopt;
     }
-    const Result<Leading*> leading = replicas_.lead(id, *replica);
-    if ((!leading && !strong && !check_non_leader_read(*replica)) ||
-        misses_epoch(state, context, epoch, strong) ||
-        !check_branch(id, *replica, context, strong)) {
+    if ((basis.way == Way::kLease && !host_.lease_index(id) &&
+         !MUTANT(partition_gets_without_lease)) ||
+        !admit(id, *replica, epoch, basis)) {
         return std::nullopt;
     }
-    if (StandbyGate::holds_reads_back(state, context) &&
-        (!leading ||
-         replica->machine.last_written(key) > StandbyGate::acknowledged(**leading, record))) {
-        return std::nullopt;
-    }
-    if (CommitWait::holds_back(state, context) &&
+    if (CommitWait::holds_back(state, basis.need) &&
         replica->machine.last_written(key) > replicas_.commit_wait().passed()) {
         return std::nullopt;
     }
-    // The long way waits for a transaction, and tells the session of one that it has not seen.
-    if ((leading && !(*leading)->locks.empty() && (*leading)->locks.writer_of(key) != nullptr &&
-         !MUTANT(partition_reads_past_locks)) ||
-        record.transactions.intent_on(key) != nullptr ||
-        replica->machine.last_transacted(key) > context.seen) {
+    const auto value = store_.tier().find_lone_value(state.space(), slot, key);
+    if (!value || (basis.need.is_snapshot
+                       ? std::max(value->version.hlc, basis.need.safe_min) > basis.fresh.safe
+                       : !may_show_now(*replica, basis, context.seen, key))) {
         return std::nullopt;
     }
-    const auto value = store_.tier().find_lone_value(state.space(), slot, key);
-    if (value && leading) {
-        ++(*leading)->requests;
-        if (state.limit.is_set()) {
-            replicas_.note_read(**leading, record, key);
-        }
+    count(basis);
+    if (basis.leading != nullptr && state.limit.is_set()) {
+        replicas_.note_read(*basis.leading, record, key);
     }
     return value;
 }
@@ -106,12 +114,12 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
     if (!replica || request.context.as_of) {
         return std::nullopt;
     }
-    const bool strong = is_strong(id, *replica, request.context);
-    if (strong && !host_.lease_index(id)) {
+    const Way way = way_for(id, *replica, consistency::need_of(request.context));
+    if (way != Way::kFreshness && !host_.lease_index(id)) {
         return std::nullopt;
     }
     Progress progress{next_seed_};
-    Result<Attempt> attempt = try_read(id, *replica, request, strong, progress);
+    Result<Attempt> attempt = try_read(id, *replica, request, way, progress);
     if (!attempt) {
         return std::unexpected(std::move(attempt).error());
     }
@@ -130,23 +138,18 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         co_return co_await read_closed(id, request);
     }
     CHECK(!request.writes());
+    const consistency::Need need = consistency::need_of(request.context);
     Progress progress{next_seed_++};
     for (int n = 0; n < kAttemptsMax; ++n) {
-        const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request.context);
+        const Way way = way_for(id, CO_TRY(replicas_.here(id)), need);
         const time::MonoTime began = world_.mono_now();
-        if (strong) {
-            static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
-            replicas_.explain(id, request.context, began,
-                              {.kind = model::StepKind::kConfirmedLeader});
-        } else if (request.context.level == model::Level::kSession) {
-            CO_TRY(co_await await_session(id, request.context));
-            replicas_.explain(id, request.context, began, {.kind = model::StepKind::kCaughtUp});
-        }
-        Attempt attempt =
-            CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, progress));
+        CO_TRY(co_await prepare(id, request.context, way));
+        Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
         if (progress.waits.needs_driver(attempt)) {
             CO_TRY(check_takes_writes(store_.find(id)->now().state));
-            co_return co_await replicas_.drive(id, request);
+            static_cast<void>(CO_TRY(replicas_.lead_now(id)));
+            co_return co_await (need.is_snapshot ? snapshot_at_home(id, request)
+                                                 : replicas_.drive(id, request));
         }
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             replicas_.explain(id, request.context, began,
@@ -155,10 +158,10 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         }
         if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
             const GroupState& state = store_.find(id)->now().state;
-            const bool for_time = CommitWait::holds_back(state, request.context);
-            if (StandbyGate::holds_reads_back(state, request.context)) {
+            const bool for_time = CommitWait::holds_back(state, need);
+            if (StandbyGate::holds_reads_back(state, need) && !need.is_snapshot) {
                 const time::MonoTime waited_from = world_.mono_now();
-                CO_TRY(co_await await_held_back(id, held->reply.at, strong));
+                CO_TRY(co_await await_held_back(id, held->reply.at, way));
                 replicas_.explain(id, request.context, waited_from,
                                   {.kind = model::StepKind::kAwaitedStandby, .at = held->reply.at});
             }
@@ -172,8 +175,8 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
 }
 
-Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong) {
-    const time::Duration timeout = strong ? kStandbyPermission : kStandbyTimeout;
+Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, Way way) {
+    const time::Duration timeout = way == Way::kLease ? kStandbyPermission : kStandbyTimeout;
     if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + timeout,
                                        standbys_.await_standbys(id, at))) {
         co_return base::fail(Errc::kRedirect,
@@ -182,109 +185,20 @@ Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong)
     co_return Result<void>();
 }
 
-bool Reads::is_strong(GroupId id, const LocalReplica& here, const model::Context& context) {
-    return context.level == model::Level::kStrong ||
-           (context.level != model::Level::kEventual && here.machine.now().state.is_home() &&
-            standbys_.check_permission(id, here));
-}
-
-// The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
-bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const {
-    const Leading* const leading = replicas_.last_led(id);
-    const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->promises.closed();
-    return std::max(here.machine.now().seen.newest(), closed) >= seen;
-}
-
-// Waits briefly: a write that the client has just made at the home is already on its way here.
-Task<Result<void>> Reads::await_session(GroupId id, const model::Context& context) {
-    CHECK(context.level == model::Level::kSession);
-    const time::MonoTime due = world_.mono_now() + kSessionTimeout;
-    while (!has_seen(id, CO_TRY(replicas_.here(id)), context.seen)) {
-        if (store_.find(id)->now().state.is_home() ||
-            !co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed())) {
-            co_return base::fail(Errc::kRedirect,
-                                 "this replica has not caught up with the session");
-        }
-    }
-    co_return Result<void>();
-}
-
-// A following branch must be as recent as the client asked, and only its leader knows its age. A
-// home without permission counts as a following branch of unknown age.
-Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
-                                 const model::Context& context, bool strong) {
-    if (shows_the_home(here.machine.now().state, context, strong)) {
-        return {};
-    }
-    if (!here.machine.now().is_whole()) {
-        return base::fail(Errc::kRedirect, "this region has not finished its initial sync");
-    }
-    // Until it has joined a new home, it may hold writes that this home has lost.
-    const Record& record = here.machine.now();
-    if (context.level == model::Level::kSession && !record.state.is_home() &&
-        record.followed.source != record.state.follows) {
-        return base::fail(Errc::kRedirect, "this region does not follow its new home yet");
-    }
-    if (context.level == model::Level::kSession && !has_seen(id, here, context.seen)) {
-        return base::fail(Errc::kRedirect, "this replica has not caught up with the session");
-    }
-    if (context.level != model::Level::kBounded) {
-        return {};
-    }
-    const auto age_us = age_us_of(id, here, context, strong);
-    if (age_us && *age_us <= std::min(context.age_max_ms, UINT64_MAX / 1000) * 1000) {
-        return {};
-    }
-    return base::fail(Errc::kRedirect,
-                      age_us ? fmt::format("this replica may be {} ms stale", *age_us / 1000)
-                             : "the staleness of this replica is unknown");
-}
-
-// Returns Reply::age_us for a read that is answered here.
-std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
-                                              const model::Context& context, bool strong) {
-    if (shows_the_home(here.machine.now().state, context, strong)) {
-        const bool is_current = context.level != model::Level::kStrong && host_.is_current(id) &&
-                                (strong || standbys_.check_permission(id, here));
-        return is_current ? std::optional<std::uint64_t>(0) : std::nullopt;
-    }
-    const auto age = replicas_.age_of(id);
-    if (!age) {
-        return std::nullopt;
-    }
-    return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(*age).count());
-}
-
-namespace {
-
-// Adds a step to the explanation, if the client asked for one.
-void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
-    if (request.context.explanation != nullptr) {
-        request.context.explanation->add({.kind = was_in_memory ? model::StepKind::kFoundInMemory
-                                                                : model::StepKind::kFoundInStore,
-                                          .node = node});
-    }
-}
-
-}  // namespace
-
 // A strong read waits for every writer of its keys. A weaker one waits only for the intents that it
 // found at first, or that its session has seen: later ones may follow each other without a gap.
-std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
-                                        const model::Context& context, bool strong,
+std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
                                         Evaluation& evaluation, Progress& progress) {
     const Record& record = here.machine.now();
     const auto& keys = evaluation.workspace().keys();
     progress.began_at = progress.began_at.value_or(record.seen.newest());
-    const time::Hlc until = context.level == model::Level::kSession   ? context.seen
-                            : context.level == model::Level::kBounded ? *progress.began_at
-                                                                      : time::Hlc{};
+    const time::Hlc until = basis.intents_until(*progress.began_at);
     for (const auto& [name, key] : keys) {
-        if (strong && !MUTANT(partition_reads_past_locks)) {
+        if (basis.way == Way::kLease && !MUTANT(partition_reads_past_locks)) {
             // A later holder locked the key while the read waited. The key has not changed since,
             // so a read of this key alone comes before that transaction. But a WATCH of a missing
             // key goes by stamps, and the transaction's may be below that of the read.
-            const auto holder = replicas_.writer_of(id, *replicas_.last_led(id), record, name);
+            const auto holder = replicas_.writer_of(id, *basis.leading, record, name);
             if (holder && (keys.size() > 1 || key.is_gone() || key.header.expires_ms ||
                            !progress.waits.has_met_another(*holder))) {
                 return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
@@ -299,70 +213,86 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here,
     return std::nullopt;
 }
 
-// Only the leader answers a strong read, because only it knows the locks. It reports a key as
-// expired only if every later leader will agree.
 Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
-                                bool strong, Progress& progress) {
+                                Way way, Progress& progress) {
     TRY(check_route(here.machine.now().state, request));
-    TRY(check_reign(here.machine.now().reigns, request.epoch));
-    if (strong) {
+    if (way == Way::kLease) {
         TRY(standbys_.check_permission(id, here));
     }
-    const Result<Leading*> leading = replicas_.lead(id, here);
-    if (leading) {
-        ++(*leading)->requests;
-    } else {
-        TRY(strong ? std::unexpected(leading.error()) : check_non_leader_read(here));
+    Basis basis{consistency::need_of(request.context), way};
+    TRY(admit(id, here, request.epoch, basis));
+    if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
+        return base::fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }
-    if (misses_epoch(here.machine.now().state, request.context, request.epoch, strong)) {
-        return base::fail(Errc::kRedirect, "this region has not learned of the failover yet");
+    Result<Attempt> attempt = basis.need.is_snapshot
+                                  ? try_snapshot(id, here, request, basis, progress.seed)
+                                  : try_present(id, here, request, basis, progress);
+    if (basis.leading != nullptr ||
+        (attempt && std::holds_alternative<Answered>(attempt->result))) {
+        count(basis);
     }
-    TRY(check_branch(id, here, request.context, strong));
-    Reply reply{.age_us = age_us_of(id, here, request.context, strong)};
-    // Every write stamped up to this is applied here. A non-leader may know a later stamp up to
+    return attempt;
+}
+
+// Only the leader answers a strong read, because only it knows the locks. It reports a key as
+// expired only if every later leader will agree.
+Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const Request& request,
+                                   const Basis& basis, Progress& progress) {
+    const Record& record = here.machine.now();
+    const GroupState& state = record.state;
+    Leading* const leading = basis.leading;
+    // Every write stamped up to `at` is applied here. A non-leader may know a later stamp up to
     // which nothing was written. (Only at the home, where the writes are made.)
-    reply.at = here.machine.now().seen.newest();
-    const GroupState& state = here.machine.now().state;
-    if (!leading && state.is_home() && !state.sealed) {
+    Reply reply{.at = record.seen.newest(), .age_us = age_us_of(id, here, basis)};
+    if (leading == nullptr && basis.need.takes_anything() && state.is_home() && !state.sealed) {
         reply.at = MUTANT(partition_claims_to_be_recent) ? time::Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));
     }
-    const time::Hlc now =
-        leading ? replicas_.expiry_time(**leading) : time::Hlc::at(clock_.stamping_wall());
-    if (!leading && !request.watched.empty()) {
-        return std::unexpected(leading.error());  // Only a leader knows of keys that are gone.
-    }
+    const time::Hlc now = leading != nullptr ? replicas_.expiry_time(*leading)
+                                             : time::Hlc::at(clock_.stamping_wall());
     const std::uint64_t misses = store_.tier().counts().misses;
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
-    evaluation.allow_listing(here.machine.now().counts);
+    evaluation.allow_listing(record.counts);
     evaluation.workspace().begin(now);
     evaluation.workspace().set_seed(progress.seed);
     Result<bool> ran = evaluation.open_keys(request);
     if (ran && *ran) {
-        ran = evaluation.run(request, leading ? (*leading)->writes.gone() : none, reply);
+        ran = evaluation.run(request, leading != nullptr ? leading->writes.gone() : none, reply);
     }
     if (ran && !*ran) {
         return evaluation.needs();
     }
-    if (auto waits = find_lock(id, here, request.context, strong, evaluation, progress)) {
+    if (basis.way == Way::kMajority) {
+        TRY(check_needs_no_leader(record, evaluation));
+    }
+    if (auto waits = find_lock(id, here, basis, evaluation, progress)) {
         return *std::move(waits);
     }
     static_cast<void>(TRY(std::move(ran)));
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         reply.transacted = std::max(reply.transacted, here.machine.last_transacted(name));
+        if (basis.way != Way::kLease && basis.need.age_max == consistency::kAnyAge &&
+            record.transactions.intent_on(name) != nullptr) {
+            // That transaction may be acknowledged. At the home, the leader nearby knows.
+            if (state.is_home() && leading == nullptr && !basis.need.takes_anything()) {
+                return base::fail(Errc::kRedirect, "the key is in a transaction");
+            }
+            reply.age_us.reset();
+        }
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     const time::Hlc gone = evaluation.gone_since();
-    if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
-        !replicas_.ceiling_covers(id, here, **leading, gone)) {
+    if (basis.way == Way::kLease && gone != time::Hlc{} &&
+        !MUTANT(partition_expires_beyond_ceiling) &&
+        !replicas_.ceiling_covers(id, here, *leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
     }
-    if (state.limit.is_set() && leading) {
-        replicas_.note_read(**leading, here.machine.now(), evaluation);
+    if (state.limit.is_set() && leading != nullptr) {
+        replicas_.note_read(*leading, record, evaluation);
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
-    return standbys_.finish_read(id, here, request, std::move(reply));
+    return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
 }
 
 }  // namespace distkv::partition

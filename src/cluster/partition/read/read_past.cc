@@ -1,4 +1,4 @@
-// Reads of the past, at the leader. The state as of a moment never changes once it has been read.
+// Reads of the past, and snapshots. The state as of a moment never changes once it has been read.
 #include <algorithm>
 #include <utility>
 
@@ -19,6 +19,24 @@ using base::Result;
 using model::Reply;
 using model::Request;
 using world::Task;
+
+namespace {
+
+// Returns false if the source needs something first.
+Result<bool> run_in_past(const Request& request, const PastKeys& source, commands::Workspace& keys,
+                         Reply& reply) {
+    std::size_t bytes = 0;
+    for (const model::Op& op : request.ops) {
+        Result<model::OpReply> answer = keys.run(op);
+        if (!source.is_complete()) {
+            return false;
+        }
+        TRY(add_answer(TRY(std::move(answer)), bytes, reply));
+    }
+    return true;
+}
+
+}  // namespace
 
 // Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
 // the newest stamp. BEGIN takes the end of the tick of its node's last stamp.
@@ -100,17 +118,13 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::H
     TRY(check_route(record.state, request));
     TRY(check_reign(record.reigns, request.epoch));
     TRY(replica.machine.check_past(as_of));
-    PastKeys source(store_, replica.machine, *TRY(replicas_.lead(id, replica)), as_of);
+    const Leading& leading = *TRY(replicas_.lead(id, replica));
+    PastKeys source(store_, replica.machine, leading.writes.removed(), as_of);
     commands::Workspace keys(source);
     keys.begin(as_of);
     Reply reply{.answers = {}, .at = as_of};
-    std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
-        Result<model::OpReply> answer = keys.run(op);
-        if (!source.is_complete()) {
-            return source.needs();
-        }
-        TRY(add_answer(TRY(std::move(answer)), bytes, reply));
+    if (!TRY(run_in_past(request, source, keys, reply))) {
+        return source.needs();
     }
     for (const auto& [key, open] : keys.keys()) {
         if (auto waits = find_lock_as_of(id, record, key, as_of)) {
@@ -120,6 +134,67 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::H
     }
     CHECK(reply.answers.size() == request.ops.size());
     return Attempt{Answered{std::move(reply)}};
+}
+
+// Nothing up to the safe time is locked or unacknowledged, so any replica reads it without waiting.
+Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const Request& request,
+                                    const Basis& basis, std::uint64_t seed) {
+    const Record& record = here.machine.now();
+    const bool is_chosen = request.context.moment != time::Hlc{};
+    const time::Hlc moment = is_chosen ? request.context.moment : basis.fresh.safe;
+    if (judge(basis.need, basis.fresh) != consistency::Verdict::kAnswer ||
+        !here.machine.check_past(moment)) {
+        if (basis.way == Way::kLease) {
+            return Attempt{NeedsDriver{}};
+        }
+        return base::fail(Errc::kRedirect, "this replica's history begins after the snapshot");
+    }
+    CHECK(moment <= basis.fresh.safe);
+    PastKeys source(store_, here.machine, here.machine.written(), moment);
+    commands::Workspace keys(source);
+    keys.begin(moment);
+    keys.set_seed(seed);
+    Reply reply{.age_us = is_chosen ? std::nullopt : age_us_of(id, here, basis),
+                .holds_until = moment};
+    if (!TRY(run_in_past(request, source, keys, reply))) {
+        return source.needs();
+    }
+    // The session takes the earliest moment that fits, so that its next read seldom waits.
+    reply.at = reply.transacted = source.same_since();
+    if (basis.leading != nullptr && record.state.limit.is_set()) {
+        for (const auto& [key, open] : keys.keys()) {
+            replicas_.note_read(*basis.leading, record, key);
+        }
+    }
+    const bool waits = record.state.commit_wait && reply.at > replicas_.commit_wait().passed();
+    return waits ? Attempt{HeldBack{std::move(reply)}} : Attempt{Answered{std::move(reply)}};
+}
+
+// The home can go beyond its safe time. It closes the past, and waits only for the locks on these
+// keys. Its driver fetches those of other partitions.
+Task<Result<Reply>> Reads::snapshot_at_home(GroupId id, Request request) {
+    model::Context& context = request.context;
+    const time::Hlc least = consistency::need_of(context).safe_min;
+    Result<Reply> reply;
+    // The first moment may lose its history, to a FLUSHDB for example.
+    for (int n = 0; n < 2; ++n) {
+        const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+        const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest);
+        if (least > end_of_tick(std::max(now, clock_.last()))) {
+            co_return base::fail(Errc::kRetry, "the session is ahead of the home's clock");
+        }
+        const time::Hlc moment =
+            context.moment != time::Hlc{} ? context.moment : end_of_tick(std::max(now, least));
+        context.as_of = moment;
+        reply = co_await read(id, request);
+        if (reply) {
+            reply->at = reply->transacted = reply->holds_until = moment;
+        }
+        if (reply || reply.error().code != Errc::kInvalid) {
+            break;
+        }
+    }
+    co_return reply;
 }
 
 }  // namespace distkv::partition

@@ -10,6 +10,7 @@
 #include "model/past.h"
 #include "model/scan.h"
 #include "model/value_view.h"
+#include "partition/read/recency.h"
 #include "partition/regions/follower.h"
 
 namespace distkv::partition {
@@ -18,8 +19,8 @@ class ScanWalk;
 
 class Reads {
 public:
-    Reads(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower)
-        : replicas_(replicas), standbys_(standbys), follower_(follower) {}
+    Reads(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower, Recency& recency)
+        : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
 
     // The request must not write. It must stay alive and in place until it is answered.
     world::Task<base::Result<model::Reply>> read(base::GroupId id, const model::Request& request);
@@ -44,6 +45,13 @@ public:
     world::Task<base::Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
     void forget_old_events();
 
+    // Reads of keys that were answered here.
+    struct Counts {
+        std::uint64_t by_followers = 0;
+        std::uint64_t snapshots = 0;
+    };
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+
     // Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps
     // at or below it, and all writes up to it are applied here, but for those of transactions.
     world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
@@ -59,30 +67,63 @@ private:
         LockWaits waits = {};
     };
 
+    // How a replica makes sure that it meets a need.
+    enum class Way : std::uint8_t {
+        kLease,      // It leads the home. It then meets every need, at no extra cost.
+        kMajority,   // It has all that a majority of the home has.
+        kFreshness,  // It goes by what it has been told.
+    };
+    // What one attempt rests on. admit() fills in the last two.
+    struct Basis {
+        consistency::Need need;
+        Way way = Way::kLease;
+        Leading* leading = nullptr;
+        consistency::Freshness fresh = {};  // Only as much as the need calls for.
+
+        // A weak read waits for the intents up to this stamp. An age covers all that are here.
+        [[nodiscard]] time::Hlc intents_until(time::Hlc newest) const {
+            return need.age_max != consistency::kAnyAge ? newest : need.closed_min;
+        }
+    };
+
+    // admit.cc
+    [[nodiscard]] Way way_for(base::GroupId id, const LocalReplica& here,
+                              const consistency::Need& need);
+    // Waits for the lease, for the majority, or briefly for the branch to catch up.
+    world::Task<base::Result<void>> prepare(base::GroupId id, const model::Context& context,
+                                            Way way);
+    [[nodiscard]] time::Duration patience(base::GroupId id, const consistency::Need& need);
+    // For Way::kLease, the caller checks lease and permission.
+    base::Result<void> admit(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                             Basis& basis);
+    base::Result<void> admit_fresh(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                                   Basis& basis);
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,
+                                                         const Basis& basis);
+
     // read.cc
     base::Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
-                                   const model::Request& request, bool strong, Progress& progress);
-    std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here,
-                                     const model::Context& context, bool strong,
+                                   const model::Request& request, Way way, Progress& progress);
+    base::Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
+                                      const model::Request& request, const Basis& basis,
+                                      Progress& progress);
+    [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis,
+                                           time::Hlc seen, base::ByteView key);
+    std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here, const Basis& basis,
                                      Evaluation& evaluation, Progress& progress);
-    // A home with permission answers every level but the eventual one strongly: that costs no more.
-    [[nodiscard]] bool is_strong(base::GroupId id, const LocalReplica& here,
-                                 const model::Context& context);
-    world::Task<base::Result<void>> await_session(base::GroupId id, const model::Context& context);
-    world::Task<base::Result<void>> await_held_back(base::GroupId id, time::Hlc at, bool strong);
-    [[nodiscard]] static base::Result<void> check_non_leader_read(const LocalReplica& here);
-    [[nodiscard]] bool has_seen(base::GroupId id, const LocalReplica& here, time::Hlc seen) const;
-    [[nodiscard]] base::Result<void> check_branch(base::GroupId id, const LocalReplica& here,
-                                                  const model::Context& context, bool strong);
-    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,
-                                                         const model::Context& context,
-                                                         bool strong);
+    world::Task<base::Result<void>> await_held_back(base::GroupId id, time::Hlc at, Way way);
+    void count(const Basis& basis);
 
     // read_past.cc
     world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
                                                         const model::Request& request);
     base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request,
                                         time::Hlc as_of);
+    base::Result<Attempt> try_snapshot(base::GroupId id, const LocalReplica& here,
+                                       const model::Request& request, const Basis& basis,
+                                       std::uint64_t seed);
+    world::Task<base::Result<model::Reply>> snapshot_at_home(base::GroupId id,
+                                                             model::Request request);
 
     // versions.cc
     world::Task<base::Result<std::vector<time::Hlc>>> moments_of(base::GroupId id,
@@ -94,17 +135,19 @@ private:
 
     // scan.cc
     world::Task<base::Result<void>> await_intents(base::GroupId id, time::Hlc until);
-    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, bool strong,
+    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, Way way,
                                    ScanWalk& walk);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Follower& follower_;
+    Recency& recency_;
     world::World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
+    Counts counts_;
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
 };
 

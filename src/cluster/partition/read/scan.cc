@@ -1,4 +1,4 @@
-// Pages of keys. They obey the level as reads do (read.cc).
+// Pages of keys. They obey the level as reads do (admit.cc), but always show the present.
 #include <algorithm>
 #include <utility>
 
@@ -30,26 +30,21 @@ Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
 // Once the state is recent enough for the level, it only gets newer. In a strong scan only a leader
 // may report a key as expired.
 Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
-    const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), scan.context);
-    if (strong) {
-        static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
-    } else if (scan.context.level == model::Level::kSession) {
-        CO_TRY(co_await await_session(id, scan.context));
-    }
-    if (scan.context.level != model::Level::kEventual) {
-        const bool is_session = !strong && scan.context.level == model::Level::kSession;
-        const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
-        CO_TRY(co_await await_intents(id, is_session ? scan.context.seen : newest));
-    }
+    const consistency::Need need = consistency::need_of(scan.context);
+    const Way way = need.needs_home() ? Way::kLease : way_for(id, CO_TRY(replicas_.here(id)), need);
+    const bool strong = way == Way::kLease;
+    CO_TRY(co_await prepare(id, scan.context, way));
+    const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+    CO_TRY(co_await await_intents(id, strong ? newest : Basis{need}.intents_until(newest)));
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(try_scan(id, scan, strong, walk));
+        Attempt attempt = CO_TRY(try_scan(id, scan, way, walk));
         if (std::holds_alternative<Scanned>(attempt.result)) {
             CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;
-            const bool for_time = CommitWait::holds_back(state, scan.context);
-            if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, scan.context)) {
-                CO_TRY(co_await await_held_back(id, walk.page.at, strong));
+            const bool for_time = CommitWait::holds_back(state, need);
+            if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, need)) {
+                CO_TRY(co_await await_held_back(id, walk.page.at, way));
             }
             if (for_time) {
                 // Operators count keys, and must be able to while the clock has no bound.
@@ -64,20 +59,18 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
 }
 
 // The leader of a following branch answers a strong scan that only counts.
-Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong, ScanWalk& walk) {
+Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk) {
     const LocalReplica replica = TRY(replicas_.here(id));
-    const Result<Leading*> leading = replicas_.lead(id, replica);
-    if (!leading) {
-        TRY(strong ? std::unexpected(leading.error()) : check_non_leader_read(replica));
-    }
+    const bool strong = way == Way::kLease;
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, scan.context.keyspace, scan.policy_version));
-    TRY(check_reign(record.reigns, scan.epoch));
     if (strong && (scan.keys_min > 0 || record.state.is_home())) {
         TRY(standbys_.check_permission(id, replica));
     }
     TRY(check_slot(record.state, scan.from.slot()));
-    TRY(check_branch(id, replica, scan.context, strong));
+    Basis basis{consistency::need_of(scan.context), way};
+    TRY(admit(id, replica, scan.epoch, basis));
+    Leading* const leading = basis.leading;
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.shown());
     walk.page.at = record.seen.newest();
     walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
@@ -87,16 +80,16 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
-        walk.as_of =
-            leading ? replicas_.expiry_time(**leading) : time::Hlc::at(clock_.stamping_wall());
+        walk.as_of = leading != nullptr ? replicas_.expiry_time(*leading)
+                                        : time::Hlc::at(clock_.stamping_wall());
         walk.space = record.state.space();
     }
     if (walk.space != record.state.space()) {
         return base::fail(base::Errc::kRetry, "this region was resynchronised during the scan");
     }
-    CHECK(!strong || leading.has_value());
+    CHECK(!strong || leading != nullptr);
     if (strong && record.counts.expiring > 0 &&
-        !replicas_.ceiling_covers(id, replica, **leading, walk.as_of)) {
+        !replicas_.ceiling_covers(id, replica, *leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};
     }
     return walk.go_on(store_.engine(), record.state.slots.until);

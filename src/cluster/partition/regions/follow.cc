@@ -78,6 +78,10 @@ void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
     following.is_verified_ = following.is_verified_ || (told.asks_permission && told.current_at);
     leading.promises.raise_closed(told.closed);
     standbys_.take_acknowledged(id, leading, told.acknowledged);
+    const Record& record = store_.find(id)->now();
+    leading.safe_time.add({told.settled, record.seen.newest(), told.current_at});
+    leading.safe_time.advance(record.state.has_standbys ? leading.acknowledgements.until()
+                                                        : time::kHlcMax);
     followed_.wake_all();
 }
 

@@ -23,6 +23,7 @@ struct HomeStatus {
     time::Hlc closed;        // The home will stamp nothing more up to this.
     time::Hlc acknowledged;  // All other standbys have the writes up to this.
     bool asks_permission = false;
+    time::Hlc settled = {};  // No further row will appear up to this (read/recency.h).
 };
 
 // What the branch answers.

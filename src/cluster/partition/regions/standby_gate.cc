@@ -45,13 +45,7 @@ void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
 
 // ---- Permission
 
-Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here) {
-    const GroupState& state = here.machine.now().state;
-    TRY(check_takes_writes(state));
-    if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
-        return {};
-    }
-    const Leading& leading = *TRY(replicas_.lead(id, here));
+Result<void> StandbyGate::check_still_home(GroupId id, const GroupState& state) {
     if (!options_.directory_permits(id, state.epoch)) {
         return base::fail(
             Errc::kRetry,
@@ -64,6 +58,17 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
                 ? "the home has just started, and is comparing its log with other regions"
                 : "the home runs on an older copy of its disk, and is being replaced");
     }
+    return {};
+}
+
+Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here) {
+    const GroupState& state = here.machine.now().state;
+    TRY(check_takes_writes(state));
+    if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
+        return {};
+    }
+    const Leading& leading = *TRY(replicas_.lead(id, here));
+    TRY(check_still_home(id, state));
     for (const GroupId standby : state.standbys) {
         const auto receipt = leading.acknowledgements.receipts_.find(standby);
         if (receipt == leading.acknowledgements.receipts_.end() ||
@@ -75,6 +80,17 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
         }
     }
     return {};
+}
+
+// A home that is cut off keeps its majority. Only its leader gets the receipts of a standby, which
+// may take over long before the directory's permission ends.
+Result<void> StandbyGate::check_without_leader(GroupId id, const LocalReplica& here) {
+    const GroupState& state = here.machine.now().state;
+    TRY(check_takes_writes(state));
+    if (state.has_standbys || !state.standbys.empty()) {
+        return base::fail(Errc::kRedirect, "only the leader knows what the standby region has");
+    }
+    return state.has_branches ? check_still_home(id, state) : Result<void>();
 }
 
 bool StandbyGate::has_permission(GroupId id) {
@@ -148,24 +164,24 @@ std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follo
 
 // ---- Answers
 
-bool StandbyGate::holds_reads_back(const GroupState& state, const model::Context& context) {
-    return state.has_standbys && context.level != model::Level::kEventual &&
-           !MUTANT(partition_shows_unacknowledged);
+bool StandbyGate::holds_reads_back(const GroupState& state, const consistency::Need& need) {
+    return state.has_standbys && !need.takes_anything() && !MUTANT(partition_shows_unacknowledged);
 }
 
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write,
 // or one that is still in its commit-wait.
-Result<Attempt> StandbyGate::finish_read(GroupId id, const LocalReplica& here,
-                                         const Request& request, Reply reply) {
+Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& request,
+                                 time::Hlc acknowledged, Reply reply) {
     const Record& record = here.machine.now();
-    const bool for_standbys = holds_reads_back(record.state, request.context);
-    const bool for_time = CommitWait::holds_back(record.state, request.context);
+    const consistency::Need need = consistency::need_of(request.context);
+    const bool for_standbys = holds_reads_back(record.state, need);
+    const bool for_time = CommitWait::holds_back(record.state, need);
     if (!for_standbys && !for_time) {
         return Attempt{Answered{std::move(reply)}};
     }
     time::Hlc safe = for_time ? replicas_.commit_wait().passed() : time::kHlcMax;
     if (for_standbys) {
-        safe = std::min(safe, acknowledged(*TRY(replicas_.lead(id, here)), record));
+        safe = std::min(safe, acknowledged);
     }
     if (safe < reply.at && std::ranges::none_of(request.ops, model::is_wide)) {
         reply.at = safe;

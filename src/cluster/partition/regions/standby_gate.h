@@ -23,6 +23,9 @@ public:
     // Fails unless the group is a home that is led here, and no other region can have taken over.
     [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const LocalReplica& here);
     [[nodiscard]] bool has_permission(base::GroupId id);
+    // The same for a replica of the home that is not its leader.
+    [[nodiscard]] base::Result<void> check_without_leader(base::GroupId id,
+                                                          const LocalReplica& here);
 
     // A home has permission only while the replicator finds that its branches agree with its log.
     void set_history(std::function<History(base::GroupId)> of) { history_of_ = std::move(of); }
@@ -43,11 +46,11 @@ public:
     // Returns the stamp up to which the standbys have every write.
     [[nodiscard]] static time::Hlc acknowledged(Leading& leading, const Record& record);
     [[nodiscard]] static bool holds_reads_back(const GroupState& state,
-                                               const model::Context& context);
+                                               const consistency::Need& need);
 
     // The last steps of a read, and of a write at a home with branches.
-    base::Result<Attempt> finish_read(base::GroupId id, const LocalReplica& here,
-                                      const model::Request& request, model::Reply reply);
+    Attempt finish_read(const LocalReplica& here, const model::Request& request,
+                        time::Hlc acknowledged, model::Reply reply);
     world::Task<base::Result<void>> acknowledge(base::GroupId id, const GroupState& state,
                                                 const model::Context& context, model::Reply& reply);
 
@@ -57,6 +60,7 @@ public:
 private:
     class Waiting;
 
+    [[nodiscard]] base::Result<void> check_still_home(base::GroupId id, const GroupState& state);
     [[nodiscard]] static time::Hlc held_by_standbys(const Leading& leading, const Record& record,
                                                     base::GroupId but = {});
     [[nodiscard]] static time::Hlc held_elsewhere(Leading& leading, const Record& record);

@@ -139,7 +139,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
         reply = {.status = TxnReply::Status::kLost, .at = moment};
         return Attempt{Answered{}};
     }
-    PastKeys past(replicas_.store(), home.here.machine, home.leading, fetch.as_of);
+    PastKeys past(replicas_.store(), home.here.machine, home.leading.writes.removed(), fetch.as_of);
     reply.fetched = {.floor = fetch.as_of,
                      .now = fetch.as_of,
                      .seen = past.seen(),

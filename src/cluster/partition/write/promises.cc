@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/mutant.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
@@ -34,28 +33,6 @@ Result<time::Hlc> Writes::promised(GroupId id) {
     const raft::Core& core = host_.find(id)->core;
     return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(),
                      leading.promises.floor(), leading.promises.expired_until()});
-}
-
-// Stamps ascend along the log, and the next leader begins above the ceiling.
-time::Hlc Writes::close(GroupId id) {
-    const Result<Leading*> found = replicas_.lead_now(id);
-    if (!found) {
-        return {};
-    }
-    Leading& leading = **found;
-    const Record& record = store_.find(id)->now();
-    CHECK(record.state.is_home(), "only the home closes time");
-    if (leading.proposals.last_index() > record.mark.at.index &&
-        !MUTANT(partition_closes_too_early)) {
-        return record.seen.newest();
-    }
-    const raft::Core& core = host_.find(id)->core;
-    const time::Hlc now = time::Hlc::at(clock_.stamping_wall());
-    replicas_.renew_ceiling(id, leading, core.ceiling(), now);
-    const time::Hlc closed = std::max(record.seen.newest(), std::min(now, core.ceiling()));
-    leading.promises.raise_floor(closed);
-    leading.promises.raise_closed(closed);
-    return closed;
 }
 
 }  // namespace distkv::partition

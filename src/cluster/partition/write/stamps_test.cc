@@ -13,9 +13,9 @@ bool closes_before_what_is_on_its_way() {
     on_a_leader([&](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
         co_await ask(leader, request_of({{.key = "a", .action = Set{.value = "1"}}}, 1), replies);
-        const time::Hlc first = leader.partitions.writes.close(test::kGroup);
+        const time::Hlc first = leader.partitions.recency.close(test::kGroup).closed;
         co_await leader.world.sleep_for(100ms);  // There is a ceiling now.
-        EXPECT_GT(leader.partitions.writes.close(test::kGroup), first)
+        EXPECT_GT(leader.partitions.recency.close(test::kGroup).closed, first)
             << "time goes on where nobody writes";
 
         leader.held_up = true;
@@ -23,7 +23,7 @@ bool closes_before_what_is_on_its_way() {
         scope.spawn("write", ask(leader, request_of({{.key = "b", .action = Set{.value = "1"}}}, 2),
                                  replies));
         co_await leader.world.sleep_for(10ms);
-        const time::Hlc closed = leader.partitions.writes.close(test::kGroup);
+        const time::Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
         leader.held_up = false;
         co_await scope.join();
         before = closed < replies.at(1)->at;
@@ -109,7 +109,7 @@ TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
         std::vector<Result<Reply>> replies;
         const Set set{.value = "1"};
         co_await ask(leader, request_of({{.key = "a", .action = set}}, 1), replies);
-        const time::Hlc closed = leader.partitions.writes.close(test::kGroup);
+        const time::Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
         GroupState state = state_of(0, model::kSlots);
         state.sealed = true;
         EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());

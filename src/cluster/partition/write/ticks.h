@@ -14,6 +14,11 @@ constexpr time::Hlc end_of_tick(time::Hlc at) {
     return {at.word | (kStampsOfTick - 1)};
 }
 
+// Returns the end of the last tick that is over at that stamp; 0 if none is.
+constexpr time::Hlc last_whole_tick(time::Hlc at) {
+    return at.word < kStampsOfTick ? time::Hlc{} : end_of_tick({at.word + 1 - kStampsOfTick});
+}
+
 // If this returns false, the request must run again, above the end of the tick of `first`.
 inline base::Result<bool> stays_in_tick(time::Hlc first, time::Hlc last) {
     if (last.word - first.word >= kStampsOfTick / 2) {

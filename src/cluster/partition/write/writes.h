@@ -46,10 +46,6 @@ public:
     // For a sealed group that is led here: returns the stamp above which its successor must write.
     [[nodiscard]] base::Result<time::Hlc> promised(base::GroupId id);
 
-    // For a group that is led here: returns a stamp up to which all writes are applied, and no more
-    // will be stamped. Returns zero if that is not known.
-    [[nodiscard]] time::Hlc close(base::GroupId id);
-
     // Says which writes a home that is led here has. Retries of the others get kOrphaned.
     world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId id,
                                                        std::vector<LostWrite> writes);

@@ -29,7 +29,8 @@ constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
 constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
 // Not `bounded`: it needs a staleness limit, which only a request can give.
-constexpr std::string_view kKeyspaceLevels[] = {"strong", "session", "eventual"};
+constexpr std::string_view kKeyspaceLevels[] = {"strong",  "quorum", "causal",  "sequential",
+                                                "session", "prefix", "eventual"};
 
 template <class T>
 Result<void> store(Result<T> parsed, T& into) {
@@ -107,13 +108,19 @@ constexpr Setting kKeyspaceSettings[] = {
      }},
     {.name = "level", .example = "session",
      .by_default = "`session` with several regions, else `strong`",
-     .help = "The default consistency level of reads: strong, session or eventual.",
+     .help = "The default level of reads: strong, quorum, causal, session, prefix or eventual.",
      .parse = [](const Json& value, KeyspaceDraft& draft) -> Result<void> {
          static_cast<void>(TRY(read_choice(value, kKeyspaceLevels)));
          draft.policy.level_is_named = true;
          return store(model::parse_level(*value.text()), draft.policy.level);
      },
      .show = [](const Policy& policy, const State&) { return Json(name_of(policy.level)); }},
+    {.name = "on_partition", .example = "ap", .by_default = "`cp`",
+     .help = "If the home cannot answer a read: cp waits, ap asks the nearest replica.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(model::parse_on_partition(*value.text()), draft.policy.on_partition);
+     },
+     .show = [](const Policy& policy, const State&) { return Json(name_of(policy.on_partition)); }},
     {.name = "maxmemory", .type = kSize, .example = "1gb", .by_default = "`0`",
      .help = "The limit on the bytes of keys and values; 0 means no limit.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {

@@ -83,7 +83,7 @@ HttpRoute keys_route(service::Service& service) {
             .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
             .permission = Permission::kUser,
             .name = "listKeys",
-            .query = {"after", "limit", "level", "max_staleness", "on_lag"},
+            .query = {"after", "limit", "level", "max_staleness", "on_lag", "on_partition"},
             .headers = context_headers(),
             .answers = {{200, {"KeyPage"}, {"X-DistKV-Session"}}}};
 }

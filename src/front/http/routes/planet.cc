@@ -247,7 +247,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .permission = Permission::kUser,
              .measured = service::Measured::kRead,
              .name = "read",
-             .query = {"level", "max_staleness", "on_lag", "certificate"},
+             .query = {"level", "max_staleness", "on_lag", "on_partition", "certificate"},
              .headers = context_headers({"X-DistKV-Certificate"}),
              .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
             {.method = "GET",

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "consistency/need.h"
+
 namespace distkv::http {
 
 world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
@@ -11,7 +13,7 @@ world::Task<base::Result<model::Reply>> http_read(service::Service& service, mod
         ++service.http_counters().answered_at_once;
         co_return *std::move(reply);
     }
-    if (context.level == model::Level::kStrong) {
+    if (consistency::need_of(context).needs_home()) {
         co_return co_await cluster.run(std::move(context), std::move(ops), {});
     }
     model::Reply reply;  // All operations are on one key, and so answered together.

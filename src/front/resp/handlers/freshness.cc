@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "consistency/need.h"
 #include "model/session_token.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -21,7 +22,7 @@ void readwrite(Turn& turn) {
     say_ok(turn);
 }
 
-// CONSISTENCY [strong | session | bounded age | eventual | default] [ONLAG word] [WRITE level]
+// CONSISTENCY [level | bounded age | default] [ONLAG word] [ONPARTITION cp | ap] [WRITE level]
 void consistency(Turn& turn) {
     auto words = turn.words.subspan(1);
     if (words.empty()) {
@@ -37,6 +38,9 @@ void consistency(Turn& turn) {
         said += context->on_lag != model::OnLag::kRedirect
                     ? " onlag " + std::string(name_of(context->on_lag))
                     : "";
+        if (context->on_partition != model::OnPartition::kConsistent) {
+            said += " onpartition " + std::string(name_of(context->on_partition));
+        }
         if (context->write_level != model::WriteLevel::kKeyspace) {
             said += " write " + std::string(service::word_for(context->write_level));
         }
@@ -50,6 +54,7 @@ void consistency(Turn& turn) {
         // Words about reads leave writes as they are, and the other way round.
         const service::Consistency& before = turn.client.consistency;
         wanted = said->level || said->on_lag ? *said : before;
+        wanted.on_partition = said->on_partition ? said->on_partition : wanted.on_partition;
         wanted.write_level = said->write_level ? said->write_level : before.write_level;
     } else {
         turn.out.error(error_text(said.error(), false));
@@ -88,8 +93,9 @@ void session(Turn& turn) {
     turn.client.seen = seen->seen;
     turn.client.at_stake = *seen;
     turn.client.no_loss_up_to = {};
-    // A token is of use at session level only, so that becomes the default of the connection.
-    turn.client.consistency.level = turn.client.consistency.level.value_or(model::Level::kSession);
+    static_cast<void>(keyspace_of(turn));  // Without one, the level is session.
+    turn.client.consistency.level = turn.client.consistency.level.value_or(
+        consistency::level_with_token(level_of(turn.client)));
     say_ok(turn);
 }
 

@@ -35,8 +35,7 @@ TEST(Consistency, IsSaidForAConnection) {
         {"CONSISTENCY", "\"bounded 500ms\""},
         {"CONSISTENCY BOUNDED 2s ONLAG fail", "OK"},
         {"CONSISTENCY", "\"bounded 2000ms onlag fail\""},
-        {"CONSISTENCY causal",
-         "(error) ERR the level 'causal' is not implemented yet; use session"},
+        {"CONSISTENCY none", "(error) ERR the level 'none' is not implemented yet; use eventual"},
         {"CONSISTENCY bounded",
          "(error) ERR bounded needs a maximum staleness, for example: bounded 500ms"},
         {"CONSISTENCY session ONLAG",
@@ -71,8 +70,8 @@ TEST(Consistency, IsSaidForOneCommand) {
         }
         co_await speak(
             client,
-            {{"WITH prefix GET a",
-              "(error) ERR the level 'prefix' is not implemented yet; use session"},
+            {{"WITH ONPARTITION ca GET a",
+              "(error) ERR the on-partition policy must be cp or ap, not 'ca'"},
              {"WITH strong ONLAG wait",
               "(error) ERR WITH needs a command, for example: WITH strong GET greeting"},
              {"WITH strong PING",
@@ -103,7 +102,8 @@ TEST(Consistency, ACertificateSaysWhatAnAnswerIsWorth) {
                              "\"eu-west\", \"node\", \"1\", \"time\", \""))
             << told;
         const std::string token = co_await client.ask("SESSION");
-        EXPECT_TRUE(told.ends_with("\"session\", " + token + "]]")) << told;
+        EXPECT_TRUE(told.ends_with("\"session\", " + token + R"(, "n", 1, "r", 1, "w", 1]])"))
+            << told;
         told = co_await client.ask("WITH CERTIFICATE GET a");
         EXPECT_TRUE(told.starts_with("[\"1\", [\"level\", \"strong\", \"age_ms\", 0, ")) << told;
         stage.cluster.replicas_lag = true;

@@ -56,7 +56,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
             turn.out.null();
         }
     };
-    turn.out.map(certificate.write_level ? 8 : 7);
+    turn.out.map(certificate.write_level ? 12 : 10);
     pair("level", name_of(certificate.level));
     millis("age_ms", certificate.age_us);
     pair("region", cluster.region_of(certificate.node));
@@ -64,14 +64,24 @@ void say(const model::Certificate& certificate, Turn& turn) {
     pair("time", to_string(certificate.at));
     millis("epsilon_ms", certificate.epsilon_us);
     pair("session", access::to_token(cluster.signer(), turn.client.token()));
+    const auto [n, r, w] = certificate.quorums;
+    for (const auto& [name, count] : {std::pair("n", n), {"r", r}, {"w", w}}) {
+        turn.out.bulk(name);
+        turn.out.integer(static_cast<std::int64_t>(count));
+    }
     if (certificate.write_level) {
+        turn.out.bulk("regions");
+        turn.out.array(certificate.regions.size());
+        for (const std::string& region : certificate.regions) {
+            turn.out.bulk(region);
+        }
         pair("write_level", service::word_for(*certificate.write_level));
     }
 }
 
 }  // namespace
 
-// WITH [level] [ONLAG word] [WRITE level] [CERTIFICATE] command ...
+// WITH [level] [ONLAG word] [ONPARTITION cp | ap] [WRITE level] [CERTIFICATE] command ...
 Task<void> with(Turn& turn) {
     auto words = turn.words.subspan(1);
     Result<service::Consistency> wanted = service::Consistency{};
@@ -93,6 +103,12 @@ Task<void> with(Turn& turn) {
     auto inner = plan_inner(turn, words, false);
     if (!inner) {
         turn.out.error(inner.error().detail);
+        co_return;
+    }
+    if (wanted->on_partition == model::OnPartition::kAvailable && inner->plan.writes()) {
+        turn.out.error(
+            "ERR a write cannot be ap, because only the home takes writes; leave out ONPARTITION, "
+            "or use WRITE quorum to wait for no other region");
         co_return;
     }
     if (turn.client.tracked) {

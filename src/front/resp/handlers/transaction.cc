@@ -10,6 +10,7 @@
 #include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/source.h"
+#include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/guards.h"
@@ -221,7 +222,7 @@ Task<void> exec(Turn& turn) {
         turn.out.error(error_text(context.error(), false));
         co_return;
     }
-    context->level = model::Level::kStrong;  // Only the leader knows what has changed.
+    consistency::make_strong(*context);  // Only the leader knows what has changed.
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(context->keyspace, ops, awaited);
     const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
@@ -262,7 +263,7 @@ Task<void> watch(Turn& turn) {
         turn.out.error(error_text(context.error(), false));
         co_return;
     }
-    context->level = model::Level::kStrong;
+    consistency::make_strong(*context);
     std::vector<model::Op> looks;
     for (const base::ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});

@@ -236,20 +236,29 @@ TEST(Failover, ABranchRefusesTheEpochOfADeposedHome) {
 // Adds a cell to the row for each level of reads, and one for a write.
 Task<void> probe(node::Running& running, std::string& row) {
     using enum model::Level;
-    const std::pair<model::Level, model::Action> asked[] = {{kEventual, model::Get{}},
-                                                            {kSession, model::Get{}},
-                                                            {kBounded, model::Get{}},
-                                                            {kStrong, model::Get{}},
-                                                            {kStrong, model::Increment{1}}};
-    for (const auto& [level, action] : asked) {
+    const auto cell = [&](model::Level level, model::OnPartition on_partition,
+                          model::Action action) -> Task<void> {
+        model::Certificate reached;
         const auto reply = co_await running.coordinator.execute(
             {.context = {.keyspace = {1},
                          .level = level,
                          .age_max_ms = 2000,
-                         .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+                         .on_partition = on_partition,
+                         .budget = time::Budget::starting(running.world.mono_now(), 2500ms),
+                         .certificate = &reached},
              .ops = {{"probe", action}}});
-        row += reply ? " yes |" : " no |";
+        row += !reply                                             ? " no |"
+               : reached.level == kEventual && level != kEventual ? " stale |"
+                                                                  : " yes |";
+    };
+    for (const model::Level level :
+         {kEventual, kPrefix, kSession, kCausal, kBounded, kQuorum, kStrong}) {
+        co_await cell(level, model::OnPartition::kConsistent, model::Get{});
     }
+    for (const model::Level level : {kBounded, kQuorum, kStrong}) {
+        co_await cell(level, model::OnPartition::kAvailable, model::Get{});
+    }
+    co_await cell(kStrong, model::OnPartition::kConsistent, model::Increment{1});
 }
 
 std::string matrix_of(Acknowledge acknowledge) {
@@ -260,11 +269,12 @@ std::string matrix_of(Acknowledge acknowledge) {
         {"nearest region dead", [](Protected& its) { its.planet().node({2}).crash(); }},
         {"far region cut off", [](Protected& its) { its.cut_off(3); }}};
     std::string table =
-        "| fault | client in | eventual | session | bounded | strong | write "
-        "|\n|---|---|---|---|---|---|---|\n";
+        "| fault | client in | eventual | prefix | session | causal | bounded | quorum | strong | "
+        "bounded, ap | quorum, ap | strong, ap | write "
+        "|\n|---|---|---|---|---|---|---|---|---|---|---|---|---|\n";
     for (const auto& [name, strike] : faults) {
         std::map<std::uint64_t, std::string> rows;
-        Protected planet(1, acknowledge, 16s);
+        Protected planet(1, acknowledge, 28s);
         planet.at(kStruckAt, [&](ThreeNodes&) { strike(planet); });
         planet.at(kStruckAt + 10s, [&](ThreeNodes&) {
             for (const std::uint64_t node : {1, 3}) {

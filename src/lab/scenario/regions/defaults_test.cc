@@ -157,7 +157,8 @@ TEST(Defaults, LessProtectionNeedsConsent) {
             {"failover", R"("always")"},
             {"replication", "1"},
             {"acknowledge", R"("async")"}};
-        const std::string rest = R"("level":"session","maxmemory":0,"maxmemory-policy":)"
+        const std::string rest = R"("level":"session","on_partition":"cp",)"
+                                 R"("maxmemory":0,"maxmemory-policy":)"
                                  R"("noeviction","acknowledge":"semi-sync")";
         for (const auto& [name, value] : lower) {
             const std::string target = "/v1/keyspaces/default/" + name;

@@ -1,0 +1,53 @@
+// Polls the leaders of the groups whose replicas on this node are read from, with one call to each
+// leading node (partition/read/recency.h). Without such reads it does nothing.
+//
+// A poll:
+//     byte    version, 1
+//     varint  number of groups, then each
+// Its answer:
+//     byte    version, 1
+//     varint  number of vouchers, then of each, ascending: varint group, epoch, index; age and age
+//             of the safe time in nanoseconds; 8 bytes each: closed, acknowledged and safe stamp
+#pragma once
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "partition/partitions.h"
+#include "peer/calls.h"
+
+namespace distkv::coordinator {
+
+using Vouchers = std::map<base::GroupId, partition::Voucher>;
+
+base::Bytes encode_poll(const std::vector<base::GroupId>& groups);
+base::Result<std::vector<base::GroupId>> decode_poll(base::ByteView bytes);
+base::Bytes encode_vouchers(const Vouchers& vouchers);
+base::Result<Vouchers> decode_vouchers(base::ByteView bytes);
+
+class Polls {
+public:
+    using LeaderOf = std::function<base::NodeId(base::GroupId)>;  // 0: not known.
+
+    Polls(world::World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of);
+    ~Polls() { recency_.set_poller({}); }
+    Polls(const Polls&) = delete;
+    Polls& operator=(const Polls&) = delete;
+
+    [[nodiscard]] std::uint64_t sent() const { return sent_; }
+
+private:
+    world::Task<void> run();
+    world::Task<void> ask(base::NodeId leader, std::vector<base::GroupId> groups);
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes poll);
+
+    world::World& world_;
+    peer::Calls& calls_;
+    partition::Recency& recency_;
+    LeaderOf leader_of_;
+    std::uint64_t sent_ = 0;
+    world::Scope tasks_{world_.scheduler()};  // Last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::coordinator

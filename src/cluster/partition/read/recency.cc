@@ -1,0 +1,159 @@
+#include "partition/read/recency.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "partition/write/ticks.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using consistency::Freshness;
+
+namespace {
+
+constexpr time::Duration kPolledFor = std::chrono::seconds(2);  // After the last read.
+// A replica that has lost touch with its leader would keep every promise, but be needlessly stale.
+constexpr time::Duration kVoucherLasts = std::chrono::milliseconds(250);
+
+// A transaction puts its rows above the floor of its locks. A holder without a floor, and any later
+// one, gets a floor above the closed time.
+time::Hlc settled_below(time::Hlc closed, const Leading& leading, const Record& record) {
+    time::Hlc settled = closed;
+    for (const auto& [attempt, holder] : leading.locks.holders()) {
+        if (!holder.is_shared && holder.floor != time::Hlc{}) {
+            settled = std::min(settled, holder.floor);
+        }
+    }
+    for (const auto& [attempt, intent] : record.transactions.intents()) {
+        settled = std::min(settled, time::Hlc{intent.first.word - 1});
+    }
+    return last_whole_tick(MUTANT(partition_safe_time_passes_locks) ? closed : settled);
+}
+
+bool has_reached(const Record& record, const Voucher& voucher) {
+    return record.state.epoch == voucher.epoch &&
+           (record.mark.at.index >= voucher.index || MUTANT(partition_trusts_a_voucher_early));
+}
+
+}  // namespace
+
+// Stamps ascend along the log, and the next leader begins above the ceiling.
+Recency::Closing Recency::close(GroupId id) {
+    const Result<Leading*> found = replicas_.lead_now(id);
+    if (!found) {
+        return {};
+    }
+    Leading& leading = **found;
+    const Record& record = replicas_.store().find(id)->now();
+    CHECK(record.state.is_home(), "only the home closes time");
+    time::Hlc closed = record.seen.newest();
+    if (leading.proposals.last_index() <= record.mark.at.index ||
+        MUTANT(partition_closes_too_early)) {
+        const raft::Core& core = replicas_.host().find(id)->core;
+        const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+        replicas_.renew_ceiling(id, leading, core.ceiling(), now);
+        closed = std::max(closed, std::min(now, core.ceiling()));
+        leading.promises.raise_floor(closed);
+        leading.promises.raise_closed(closed);
+    }
+    const time::Hlc settled = settled_below(closed, leading, record);
+    leading.safe_time.add({settled, record.seen.newest(), world_.mono_now()});
+    leading.safe_time.advance(StandbyGate::acknowledged(leading, record));
+    return {closed, settled};
+}
+
+Freshness Recency::of_leader(GroupId id, const LocalReplica& here, Leading& leading,
+                             bool is_current) {
+    const Record& record = here.machine.now();
+    if (is_current) {
+        close(id);
+    }
+    Freshness fresh = leading.freshness(world_.mono_now());
+    fresh.closed = std::max(fresh.closed, record.seen.newest());
+    fresh.acknowledged = StandbyGate::acknowledged(leading, record);
+    if (is_current) {
+        fresh.age = {};
+        // An idle group has no ceiling, so its time stands still. close() has asked for one.
+        if (leading.proposals.last_index() <= record.mark.at.index &&
+            here.group.core.ceiling() < time::Hlc::at(replicas_.clock().stamping_wall())) {
+            fresh.safe = {};
+        }
+    }
+    return fresh;
+}
+
+// A deposed home would close time in which its successor writes. A branch that has not heard its
+// new home may still take back what it would vouch for.
+std::optional<Voucher> Recency::vouch(GroupId id) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    if (!leading || !replicas_.host().lease_index(id)) {
+        return std::nullopt;
+    }
+    const LocalReplica here = *replicas_.here(id);
+    const Record& record = here.machine.now();
+    const bool is_home = record.state.is_home();
+    if (is_home ? !standbys_.has_permission(id) : !(*leading)->following.current_at()) {
+        return std::nullopt;
+    }
+    return Voucher{record.state.epoch, record.mark.at.index,
+                   of_leader(id, here, **leading, is_home)};
+}
+
+void Recency::Polled::catch_up(const Record& record) {
+    if (latest && has_reached(record, latest->voucher)) {
+        applied = latest;
+    }
+}
+
+std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& here) {
+    const Record& record = here.machine.now();
+    // A leader that evicts by use must see the reads.
+    if (!begin_polls_ || (record.state.is_home() && record.state.limit.is_set() &&
+                          model::goes_by_use(record.state.limit.eviction))) {
+        return std::nullopt;
+    }
+    const bool is_first = polled_.empty();
+    Polled& polled = polled_[id];
+    polled.read_at = world_.mono_now();
+    if (is_first) {
+        begin_polls_();
+    }
+    polled.catch_up(record);
+    if (!polled.applied || !has_reached(record, polled.applied->voucher) ||
+        polled.read_at - polled.applied->asked_at > kVoucherLasts) {
+        return std::nullopt;
+    }
+    Freshness fresh = polled.applied->voucher.fresh;
+    fresh.closed = std::max(fresh.closed, record.seen.newest());
+    // An age of 0 would pass for the answer of the home's leader.
+    return fresh.older_by(std::max(polled.read_at - polled.applied->asked_at, time::Duration(1)));
+}
+
+std::vector<GroupId> Recency::wanted() {
+    const time::MonoTime now = world_.mono_now();
+    std::erase_if(polled_, [now](const auto& at) { return now - at.second.read_at > kPolledFor; });
+    std::vector<GroupId> groups;
+    groups.reserve(polled_.size());
+    for (const auto& [group, polled] : polled_) {
+        groups.push_back(group);
+    }
+    return groups;
+}
+
+void Recency::take(GroupId id, const Voucher& voucher, time::MonoTime asked_at) {
+    const auto found = polled_.find(id);
+    const Result<LocalReplica> here = replicas_.here(id);
+    if (found == polled_.end() || !here) {
+        return;
+    }
+    Polled& polled = found->second;
+    polled.catch_up(here->machine.now());
+    if (!polled.latest || polled.latest->asked_at < asked_at) {
+        polled.latest = {voucher, asked_at};
+    }
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,1 @@
+distkv_module(consistency PUBLIC certify.h freshness.h need.h)

@@ -1,0 +1,67 @@
+#include "consistency/certify.h"
+
+#include <array>
+
+#include "consistency/need.h"
+
+namespace distkv::consistency {
+
+using model::Certificate;
+using model::Level;
+
+namespace {
+
+constexpr std::array kStrongestFirst{Level::kStrong,  Level::kQuorum,  Level::kCausal,
+                                     Level::kSession, Level::kBounded, Level::kPrefix,
+                                     Level::kEventual};
+
+auto weakness_of(const Certificate& certificate) {
+    return std::pair(std::ranges::find(kStrongestFirst, certificate.level),
+                     certificate.age_us.value_or(UINT64_MAX));
+}
+
+}  // namespace
+
+Certificate certify(const model::Request& request, const model::Reply& reply, Witness witness) {
+    const model::Context& context = request.context;
+    const Need need = need_of(context);
+    // Only the home's leader says that its age is 0. It answers strongly unless asked not to.
+    const bool is_strong = request.writes() || context.level == Level::kStrong ||
+                           (reply.age_us == 0 && !need.takes_anything() && !need.is_snapshot);
+    const bool is_by_majority = !is_strong && need.who == Answerer::kHomeMajority;
+    const std::uint64_t majority = (witness.replicas / 2) + 1;
+    Certificate certificate{
+        .level = is_strong ? Level::kStrong : context.level,
+        .age_us = is_strong || is_by_majority ? 0 : reply.age_us,
+        .at = reply.at,
+        .node = witness.node,
+        .quorums = {.n = witness.replicas, .r = is_by_majority ? majority : 1, .w = majority}};
+    if (witness.epsilon) {
+        certificate.epsilon_us =
+            std::chrono::ceil<std::chrono::microseconds>(*witness.epsilon).count();
+    }
+    if (request.writes()) {
+        certificate.write_level = context.write_level;
+        certificate.regions = std::move(witness.regions);
+    }
+    return certificate;
+}
+
+void add_part(Certificate& whole, const Certificate& part) {
+    if (whole.node == base::NodeId{}) {
+        whole = part;
+        return;
+    }
+    Certificate both = weakness_of(part) > weakness_of(whole) ? part : whole;
+    // The oldest part's age, even if another part has the weaker level.
+    both.age_us = whole.age_us && part.age_us ? std::max(whole.age_us, part.age_us) : std::nullopt;
+    const Certificate& write = whole.write_level ? whole : part;
+    both.write_level = write.write_level;
+    both.regions = write.regions;
+    std::erase_if(both.regions, [&](const std::string& region) {
+        return part.write_level && !std::ranges::binary_search(part.regions, region);
+    });
+    whole = std::move(both);
+}
+
+}  // namespace distkv::consistency

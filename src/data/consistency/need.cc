@@ -1,0 +1,56 @@
+#include "consistency/need.h"
+
+#include <utility>
+
+namespace distkv::consistency {
+
+using model::Level;
+using model::OnLag;
+
+namespace {
+
+Next downgrade(model::Context& context) {
+    const Level before = std::exchange(context.level, Level::kEventual);
+    return before == Level::kEventual ? Next::kHome : Next::kNearby;
+}
+
+}  // namespace
+
+void catch_up(model::Context& context, time::Hlc until) {
+    context.seen = std::max(context.seen, until);
+    context.on_partition = model::OnPartition::kConsistent;
+    if (context.level == Level::kEventual) {
+        context.level = Level::kSession;
+    } else if (context.level == Level::kPrefix) {
+        context.level = Level::kCausal;
+    } else if (context.level == Level::kBounded) {
+        context.level = Level::kStrong;  // No other level keeps both promises.
+    }
+}
+
+Next after_lag(model::Context& context, bool is_home, bool is_misled) {
+    if (is_home && (context.on_lag == OnLag::kRedirect || context.on_lag == OnLag::kWait)) {
+        return Next::kHome;
+    }
+    if (is_misled) {
+        return Next::kNearby;
+    }
+    switch (context.on_lag) {
+        case OnLag::kRedirect:
+            return Next::kHome;
+        case OnLag::kWait:
+            return Next::kNearby;
+        case OnLag::kFail:
+            return Next::kFail;
+        case OnLag::kDowngrade:
+            break;
+    }
+    return downgrade(context);
+}
+
+Next without_home(model::Context& context) {
+    const bool stays = context.on_partition == model::OnPartition::kConsistent || context.as_of;
+    return stays ? Next::kHome : downgrade(context);
+}
+
+}  // namespace distkv::consistency

@@ -1,0 +1,91 @@
+// What each consistency level means. A level and a session make a *need*. The coordinator routes by
+// it, and a replica answers if its freshness meets it (freshness.h). See decision 38.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "model/context.h"
+
+namespace distkv::consistency {
+
+inline constexpr time::Duration kAnyAge = time::Duration::max();
+
+enum class Answerer : std::uint8_t {
+    kHomeLeader,    // Only it knows all writes and all locks.
+    kHomeMajority,  // That leader, or a replica of the home that has asked a majority.
+    kFreshReplica,  // A replica of any branch whose freshness meets the need.
+    kAnyReplica,    // It may also show writes that are not acknowledged.
+};
+
+struct Need {
+    Answerer who = Answerer::kHomeLeader;
+    bool keeps_session = false;  // The replica must know of each failover that the session knows.
+    bool is_snapshot = false;    // All keys are read as of one moment.
+    time::Hlc closed_min = {};
+    time::Hlc safe_min = {};
+    time::Duration age_max = kAnyAge;
+
+    [[nodiscard]] bool needs_home() const { return who <= Answerer::kHomeMajority; }
+    [[nodiscard]] bool takes_anything() const { return who == Answerer::kAnyReplica; }
+};
+
+inline Need need_of(const model::Context& context) {
+    using enum Answerer;
+    constexpr std::uint64_t kAgeMsMax = std::uint64_t{1} << 40;  // More would overflow.
+    const time::Hlc read = std::max(context.snapshot, context.moment);
+    switch (context.as_of ? model::Level::kStrong : context.level) {
+        case model::Level::kStrong:
+            break;
+        case model::Level::kQuorum:
+            return {.who = kHomeMajority};
+        case model::Level::kBounded:
+            return {.who = kFreshReplica,
+                    .age_max = std::chrono::milliseconds(std::min(context.age_max_ms, kAgeMsMax))};
+        case model::Level::kCausal:
+            return {.who = kFreshReplica,
+                    .keeps_session = true,
+                    .is_snapshot = true,
+                    .safe_min = std::max(read, context.seen)};
+        case model::Level::kPrefix:
+            return {
+                .who = kFreshReplica, .keeps_session = true, .is_snapshot = true, .safe_min = read};
+        case model::Level::kSession:
+            // A snapshot may have shown a transaction whose entries have later stamps.
+            return {.who = kFreshReplica,
+                    .keeps_session = true,
+                    .closed_min = context.seen,
+                    .safe_min = read};
+        case model::Level::kEventual:
+            return {.who = kAnyReplica};
+    }
+    return {};
+}
+
+inline bool is_snapshot(model::Level level) {
+    return need_of({.level = level}).is_snapshot;
+}
+
+// Returns the level of a client that brings a session token, and names none.
+inline model::Level level_with_token(model::Level of_keyspace) {
+    return is_snapshot(of_keyspace) ? model::Level::kCausal : model::Level::kSession;
+}
+
+// For a write, and for a read that a write or a transaction depends on. It is never downgraded.
+inline void make_strong(model::Context& context) {
+    context.level = model::Level::kStrong;
+    context.on_partition = model::OnPartition::kConsistent;
+}
+
+// Makes a read show the writes up to that stamp, and keep its own promise too.
+void catch_up(model::Context& context, time::Hlc until);
+
+// Says where a read goes next. Both functions may downgrade it.
+enum class Next : std::uint8_t { kNearby, kHome, kFail };
+
+// The nearest branch could not answer. `is_misled`: it has only said which node leads it.
+Next after_lag(model::Context& context, bool is_home, bool is_misled);
+// The home cannot answer.
+Next without_home(model::Context& context);
+
+}  // namespace distkv::consistency
