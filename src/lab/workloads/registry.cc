@@ -27,6 +27,7 @@ namespace distkv::workloads {
     X(revocations, run.applications)                 \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
+    X(hoppers, run.transactions)                     \
     X(guards, run.transactions)                      \
     X(sales, run.transactions)                       \
     X(sagas, run.transactions)                       \

@@ -28,6 +28,11 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "sums checked",
                                "purses checked",
                                "regions audited",
+                               "causal reads checked",
+                               "prefix reads checked",
+                               "session reads checked",
+                               "bounded reads checked",
+                               "quorum reads checked",
                                "retried payments checked",
                                "fenced writes checked",
                                "stale holders checked",
@@ -84,6 +89,25 @@ TEST(PlantedBugs, ACommitThatSkipsTheStandbysIsNoticed) {
 
 TEST(PlantedBugs, ADecisionThatIsNotFinishedIsNoticed) {
     expect_caught("txn_forgets_decisions", "do not add up", kTxnSeedsMax, transact_in_one_region);
+}
+
+TEST(PlantedBugs, ASafeTimeThatPassesLocksIsNoticed) {
+    expect_caught("partition_safe_time_passes_locks", "and must show", kTxnSeedsMax,
+                  transact_while_regions_die);
+}
+
+TEST(PlantedBugs, ASnapshotOfTwoMomentsIsNoticed) {
+    expect_caught("coordinator_mixes_moments", "never existed", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+TEST(PlantedBugs, AFollowerThatLagsItsVoucherIsNoticed) {
+    expect_caught("partition_trusts_a_voucher_early", "and must show", kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
+TEST(PlantedBugs, AQuorumReadThatAsksNobodyIsNoticed) {
+    expect_caught("partition_asks_no_majority", "quorum", kTxnSeedsMax, transact_in_one_region);
 }
 
 TEST(PlantedBugs, AnOversoldStockIsNoticed) {

@@ -167,7 +167,8 @@ private:
         static constexpr std::pair<Promise, std::string_view> kLevels[] = {
             {Promise::kSession, "session"},   {Promise::kSession, "session"},
             {Promise::kSession, "session"},   {Promise::kBounded, "bounded"},
-            {Promise::kEventual, "eventual"}, {Promise::kStrong, "strong"}};
+            {Promise::kEventual, "eventual"}, {Promise::kStrong, "strong"},
+            {Promise::kSession, "causal"},    {Promise::kStrong, "quorum"}};
         base::Rng& rng = traveller.world.rng();
         const auto& [promise, level] = kLevels[rng.below(std::size(kLevels))];
         Visit visit{.session = traveller.session,
