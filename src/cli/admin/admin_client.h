@@ -31,6 +31,7 @@ public:
     // The question may go to another node of the cluster. A refused login or right is an error.
     world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
 
+    [[nodiscard]] Login login() const { return login_ == nullptr ? Login() : *login_; }
     [[nodiscard]] world::World& world() const { return world_; }
     [[nodiscard]] const std::string& at() const { return at_; }  // May begin with "tls://".
     [[nodiscard]] std::string url() const;                       // As --at takes it.
