@@ -1,0 +1,328 @@
+// The consistency levels on whole nodes: what each permits, and who answers it.
+#include <fstream>
+#include <sstream>
+
+#include "model/slot.h"
+#include "scenario/nodes/talk_test.h"
+#include "scenario/swarm_test.h"
+#include "workloads/support/application.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using workloads::split;
+
+// Each visit is a new connection. Its commands are separated by commas, and sent as one pipeline.
+struct Visitor {
+    Task<std::vector<std::string>> all(std::uint64_t at, std::string lines) const {
+        RespClient client(node.world);
+        EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", at), 1s));
+        std::vector<TxnWords> commands;
+        for (const std::string& line : split(lines, ',')) {
+            commands.push_back(split(line));
+        }
+        std::vector<std::string> said;
+        for (const auto& reply : co_await client.ask_all(std::move(commands), patience)) {
+            said.push_back(reply ? to_string(*reply) : "failed: " + reply.error().detail);
+            std::erase(said.back(), '"');
+        }
+        co_return said;
+    }
+    Task<std::string> last(std::uint64_t at, std::string lines) const {
+        co_return (co_await all(at, std::move(lines))).back();
+    }
+
+    [[nodiscard]] base::GroupId home_of(const std::string& key) const {
+        return *node.directory.state().branch_of({1}, model::slot_of(key));
+    }
+    // Returns a new key whose home that node leads.
+    std::string key_led_by(std::uint64_t leader) {
+        for (;;) {
+            std::string key = fmt::format("new{}", ++keys);
+            CHECK(keys < 10'000);
+            if (planet.running(leader)->host.is_current(home_of(key))) {
+                return key;
+            }
+        }
+    }
+
+    ThreeNodes& planet;
+    node::Running& node;
+    time::Duration patience = 10s;
+    std::uint64_t keys = 0;
+};
+
+using Visits = std::function<Task<void>(Visitor&)>;
+
+void visit_from(ThreeNodes& planet, std::uint64_t servers, std::uint64_t beside,
+                const Visits& story) {
+    for (std::uint64_t other = servers + 1; other <= 2 * servers; ++other) {  // Other clients.
+        planet.at(5s, [other](ThreeNodes& its) { its.planet().node({other}).kill(); });
+    }
+    planet.act(30s, beside, [&](node::Running& node) -> Task<void> {
+        Visitor visitor{planet, node};
+        co_await story(visitor);
+    });
+    planet.play();
+}
+
+// Nodes 1 to 3 are in Virginia, the home. 4 to 6 are in Ireland, the standby. 7 to 9 are in Tokyo.
+constexpr std::uint64_t kInTokyo = 7;
+void on_nine_nodes(std::uint64_t beside, const Visits& story) {
+    ThreeNodes planet(1, 600s, regions_of(3), true);
+    planet.keep_defaults();
+    visit_from(planet, 9, beside, story);
+}
+
+// ---- Anomalies. What node 1 leads reaches Tokyo late.
+
+Task<bool> stale_read(Visitor& visitor, std::string with) {
+    const std::string key = visitor.key_led_by(1);
+    co_await visitor.last(2, "INCR " + key);
+    co_return co_await visitor.last(kInTokyo, with + " GET " + key) == "(nil)";
+}
+
+Task<bool> own_write_missing(Visitor& visitor, std::string with) {
+    const std::string key = visitor.key_led_by(1);
+    const std::string token = co_await visitor.last(2, "INCR " + key + ", SESSION");
+    co_return co_await visitor.last(
+        kInTokyo, fmt::format("SESSION {}, {} GET {}", token, with, key)) == "(nil)";
+}
+
+Task<bool> read_goes_back(Visitor& visitor, std::string with) {
+    const std::string key = visitor.key_led_by(1);
+    const std::string read = with + " GET " + key;
+    co_await visitor.last(2, "INCR " + key);
+    co_await visitor.node.world.sleep_for(100ms);  // The safe time passes the write.
+    const std::vector<std::string> first = co_await visitor.all(1, read + ", SESSION");
+    EXPECT_EQ(first[0], "1") << with;
+    co_return co_await visitor.last(kInTokyo, "SESSION " + first[1] + "," + read) == "(nil)";
+}
+
+Task<bool> reply_before_question(Visitor& visitor, std::string with) {
+    const std::string question = visitor.key_led_by(1);
+    const std::string reply = visitor.key_led_by(2);
+    co_await visitor.last(2, fmt::format("CONSISTENCY causal, INCR {}, INCR {}", question, reply));
+    for (;; co_await visitor.node.world.sleep_for(10ms)) {
+        const auto said = co_await visitor.all(kInTokyo, with + " GET " + reply + ", SESSION");
+        if (said[0] == "1") {
+            co_return co_await visitor.last(
+                kInTokyo, fmt::format("SESSION {}, {} GET {}", said[1], with, question)) == "(nil)";
+        }
+    }
+}
+
+Task<bool> gap_in_order(Visitor& visitor, std::string with) {
+    const std::string first = visitor.key_led_by(1);
+    const std::string second = visitor.key_led_by(2);
+    co_await visitor.last(2, fmt::format("CONSISTENCY causal, INCR {}, INCR {}", first, second));
+    for (;; co_await visitor.node.world.sleep_for(10ms)) {
+        const std::string said =
+            co_await visitor.last(kInTokyo, fmt::format("{} MGET {} {}", with, first, second));
+        if (said.ends_with("1]")) {
+            co_return said == "[(nil), 1]";
+        }
+    }
+}
+
+TEST(Levels, PermitTheAnomaliesThatTheGuideNames) {
+    std::string table;
+    on_nine_nodes(3, [&](Visitor& visitor) -> Task<void> {
+        visitor.planet.set_delay({3}, {kInTokyo}, 1ms);  // The visitor outruns replication.
+        for (std::uint64_t node = kInTokyo; node <= 9; ++node) {
+            for (const std::uint64_t from : {1, 4, 5, 6}) {  // Ireland would relay it.
+                visitor.planet.planet().fabric().set_link({from}, {node}, {.delay = 700ms});
+            }
+        }
+        const std::pair<const char*, Task<bool> (*)(Visitor&, std::string)> anomalies[] = {
+            {"another client's write is missing", stale_read},
+            {"your own write is missing in another region", own_write_missing},
+            {"a read goes back", read_goes_back},
+            {"you see a reply, and then not its question", reply_before_question},
+            {"one `MGET` has a gap in the order of finished writes", gap_in_order}};
+        for (const auto& [name, shows] : anomalies) {
+            table += fmt::format("| {} |", name);
+            for (const std::string level :
+                 {"strong", "quorum", "causal", "session", "bounded 5s", "prefix", "eventual"}) {
+                co_await visitor.node.world.sleep_for(1s);
+                table += co_await shows(visitor, "WITH " + level) ? " can |" : " never |";
+            }
+            table += "\n";
+        }
+    });
+    std::stringstream page;
+    page << std::ifstream("docs/guide/consistency.md").rdbuf();
+    EXPECT_TRUE(page.str().contains(table)) << "the page should say:\n" << table;
+}
+
+// ---- Followers
+
+TEST(Levels, AnyReplicaAnswersThoseBelowStrongAndPollsOnlyMeanwhile) {
+    on_nine_nodes(2, [](Visitor& visitor) -> Task<void> {
+        const coordinator::Polls& polls = visitor.node.coordinator.polls();
+        const std::string key = visitor.key_led_by(1);
+        const std::string token = co_await visitor.last(2, "INCR " + key + ", SESSION");
+        EXPECT_EQ(polls.sent(), 0U);
+        for (std::uint64_t node = 1; node <= 9; ++node) {
+            co_await visitor.last(node, "GET " + key);
+            co_await visitor.node.world.sleep_for(200ms);
+            for (const char* const level : {"causal", "session", "bounded 1s", "prefix"}) {
+                const std::string said = co_await visitor.last(
+                    node, fmt::format("SESSION {}, WITH {} CERTIFICATE GET {}", token, level, key));
+                EXPECT_TRUE(said.starts_with("[1, ") &&
+                            said.contains(fmt::format("node, {},", node)))
+                    << said;
+            }
+        }
+        const std::uint64_t sent = polls.sent();
+        co_await visitor.node.world.sleep_for(1s);
+        EXPECT_EQ(polls.sent(), sent);
+    });
+}
+
+TEST(Levels, AFollowerShowsNothingThatTheStandbyLacks) {
+    on_nine_nodes(2, [](Visitor& visitor) -> Task<void> {
+        const std::string key = visitor.key_led_by(1);
+        co_await visitor.last(2, fmt::format("SET {0} old, WITH session GET {0}", key));
+        for (std::uint64_t node = 4; node <= 6; ++node) {
+            visitor.planet.planet().fabric().set_link({1}, {node}, {.delay = 800ms});
+        }
+        co_await visitor.last(2, "WITH WRITE quorum SET " + key + " new");
+        co_await visitor.node.world.sleep_for(200ms);
+        visitor.patience = 100ms;
+        EXPECT_EQ(co_await visitor.last(2, "WITH eventual GET " + key), "new");
+        EXPECT_NE(co_await visitor.last(2, "CONSISTENCY causal, EXISTS other, GET " + key), "new");
+        EXPECT_SAYS(co_await visitor.last(2, "WITH session GET " + key), "failed");
+        EXPECT_SAYS(co_await visitor.last(2, "EXISTS other, GET " + key), "failed");
+    });
+}
+
+TEST(Levels, ALeaderWithoutItsLeaseAnswersNoPoll) {
+    ThreeNodes planet(1, 60s);
+    visit_from(planet, kServers, 1, [](Visitor& visitor) -> Task<void> {
+        node::Running& node = visitor.node;
+        const base::GroupId group = visitor.home_of(visitor.key_led_by(1));
+        EXPECT_TRUE(node.partitions.recency.vouch(group));
+        isolate(visitor.planet.planet(), {1}, kServers, 1h);
+        while (node.host.is_current(group)) {
+            co_await node.world.sleep_for(1ms);
+        }
+        EXPECT_TRUE(node.partitions.replicas.lead_now(group));
+        EXPECT_FALSE(node.partitions.recency.vouch(group));
+    });
+}
+
+// ---- Causal
+
+// The first write has the longer way. Sent side by side, the second would be stamped before it.
+TEST(Levels, ACausalPipelineKeepsItsOrderAcrossPartitions) {
+    ThreeNodes planet(1, 60s);
+    visit_from(planet, kServers, 2, [](Visitor& visitor) -> Task<void> {
+        visitor.planet.set_delay({1}, {2}, 40ms);
+        for (const std::string level : {"causal", "session"}) {
+            const std::array keys{visitor.key_led_by(1), visitor.key_led_by(2)};
+            co_await visitor.last(
+                2, fmt::format("CONSISTENCY {}, SET {} v, SET {} v", level, keys[0], keys[1]));
+            const auto stamp_at = [&](std::uint64_t node) {
+                const base::GroupId group = visitor.home_of(keys.at(node - 1));
+                return visitor.planet.running(node)->store.find(group)->now().seen.newest();
+            };
+            EXPECT_EQ(stamp_at(1) < stamp_at(2), level == "causal") << level;
+        }
+    });
+}
+
+TEST(Levels, ASnapshotCoversEveryTypeAndCommandsOnSeveralPartitions) {
+    ThreeNodes planet(1, 60s, three_continents(), true);
+    planet.keep_defaults();
+    visit_from(planet, kServers, 3, [](Visitor& visitor) -> Task<void> {
+        const auto said = co_await visitor.all(3,
+                                               "CONSISTENCY sequential, SADD a x, SADD b x y, HSET "
+                                               "c f v, SINTER a b, HGET c f, GET c, "
+                                               "DEL c, EXISTS a b c, DBSIZE, FLUSHDB, MGET a b");
+        EXPECT_EQ(said[4], "[x]");
+        EXPECT_EQ(said[5], "v");
+        EXPECT_SAYS(said[6], "WRONGTYPE");
+        EXPECT_EQ(said[8], "2");
+        EXPECT_EQ(said[11], "[(nil), (nil)]");
+    });
+}
+
+// ---- Quorum
+
+// Asks the replica on the visitor's node, which is not the leader.
+Task<std::string> by_majority(Visitor& visitor, std::string key) {
+    const model::Request request{
+        .context = {.keyspace = {1}, .level = model::Level::kQuorum},
+        .policy_version = visitor.node.directory.state().find(model::KeyspaceId{1})->policy_version,
+        .ops = {{key, model::Get{}}}};
+    const auto reply = co_await visitor.node.partitions.reads.read(visitor.home_of(key), request);
+    co_return reply ? std::get<model::MaybeBytes>(reply->answers.at(0).answer).value_or("(nil)")
+                    : reply.error().detail;
+}
+
+TEST(Levels, AMajorityLeavesToTheLeaderWhatOnlyThatKnows) {
+    ThreeNodes planet(1, 60s);
+    visit_from(planet, kServers, 2, [](Visitor& visitor) -> Task<void> {
+        const std::string key = visitor.key_led_by(1);
+        co_await visitor.last(1, "SET " + key + " old EX 100");
+        EXPECT_SAYS(co_await by_majority(visitor, key), "only the leader");
+        co_await visitor.last(1, "PERSIST " + key);
+        EXPECT_EQ(co_await by_majority(visitor, key), "old");
+
+        // This replica hears late of each entry, and the owner hears late of the decision.
+        sim::Fabric& fabric = visitor.planet.planet().fabric();
+        fabric.set_link({1}, {2}, {.delay = 30ms});
+        co_await visitor.last(3, "SET " + key + " new");
+        EXPECT_EQ(co_await by_majority(visitor, key), "new");
+        fabric.set_link({1}, {2}, {.delay = 1ms});
+        fabric.set_link({3}, {1}, {.delay = 80ms});
+        co_await visitor.last(
+            3, fmt::format("MULTI, INCR {}, SET {} newer, EXEC", visitor.key_led_by(3), key));
+        const std::string said = co_await by_majority(visitor, key);
+        EXPECT_TRUE(said == "newer" || said.contains("only the leader")) << said;
+    });
+}
+
+TEST(Levels, QuorumIsAnsweredBeforeANewLeaderIsElected) {
+    ThreeNodes planet(1, 60s);
+    visit_from(planet, kServers, 2, [](Visitor& visitor) -> Task<void> {
+        const std::string key = visitor.key_led_by(1);
+        co_await visitor.last(1, "SET " + key + " v");
+        co_await visitor.node.world.sleep_for(200ms);
+        visitor.planet.planet().node({1}).crash();
+        const time::MonoTime began = visitor.node.world.mono_now();
+        const std::string said = co_await visitor.last(2, "WITH quorum CERTIFICATE GET " + key);
+        EXPECT_SAYS(said, "[v, [level, quorum, age_ms, 0,");
+        EXPECT_SAYS(said, "n, 3, r, 2, w, 2");
+        EXPECT_LT(visitor.node.world.mono_now() - began, 100ms);
+    });
+}
+
+// ---- cp and ap
+
+TEST(Levels, ApDowngradesOnlyReadsAndSaysSo) {
+    ThreeNodes planet(1, 90s, three_continents(), true);
+    planet.keep_defaults();
+    visit_from(planet, kServers, 1, [](Visitor& visitor) -> Task<void> {
+        const std::string ap = "CONSISTENCY strong ONPARTITION ap, ";
+        EXPECT_SAYS(co_await visitor.last(1, ap + "WITH CERTIFICATE SET k v"),
+                    "regions, [eu-west, us-east]");
+        EXPECT_SAYS(co_await visitor.last(1, ap + "WITH CERTIFICATE GET k"), "level, strong");
+        EXPECT_SAYS(co_await visitor.last(1, "WITH ONPARTITION ap SET k w"),
+                    "a write cannot be ap");
+        isolate(visitor.planet.planet(), {1}, kServers, 1h);
+        co_await visitor.node.world.sleep_for(3s);
+        visitor.patience = 2s;
+        EXPECT_SAYS(co_await visitor.last(1, ap + "WITH CERTIFICATE GET k"),
+                    "[v, [level, eventual");
+        for (const char* const command :
+             {"WATCH k", "MULTI, GET k, EXEC", "SET k w", "WITH ONPARTITION cp GET k"}) {
+            EXPECT_SAYS(co_await visitor.last(1, ap + command), "failed") << command;
+        }
+        EXPECT_EQ(visitor.node.coordinator.counts().downgrades, 1U);
+    });
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
