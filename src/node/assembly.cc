@@ -339,7 +339,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
 
     admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
                               *storage.partitions, services.replicator, bulletin.copy, plane.probes,
-                              plane.failovers});
+                              plane.failovers, services.coordinator.heat()});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);

@@ -34,6 +34,15 @@ void write_levels(const Running& node, MetricsText& text) {
         "Snapshots of several partitions that had to read one again.", asked.second_rounds);
     one(text, "distkv_reads_downgraded_total", Kind::kCounter,
         "Reads of a partition that fell back to the eventual level.", asked.downgrades);
+    one(text, "distkv_reads_spread_total", Kind::kCounter,
+        "Reads of hot partitions that this node spread over their replicas.", asked.spread);
+    one(text, "distkv_writes_throttled_total", Kind::kCounter,
+        "Writes whose answers waited because of versions_behind.",
+        node.partitions.standbys.throttled());
+    one(text, "distkv_scratch_bytes", Kind::kGauge, "Memory of the keys at the level none.",
+        node.served.scratch().bytes());
+    one(text, "distkv_scratch_evicted_total", Kind::kCounter,
+        "Keys at the level none that were dropped to make room.", node.served.scratch().evicted());
 }
 
 void write_groups(const Running& node, MetricsText& text) {

@@ -133,8 +133,9 @@ void print_status(const ClusterInfo& status, const Output& output) {
     output.out << "\n";
     print_keyspace_health(status, output);
     for (const admin::HotPartition& hot : status.hot) {
-        output.out << fmt::format("\nHot: partition {} of keyspace {}, {} requests a second\n",
-                                  hot.partition, hot.keyspace, hot.requests_per_s);
+        output.out << fmt::format(
+            "\nHot: a partition of '{}' gets {} requests a second; distkv hot names its keys\n",
+            shown(hot.keyspace), grouped(hot.requests_per_s));
     }
 }
 

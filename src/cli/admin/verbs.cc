@@ -63,7 +63,7 @@ void AdminVerbs::begin_family(const char* name, const char* one_line, std::strin
                               std::string examples) {
     text_ = text;
     examples_ = std::move(examples);
-    family_ = &add_verb(program_, name, one_line, text_, examples_);
+    family_ = name == nullptr ? &program_ : &add_verb(program_, name, one_line, text_, examples_);
 }
 
 Verb AdminVerbs::add(const char* name, const char* one_line, Conversation talk) {

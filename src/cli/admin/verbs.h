@@ -53,6 +53,12 @@ public:
         return options_.emplace_back().emplace<Options>();
     }
 
+    // The same for a verb that follows `distkv` directly.
+    template <class Options>
+    Options& no_family(std::string_view text, std::string examples) {
+        return family<Options>(nullptr, nullptr, text, std::move(examples));
+    }
+
     template <class Options>
     Verb add(const char* name, const char* one_line, const Options& options,
              world::Task<base::Result<void>> (*run)(const AdminClient&, const Options&,
@@ -85,6 +91,7 @@ void add_keyspace_verbs(AdminVerbs& verbs);
 void add_region_verbs(AdminVerbs& verbs);
 void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
+void add_hot_verb(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);
 void add_idempotency_verbs(AdminVerbs& verbs);
 void add_lock_verbs(AdminVerbs& verbs);

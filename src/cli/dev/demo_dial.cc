@@ -150,7 +150,7 @@ private:
             {"quorum"},        {"causal"},
             {"session"},       {"bounded", "50ms"},
             {"bounded", "1s"}, {"prefix"},
-            {"eventual"}};
+            {"eventual"},      {"none"}};
         std::vector<DialRow> rows(levels.size());
         world::Scope readers(world_.scheduler());
         for (std::size_t i = 0; i < levels.size(); ++i) {

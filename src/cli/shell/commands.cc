@@ -17,8 +17,6 @@ using commands::upper_case;
 
 namespace {
 
-constexpr std::string_view kLevelWords[] = {"bounded", "eventual", "session", "strong"};
-
 std::vector<base::ByteView> views_of(const CommandWords& words) {
     return {words.begin(), words.end()};
 }
@@ -162,7 +160,7 @@ std::vector<std::string> completions_of(const std::string& line) {
     };
     const std::string first = before->size() == 1 ? lower_case(before->front()) : "";
     if (first == "with" || first == "consistency") {
-        std::ranges::for_each(kLevelWords, offer);
+        std::ranges::for_each(model::kLevels, offer, &model::NamedLevel::name);
     }
     for (const resp::Command& row : resp::all_commands()) {
         if (before->empty() && !resp::is_subcommand(row)) {

@@ -43,10 +43,8 @@ Result<CommandWords> parse_level_words(const std::string& text) {
     const std::vector<base::ByteView> views(words.begin(), words.end());
     wire::RespArguments rest = views;
     if (rest.empty() || !service::take_consistency(rest) || !rest.empty()) {
-        return fail(Errc::kInvalid,
-                    in_quotes(text) +
-                        " is not a level; use strong, quorum, causal, session, prefix, eventual or "
-                        "'bounded 500ms'");
+        return fail(Errc::kInvalid, in_quotes(text) + " is not a level; use " +
+                                        model::level_names() + ", such as 'bounded 500ms'");
     }
     return words;
 }
@@ -236,8 +234,7 @@ void add_shell_verb(CLI::App& program, Actions& actions, ShellOptions& into) {
         ->type_name("REGION");
     add_parsed(app, {.name = "--level", .type = "LEVEL"}, into.level, parse_level_words)
         ->description(
-            "strong, quorum, causal, session, prefix, eventual or 'bounded 500ms' (default: the "
-            "keyspace's)");
+            "A consistency level, such as causal or 'bounded 500ms' (default: the keyspace's)");
     app.add_option("--keyspace", into.keyspace, "The keyspace (default `default`)")
         ->type_name("NAME");
     add_flag(app, "--json", into.json, "Print one line of JSON for each reply");

@@ -137,10 +137,8 @@ constexpr Syntax kSyntaxes[] = {
     {"function|list", "[LIBRARYNAME pattern] [WITHCODE]"},
     {"function|restore", "dump [FLUSH|APPEND|REPLACE]"},
     // The connection and the server.
-    {"with", "strong|quorum|causal|session|prefix|eventual|bounded [age] [ONLAG how] "
-             "[ONPARTITION cp|ap] [WRITE level] command [...]"},
-    {"consistency", "[strong|quorum|causal|session|prefix|eventual|bounded age|default] "
-                    "[ONLAG how] [ONPARTITION cp|ap] [WRITE level]"},
+    {"with", "level [ONLAG how] [ONPARTITION cp|ap] [WRITE level] [CERTIFICATE] command [...]"},
+    {"consistency", "[level|default] [ONLAG how] [ONPARTITION cp|ap] [WRITE level]"},
     {"asof", "time command [...]"},
     {"idempotent", "key command [...]"},
     {"fence", "lock token command [...]"},

@@ -1,1 +1,1 @@
-distkv_module(coordinator TEST_DEPS sim memory_engine PUBLIC backoff.h coordinator.h)
+distkv_module(coordinator TEST_DEPS sim memory_engine PUBLIC backoff.h coordinator.h heat.h)

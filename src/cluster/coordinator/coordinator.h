@@ -13,6 +13,7 @@
 
 #include "clock/durable_clock.h"
 #include "coordinator/backoff.h"
+#include "coordinator/heat.h"
 #include "coordinator/polls.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
@@ -30,6 +31,7 @@ struct CoordinatorCounts {
     std::uint64_t unknown = 0;
     std::uint64_t downgrades = 0;     // Reads that went on at the eventual level.
     std::uint64_t second_rounds = 0;  // Snapshots that had to read a partition again.
+    std::uint64_t spread = 0;         // Reads of hot partitions that were sent to any replica.
 };
 
 class Coordinator {
@@ -112,6 +114,7 @@ public:
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }
+    [[nodiscard]] Heat& heat() { return heat_; }
 
 private:
     struct Route {
@@ -150,8 +153,9 @@ private:
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
     // Picks the node for attempt number `n`.
     [[nodiscard]] base::NodeId node_for(const consistency::Need& need, base::GroupId group, int n);
-    // Whether the replica here follows, and can find out by itself whether it meets the need.
-    [[nodiscard]] bool has_follower_for(const consistency::Need& need, base::GroupId group);
+    // Returns the node to ask before the leader, if any.
+    [[nodiscard]] std::optional<base::NodeId> follower_for(const consistency::Need& need,
+                                                           base::GroupId group);
     [[nodiscard]] bool is_out_of_reach(base::NodeId node) const;
     [[nodiscard]] bool is_out_of_reach(base::GroupId group) const;
     // Records the answer's level, age and node in the request's certificate, if it has one.
@@ -176,6 +180,15 @@ private:
                                                     time::Budget budget);
 
     // execute.cc
+    void count_request(model::KeyspaceId keyspace, std::span<const model::Op> ops) {
+        ++counts_.requests;
+        for (const model::Op& op : ops) {
+            if (heat_.samples()) {
+                add_heat(keyspace, op);
+            }
+        }
+    }
+    void add_heat(model::KeyspaceId keyspace, const model::Op& op);
     [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
                                                     const model::Request& request) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
@@ -196,6 +209,7 @@ private:
     model::Losses losses_;
     std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
     CoordinatorCounts counts_;
+    Heat heat_{parts_.world.rng().fork("heat")};
     Polls polls_;
 };
 

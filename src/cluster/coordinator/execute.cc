@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
 #include "directory/region_names.h"
@@ -64,14 +65,27 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
     const model::SlotId slot = *first;
     CO_TRY(model::check(request));
     // Only the leaders of homes take part in transactions.
-    if (request.writes() || !request.watched.empty() ||
-        (!consistency::is_snapshot(request.context.level) && spans_partitions(request, slot))) {
+    if (request.writes() || !request.watched.empty()) {
         consistency::make_strong(request.context);
+    } else if (spans_partitions(request, slot)) {
+        const consistency::Need need = consistency::need_of(request.context);
+        const bool would_not_wait =
+            need.takes_anything() || request.context.on_partition == model::OnPartition::kAvailable;
+        if (would_not_wait &&
+            is_out_of_reach(CO_TRY(route(request.context.keyspace, slot)).group)) {
+            co_return base::fail(
+                Errc::kRetry,
+                "only the home can combine keys of several partitions, and it is out of reach; "
+                "give them one {hash tag}, or use MGET at the level prefix");
+        }
+        if (!need.is_snapshot) {
+            consistency::make_strong(request.context);
+        }
     }
     const time::Budget budget = request.context.budget;
     const bool is_new = request.id.sequence == 0;
     if (is_new) {  // Otherwise it may have happened, and must not be refused as if it had not.
-        ++counts_.requests;
+        count_request(request.context.keyspace, request.ops);
         CO_TRY(check_feasible(slot, request));
     }
     std::optional<Outstanding> outstanding;
@@ -93,6 +107,16 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         }
     }
     co_return answer_to<Request>(co_await keep_trying(slot, std::move(request), budget));
+}
+
+void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
+    const directory::State& directory = parts_.directory();
+    for (const base::ByteView key : commands::keys_named_by(op)) {
+        if (const auto group = directory.branch_of(keyspace, model::slot_of(key))) {
+            heat_.add({keyspace, directory.find(*group)->slots.from}, key, model::writes(op.action),
+                      parts_.world.mono_now());
+        }
+    }
 }
 
 Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& request) const {
@@ -155,9 +179,9 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     if (reply) {
         certify(asked_now_, where->group, parts_.world.node(), **reply);
         add_snapshot(context, **reply);
+        count_request(context.keyspace, ops);
+        ++counts_.local;
     }
-    counts_.requests += reply ? 1 : 0;
-    counts_.local += reply ? 1 : 0;
     return reply;
 }
 
@@ -169,8 +193,13 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
     }
     const auto value = parts_.partitions.reads.get_now(
         where->group, where->policy_version, where->epoch_for(context), context, slot, key);
-    counts_.requests += value ? 1 : 0;
-    counts_.local += value ? 1 : 0;
+    if (value) {
+        ++counts_.requests;
+        ++counts_.local;
+        if (heat_.samples()) {
+            add_heat(context.keyspace, {base::Bytes(key), model::Get{}});
+        }
+    }
     return value;
 }
 

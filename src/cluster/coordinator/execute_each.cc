@@ -125,7 +125,7 @@ struct Coordinator::Batch {
         Result<partition::Attempt> attempt = try_here(part);
         if (auto* pending =
                 attempt ? std::get_if<partition::PendingWrite>(&attempt->result) : nullptr) {
-            ++owner.counts_.requests;
+            owner.count_request(context.keyspace, owner.asked_now_.ops);
             part.pending = std::move(*pending);
         } else if (!attempt && (attempt.error().code == Errc::kInvalid ||
                                 attempt.error().code == Errc::kFull)) {

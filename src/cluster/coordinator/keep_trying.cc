@@ -218,12 +218,13 @@ struct Coordinator::Errand {
         }
     }
 
-    // A follower on this node saves a hop, so it comes first. Its refusal decides nothing.
+    // A follower may come first. Its refusal decides nothing.
     NodeId pick(const consistency::Need& need, GroupId group) {
-        is_at_follower = !is_at_follower && failures == 0 && (is_nearby || need.needs_home()) &&
-                         owner.has_follower_for(need, group);
-        if (is_at_follower) {
-            return owner.parts_.world.node();
+        const bool is_first = !is_at_follower && failures == 0 && (is_nearby || need.needs_home());
+        const auto follower = is_first ? owner.follower_for(need, group) : std::nullopt;
+        is_at_follower = follower.has_value();
+        if (follower) {
+            return *follower;
         }
         return is_nearby || need.needs_home() ? owner.node_for(need, group, failures)
                                               : owner.likely_leader(group);

@@ -161,13 +161,27 @@ NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n
     return asks_majority ? any_voter(group) : leader;
 }
 
-bool Coordinator::has_follower_for(const consistency::Need& need, GroupId group) {
-    if (need.who == consistency::Answerer::kHomeLeader || need.takes_anything()) {
-        return false;
+// A replica here answers for less than it costs to pass the read on. Otherwise the reads of a hot
+// partition go to all its replicas.
+std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, GroupId group) {
+    if (need.who == consistency::Answerer::kHomeLeader || need.takes_anything() ||
+        need.counts_versions()) {
+        return std::nullopt;
     }
-    const auto here = parts_.partitions.replicas.here(group);
-    return here && !here->group.is_leader() &&
-           (need.needs_home() || parts_.partitions.recency.of_follower(group, *here));
+    if (const auto here = parts_.partitions.replicas.here(group)) {
+        const bool can_judge =
+            !here->group.is_leader() &&
+            (need.needs_home() || parts_.partitions.recency.of_follower(group, *here));
+        return can_judge ? std::optional(parts_.world.node()) : std::nullopt;
+    }
+    const directory::Branch& branch = *parts_.directory().find(group);
+    if (need.needs_home() ||
+        !heat_.is_hot({branch.keyspace, branch.slots.from}, parts_.world.mono_now())) {
+        return std::nullopt;
+    }
+    ++counts_.spread;
+    const NodeId node = any_voter(group);
+    return node == likely_leader(group) ? std::nullopt : std::optional(node);
 }
 
 bool Coordinator::is_out_of_reach(NodeId node) const {

@@ -29,8 +29,7 @@ base::Result<void> check_factor(std::uint64_t factor) {
 base::Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
-                    "bounded needs a staleness limit, which only a request can give; a keyspace's "
-                    "level is strong, quorum, causal, session, prefix or eventual");
+                    "bounded needs a limit, which only a request can give; use session");
     }
     return {};
 }
@@ -192,6 +191,11 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
+    // A connection keeps the level that it found, and would go on writing to the other set of keys.
+    if ((policy.level == model::Level::kNone) != (keyspace.level == model::Level::kNone)) {
+        return fail(Errc::kInvalid,
+                    "a keyspace cannot change to or from the level none; create another one");
+    }
     TRY(check_standby(policy.protection, keyspace.regions));
     // Naming the level that the keyspace already has is a change, but no new version.
     const bool was_named = keyspace.level_is_named;

@@ -25,6 +25,7 @@ struct Policy {
     bool is_atomic = false;         // MSET, MGET, DEL and their kin are not split by partition.
     bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
+    std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
 
     bool operator==(const Policy&) const = default;
 };
@@ -56,6 +57,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         part(policy.on_partition, [](auto& io, auto& choice) {
             io.choice(choice, model::OnPartition::kConsistent, model::OnPartition::kAvailable);
         });
+        part(policy.versions_behind);
     });
     f(policy.replication_factor);
 }

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "consistency/backlog.h"
 #include "consistency/freshness.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
@@ -164,6 +165,11 @@ public:
     // The branch has all that its home had then; nullopt if that is not known.
     [[nodiscard]] std::optional<time::MonoTime> current_at() const { return current_at_; }
 
+    // Returns how many acknowledged writes the branch may lack. The caller must have the lease.
+    [[nodiscard]] std::uint64_t versions_behind(time::MonoTime now) const {
+        return now < promised_until_ ? promised_ : consistency::kAnyVersions;
+    }
+
     void inherit(const Following& before);
 
 private:
@@ -178,6 +184,8 @@ private:
     Appended appended_;
     std::uint64_t closed_index_ = 0;  // The last Closed entry. At most one is pending.
     std::optional<time::MonoTime> current_at_;
+    std::uint64_t promised_ = consistency::kAnyVersions;  // By the home (consistency/backlog.h).
+    time::MonoTime promised_until_{};
     time::MonoTime permitted_at_{};  // The branch gave no permission after this.
     time::MonoTime heard_at_{};      // It got no news after this.
     bool is_verified_ = false;       // It has had the home's whole log under this leader.
@@ -208,6 +216,7 @@ struct Leading {
     Acknowledgements acknowledgements;
     Following following;
     consistency::SafeTime safe_time;
+    consistency::Backlog backlog;
     ReapSchedule reaping;
     Locks locks;
     Cache cache;  // Only used under a memory limit.

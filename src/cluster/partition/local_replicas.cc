@@ -78,7 +78,8 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     const Leading before =
         std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
                                        .writes = WritesInFlight(record.seen),
-                                       .following = Following(now)});
+                                       .following = Following(now),
+                                       .backlog = consistency::Backlog(now)});
     if (before.tenure.life == here.group.life && before.tenure.term == core.term()) {
         // The same leader in a new epoch: its promises still hold.
         leading.promises = before.promises;

@@ -64,7 +64,12 @@ void fields(auto& f, Like<Part> auto& part) {
     auto& what = part.what;
     f(part.group, what.source, part.epoch, what.after, what.until);
     bool has_began = part.began.has_value();
-    f.bits(part.is_all, part.asks_permission, has_began);
+    bool promises = part.versions_behind > 0;
+    f.bits(part.is_all, part.asks_permission, has_began, promises);
+    if (promises) {
+        f.number(part.versions_behind, UINT32_MAX, "versions behind");
+        f.check(part.versions_behind > 0, "a bound by versions is at least 1");
+    }
     std::uint64_t unsettled = part.closed.word - part.settled.word;
     f(part.closed, part.acknowledged, unsettled);
     f.check(unsettled <= part.closed.word, "rows are settled beyond the closed time");

@@ -60,7 +60,8 @@ struct Part {
     bool asks_permission = false;
     // Set by a home that has taken over, until it knows the branch's position.
     std::optional<partition::Joined> began = {};
-    time::Hlc settled = {};  // As in partition::HomeStatus.
+    time::Hlc settled = {};  // These two are as in partition::HomeStatus.
+    std::uint64_t versions_behind = 0;
 
     bool operator==(const Part&) const = default;
 };

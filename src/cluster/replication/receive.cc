@@ -49,7 +49,8 @@ Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
          .closed = part.closed,
          .acknowledged = part.acknowledged,
          .asks_permission = part.asks_permission,
-         .settled = part.settled});
+         .settled = part.settled,
+         .versions_behind = part.versions_behind});
 }
 
 // Names the branch's leader, as far as the local replica knows.

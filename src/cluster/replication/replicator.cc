@@ -207,6 +207,11 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
         if (!says_something && now < target->second.said_at + kQuiet) {
             continue;
         }
+        // A branch that lags by more could not use a promise, and would only slow the home down.
+        if (part->is_all && now - target->second.current_at < consistency::kPromiseLasts) {
+            part->versions_behind = parts_.partitions.standbys.promise(part->what.source, follower,
+                                                                       windows_[node].heard_at);
+        }
         target->second.said_at = now;
         target->second.acknowledged = part->acknowledged;
         const std::size_t more = bytes_of(*part);
@@ -332,6 +337,9 @@ Task<void> Replicator::deliver(NodeId node, Packed packed) {
     }
     const bool is_first = window.said == Moment{} && receipt->now != Moment{};
     window.said = receipt->now;
+    if (window.said != Moment{}) {
+        window.heard_at = parts_.world.mono_now();
+    }
     if (is_first) {
         wake();  // From now on the node can be told how old its branches are.
     }

@@ -69,6 +69,7 @@ private:
         std::size_t bytes = 0;  // Bytes in flight.
         time::MonoTime sent_at{};
         Moment said;
+        time::MonoTime heard_at{};  // When `said` arrived.
     };
     struct Sent {  // A part in flight, remembered for its receipt.
         base::NodeId to;

@@ -242,8 +242,13 @@ Task<Result<void>> Attempt::await_decision() {
         co_return base::fail(Errc::kUnknown, decided.error().detail);
     }
     explain(began, {.kind = model::StepKind::kDecided, .at = decision_->at});
+    std::uint64_t regions = pending_.reply.replicated_to;
+    for (const SlotId owner : decision_->owners) {
+        regions &= owner_at(owner).reply.replicated_to;
+    }
     for (Result<model::Reply>& reply : replies_) {
         reply->at = reply->transacted = decision_->at;  // Also for the members that only read.
+        reply->replicated_to = regions;
     }
     co_return Result<void>();
 }

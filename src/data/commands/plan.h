@@ -49,6 +49,7 @@ void sum(const Answers& answers, wire::RespWriter& out);          // of numbers
 void existing(const Answers& answers, wire::RespWriter& out);     // how many there are
 void values(const Answers& answers, wire::RespWriter& out);       // array; null: no string
 void encoded(const Answers& answers, wire::RespWriter& out);      // of a Call
+void value_and_number(const Answers& answers, wire::RespWriter& out);
 void type(const Answers& answers, wire::RespWriter& out);
 // These report the expiry: -1 when there is none, -2 when there is no key.
 void seconds_left(const Answers& answers, wire::RespWriter& out);

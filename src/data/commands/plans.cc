@@ -36,6 +36,8 @@ constexpr Command kPlanCommands[] = {
      "Returns a substring.", plan::getrange},
     {"getset", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
      "Sets a string; returns the previous value.", plan::getset},
+    {"getwithttl", 2, kReadonly | kFast, kOneKey, "string", "-",
+     "Returns a string and its time to live in milliseconds.", plan::getwithttl},
     {"incr", 2, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
      "Increments an integer by one.", plan::incr},
     {"incrby", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",

@@ -53,6 +53,7 @@ base::Result<void> expireat(Words words, Plan& plan);
 base::Result<void> pexpireat(Words words, Plan& plan);
 base::Result<void> persist(Words words, Plan& plan);
 base::Result<void> ttl(Words words, Plan& plan);
+base::Result<void> getwithttl(Words words, Plan& plan);
 base::Result<void> pttl(Words words, Plan& plan);
 base::Result<void> expiretime(Words words, Plan& plan);
 base::Result<void> pexpiretime(Words words, Plan& plan);

@@ -101,6 +101,14 @@ void value(const Answers& answers, RespWriter& out) {
     }
 }
 
+void value_and_number(const Answers& answers, RespWriter& out) {
+    if (!said_error(answers, out)) {
+        out.array(2);
+        bulk_or_null(as<MaybeBytes>(answers.of[0]), out);
+        out.integer(as<std::int64_t>(answers.of[1]));
+    }
+}
+
 void encoded(const Answers& answers, RespWriter& out) {
     if (!said_error(answers, out)) {
         const auto& answer = as<MaybeBytes>(answers.of.front());

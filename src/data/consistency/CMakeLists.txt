@@ -1,1 +1,1 @@
-distkv_module(consistency PUBLIC certify.h freshness.h need.h)
+distkv_module(consistency PUBLIC backlog.h certify.h freshness.h need.h)

@@ -1,7 +1,5 @@
 #include "consistency/certify.h"
 
-#include <array>
-
 #include "consistency/need.h"
 
 namespace distkv::consistency {
@@ -11,13 +9,10 @@ using model::Level;
 
 namespace {
 
-constexpr std::array kStrongestFirst{Level::kStrong,  Level::kQuorum,  Level::kCausal,
-                                     Level::kSession, Level::kBounded, Level::kPrefix,
-                                     Level::kEventual};
-
 auto weakness_of(const Certificate& certificate) {
-    return std::pair(std::ranges::find(kStrongestFirst, certificate.level),
-                     certificate.age_us.value_or(UINT64_MAX));
+    return std::pair(
+        std::ranges::find(model::kLevels, certificate.level, &model::NamedLevel::level),
+        certificate.age_us.value_or(UINT64_MAX));
 }
 
 }  // namespace
@@ -56,6 +51,7 @@ void add_part(Certificate& whole, const Certificate& part) {
     // The oldest part's age, even if another part has the weaker level.
     both.age_us = whole.age_us && part.age_us ? std::max(whole.age_us, part.age_us) : std::nullopt;
     const Certificate& write = whole.write_level ? whole : part;
+    both.at = whole.write_level || part.write_level ? std::max(whole.at, part.at) : both.at;
     both.write_level = write.write_level;
     both.regions = write.regions;
     std::erase_if(both.regions, [&](const std::string& region) {

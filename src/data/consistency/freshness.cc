@@ -55,6 +55,12 @@ base::Error refusal_for(Verdict verdict, const Freshness& fresh) {
     if (verdict == Verdict::kLacksSafeTime) {
         return {kElsewhere, "this replica has no snapshot that is recent enough for the session"};
     }
+    if (verdict == Verdict::kLacksVersions) {
+        return {kElsewhere, fresh.versions == kAnyVersions
+                                ? "this replica does not know how many writes it lacks; that needs "
+                                  "the keyspace setting versions_behind, and a link to the home"
+                                : fmt::format("this replica may lack {} writes", fresh.versions)};
+    }
     return {kElsewhere, fresh.age == kAnyAge
                             ? "the staleness of this replica is unknown"
                             : fmt::format("this replica may be {} ms stale", fresh.age / 1ms)};

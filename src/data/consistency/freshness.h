@@ -17,12 +17,20 @@ struct Freshness {
     // Invariant: safe <= closed. A transaction's rows are stamped before the entries that add them.
     time::Hlc safe = {};
     time::Duration safe_age = kAnyAge;  // As `age`, for a snapshot at the safe time.
+    // It lacks at most this many acknowledged writes. Only the leader of a branch knows that.
+    std::uint64_t versions = kAnyVersions;
 
     [[nodiscard]] Freshness older_by(time::Duration time) const;
     bool operator==(const Freshness&) const = default;
 };
 
-enum class Verdict : std::uint8_t { kAnswer, kLacksWrites, kLacksSafeTime, kTooOld };
+enum class Verdict : std::uint8_t {
+    kAnswer,
+    kLacksWrites,
+    kLacksSafeTime,
+    kTooOld,
+    kLacksVersions
+};
 
 inline Verdict judge(const Need& need, const Freshness& fresh) {
     if (fresh.closed < need.closed_min) {
@@ -30,6 +38,9 @@ inline Verdict judge(const Need& need, const Freshness& fresh) {
     }
     if (fresh.safe < need.safe_min || (need.is_snapshot && fresh.safe == time::Hlc{})) {
         return Verdict::kLacksSafeTime;
+    }
+    if (fresh.versions > need.versions_max) {
+        return Verdict::kLacksVersions;
     }
     return fresh.age <= need.age_max ? Verdict::kAnswer : Verdict::kTooOld;
 }

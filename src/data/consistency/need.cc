@@ -16,6 +16,12 @@ Next downgrade(model::Context& context) {
 
 }  // namespace
 
+std::unexpected<base::Error> needs_replicas(std::string_view what) {
+    return base::fail(base::Errc::kInvalid,
+                      "ERR " + std::string(what) +
+                          " needs a replicated log, and the level none has none; use eventual");
+}
+
 void catch_up(model::Context& context, time::Hlc until) {
     context.seen = std::max(context.seen, until);
     context.on_partition = model::OnPartition::kConsistent;
@@ -23,8 +29,10 @@ void catch_up(model::Context& context, time::Hlc until) {
         context.level = Level::kSession;
     } else if (context.level == Level::kPrefix) {
         context.level = Level::kCausal;
-    } else if (context.level == Level::kBounded) {
-        context.level = Level::kStrong;  // No other level keeps both promises.
+    }
+    context.shows_seen = context.level == Level::kBounded;
+    if (context.on_lag == OnLag::kDowngrade) {
+        context.on_lag = OnLag::kRedirect;
     }
 }
 

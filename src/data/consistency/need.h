@@ -10,6 +10,9 @@
 namespace distkv::consistency {
 
 inline constexpr time::Duration kAnyAge = time::Duration::max();
+inline constexpr std::uint64_t kAnyVersions = UINT64_MAX;
+inline constexpr std::uint64_t kVersionsMax = 100'000;  // The greatest bound that can be named.
+inline constexpr time::Duration kPromiseLasts = std::chrono::seconds(1);  // See backlog.h.
 
 enum class Answerer : std::uint8_t {
     kHomeLeader,    // Only it knows all writes and all locks.
@@ -22,12 +25,14 @@ struct Need {
     Answerer who = Answerer::kHomeLeader;
     bool keeps_session = false;  // The replica must know of each failover that the session knows.
     bool is_snapshot = false;    // All keys are read as of one moment.
+    std::uint64_t versions_max = kAnyVersions;  // The acknowledged writes that it may miss.
     time::Hlc closed_min = {};
     time::Hlc safe_min = {};
     time::Duration age_max = kAnyAge;
 
     [[nodiscard]] bool needs_home() const { return who <= Answerer::kHomeMajority; }
     [[nodiscard]] bool takes_anything() const { return who == Answerer::kAnyReplica; }
+    [[nodiscard]] bool counts_versions() const { return versions_max != kAnyVersions; }
 };
 
 inline Need need_of(const model::Context& context) {
@@ -41,7 +46,12 @@ inline Need need_of(const model::Context& context) {
             return {.who = kHomeMajority};
         case model::Level::kBounded:
             return {.who = kFreshReplica,
-                    .age_max = std::chrono::milliseconds(std::min(context.age_max_ms, kAgeMsMax))};
+                    .keeps_session = context.shows_seen,
+                    .versions_max = context.versions_max > 0 ? context.versions_max : kAnyVersions,
+                    .closed_min = context.shows_seen ? context.seen : time::Hlc{},
+                    .age_max = context.versions_max > 0 ? kPromiseLasts
+                                                        : std::chrono::milliseconds(std::min(
+                                                              context.age_max_ms, kAgeMsMax))};
         case model::Level::kCausal:
             return {.who = kFreshReplica,
                     .keeps_session = true,
@@ -57,6 +67,7 @@ inline Need need_of(const model::Context& context) {
                     .closed_min = context.seen,
                     .safe_min = read};
         case model::Level::kEventual:
+        case model::Level::kNone:
             return {.who = kAnyReplica};
     }
     return {};
@@ -66,14 +77,24 @@ inline bool is_snapshot(model::Level level) {
     return need_of({.level = level}).is_snapshot;
 }
 
+// Whether reads and writes stay in the memory of the client's node, and reach no partition.
+inline bool is_scratch(model::Level level) {
+    return level == model::Level::kNone;
+}
+// The error for something that cannot be done there, such as "PUBLISH".
+std::unexpected<base::Error> needs_replicas(std::string_view what);
+
 // Returns the level of a client that brings a session token, and names none.
 inline model::Level level_with_token(model::Level of_keyspace) {
+    if (is_scratch(of_keyspace)) {
+        return of_keyspace;
+    }
     return is_snapshot(of_keyspace) ? model::Level::kCausal : model::Level::kSession;
 }
 
 // For a write, and for a read that a write or a transaction depends on. It is never downgraded.
 inline void make_strong(model::Context& context) {
-    context.level = model::Level::kStrong;
+    context.level = is_scratch(context.level) ? context.level : model::Level::kStrong;
     context.on_partition = model::OnPartition::kConsistent;
 }
 

@@ -176,6 +176,7 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"GET /v1/orphans", "", 403},
             {"GET /v1/orphans?keyspace=shop", "", 200},
             {"GET /v1/transactions", "", 403},
+            {"GET /v1/hot", "", 403},
             {"GET /v1/transactions?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},
             {"DELETE /v1/keyspaces/default", "", 403}};

@@ -68,6 +68,10 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
                        session.seen != time::Hlc{}};
 }
 
+bool has_certificate_field(const HttpTurn& turn) {
+    return wire::find_field(turn.request.fields, "X-DistKV-Certificate").value_or("0") != "0";
+}
+
 std::string token_of(Cluster& cluster, const HttpContext& context) {
     return access::to_token(cluster.signer(),
                             {context.seen, context.session->checked, context.session->unprotected,
@@ -140,23 +144,31 @@ Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
                                    model::Context& context) {
     HttpView view = TRY(http_view(turn.target, now));
     view.consistency = TRY(http_read_level(turn, view.consistency, context));
-    view.certificate =
-        view.certificate ||
-        wire::find_field(turn.request.fields, "X-DistKV-Certificate").value_or("0") != "0";
+    view.certificate = view.certificate || has_certificate_field(turn);
     context.as_of = view.as_of;
     return view;
 }
 
-Result<void> http_write_options(const HttpTurn& turn, model::Context& context) {
+Result<bool> http_write_options(const HttpTurn& turn, model::Context& context) {
     Consistency said = TRY(service::parse_consistency(
         wire::find_field(turn.request.fields, "Consistency").value_or("")));
     const auto in_query = turn.target.find("write_level");
     if (in_query && !TRY(service::take_parameter("write_level", *in_query, said))) {
         return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
     }
+    const auto level = turn.target.find("level");
+    if (level && !TRY(service::take_parameter("level", *level, said))) {
+        return base::fail(base::Errc::kInvalid, "the level is given twice; give it once");
+    }
+    if (level && !consistency::is_scratch(*said.level) && !consistency::is_scratch(context.level)) {
+        return base::fail(base::Errc::kInvalid,
+                          "only the level none changes a write; use write_level");
+    }
+    TRY(service::check_for_write(said));
+    context.level = said.level.value_or(context.level);
     consistency::make_strong(context);
     context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);
-    return {};
+    return TRY(http_flag(turn.target, "certificate")) || has_certificate_field(turn);
 }
 
 void note_seen(HttpContext& context, time::Hlc at) {

@@ -49,8 +49,9 @@ base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime no
 base::Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
                                                    model::Context& context);
 
-// Makes `context` that of a write, at the write level that the request names.
-base::Result<void> http_write_options(const HttpTurn& turn, model::Context& context);
+// Makes `context` that of a write, at the write level that the request names. Returns whether it
+// asks for a certificate.
+base::Result<bool> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
 void note_seen(HttpContext& context, time::Hlc at);

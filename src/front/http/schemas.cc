@@ -18,10 +18,13 @@ constexpr base::ByteView kParameterSchemas = R"json({
 "file": {"type": "string", "examples": ["page.css"]},
 
 "level": {"type": "string",
-  "enum": ["strong", "quorum", "causal", "sequential", "session", "bounded", "prefix", "eventual"],
-  "description": "The consistency level of reads. Default: the keyspace's.",
+  "enum": ["strong", "quorum", "causal", "sequential", "session", "bounded", "prefix", "eventual",
+    "none"],
+  "description": "The consistency level. Only none changes a write. Default: the keyspace's.",
   "examples": ["eventual"]},
 "max_staleness": {"type": "string", "description": "For level=bounded.", "examples": ["500ms"]},
+"max_versions": {"type": "integer", "minimum": 1, "maximum": 100000,
+  "description": "For level=bounded: how many acknowledged writes a read may miss."},
 "on_lag": {"type": "string", "enum": ["redirect", "wait", "downgrade", "fail"],
   "description": "What happens if the nearest region lags too far.", "examples": ["wait"]},
 "on_partition": {"type": "string", "enum": ["cp", "ap"],
@@ -132,7 +135,8 @@ constexpr base::ByteView kBodySchemas = R"json({
   "replicating_to": {"type": "array", "items": {"type": "string"}},
   "version": {"type": "string"},
   "region": {"type": ["string", "null"], "description": "The region that answered."},
-  "latency_ms": {"type": "number"}}},
+  "latency_ms": {"type": "number"},
+  "certificate": {"$ref": "#/components/schemas/Certificate"}}},
 
 "ReadAnswer": {"title": "ReadAnswer", "type": "object",
   "required": ["version", "region", "source", "age_ms", "latency_ms"], "properties": {
@@ -147,7 +151,7 @@ constexpr base::ByteView kBodySchemas = R"json({
     "required": ["level", "age_ms", "region", "node", "time", "epsilon_ms", "session"],
     "properties": {
     "level": {"type": "string",
-      "enum": ["strong", "quorum", "causal", "session", "bounded", "prefix", "eventual"]},
+      "enum": ["strong", "quorum", "causal", "session", "bounded", "prefix", "eventual", "none"]},
     "age_ms": {"type": ["number", "null"]},
     "region": {"type": "string"},
     "node": {"type": "integer", "format": "int64"},

@@ -133,8 +133,8 @@ void count_guard(RespService& service, commands::SayAnswers say, std::span<const
 }
 
 model::Level level_of(const Connection& client) {
-    return client.consistency.level.value_or(client.keyspace ? client.keyspace->level
-                                                             : model::Level::kStrong);
+    return client.consistency.level_in(client.keyspace ? client.keyspace->level
+                                                       : model::Level::kStrong);
 }
 
 Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
@@ -190,15 +190,17 @@ Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> o
 }
 
 std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
-    const bool any_replica =
-        !consistency::need_of({.level = level_of(turn.client)}).needs_home() && !plan.writes();
-    if (!turn.client.chooses_nodes || plan.ops.empty() || any_replica ||
-        is_keyless(plan.ops.front())) {
+    if (!turn.client.chooses_nodes || plan.ops.empty() || is_keyless(plan.ops.front())) {
         return std::nullopt;
     }
     const auto keyspace = keyspace_of(turn);
     if (!keyspace) {
         return std::nullopt;  // The code that executes the plan reports the error.
+    }
+    if (const model::Level level = level_of(turn.client);
+        consistency::is_scratch(level) ||
+        (!consistency::need_of({.level = level}).needs_home() && !plan.writes())) {
+        return std::nullopt;
     }
     const model::SlotId slot = model::slot_of(plan.ops.front().key);
     for (const model::Op& op : std::span(plan.ops).subspan(1)) {

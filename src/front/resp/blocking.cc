@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -58,6 +59,10 @@ Task<void> RespSession::block(Turn& turn) {
         learn(client_, op.action, model::slot_of(op.key), *done);
         const auto* const answer = std::get_if<model::MaybeBytes>(&done->reply.answer);
         if (answer != nullptr && *answer && done->reply.did_nothing) {
+            if (consistency::is_scratch(context.level)) {
+                turn.out.error(consistency::needs_replicas("waiting for a key").error().detail);
+                co_return;
+            }
             commands::Wait wait =
                 commands::decode_blocked(**answer).value_or(commands::Blocked()).wait;
             auto& call = std::get<model::Call>(op.action);

@@ -58,6 +58,8 @@ constexpr Row kCommands[] = {
      "A container for connection commands.", Container{}},
     {"client|caching", 3, 0, kNoKeys, "connection", "6.0.0",
      "Turns tracking on or off for the next command.", answer::client_caching},
+    {"client|fresh", 2, 0, kNoKeys, "connection", "-",
+     "Returns how stale the connection's cache may be, in milliseconds.", answer::client_fresh},
     {"client|getname", 2, 0, kNoKeys, "connection", "2.6.9",
      "Returns the connection's name.", answer::client_getname},
     {"client|getredir", 2, 0, kNoKeys, "connection", "6.0.0",

@@ -52,7 +52,9 @@ TEST(CommandTable, PlansTouchTheKeysThatItNames) {
         for (const model::Op& op : plan.ops) {
             touched.emplace_back(op.key);
         }
-        EXPECT_EQ(touched, command.keys.in(words)) << command.name;
+        const std::vector<base::ByteView> named = command.keys.in(words);
+        EXPECT_EQ(touched, command.name == "getwithttl" ? std::vector(2, named[0]) : named)
+            << command.name;
         EXPECT_EQ(plan.writes() || command.name == "getex", (command.flags & flag::kWrite) != 0)
             << command.name;
     }

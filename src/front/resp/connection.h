@@ -86,6 +86,9 @@ struct Tracked {
     bool is_opted = false;   // or the one before this command or transaction.
     bool skips_own = false;
     std::string own_name;  // Its writes carry this name if it skips its own.
+
+    // Whether the client may cache what the present command reads.
+    [[nodiscard]] bool caches() const { return (opt == Opt::kIn) == is_opted; }
 };
 
 // What holds for all commands of a connection that serves one request of another protocol.

@@ -3,7 +3,6 @@
 #include "base/digits.h"
 #include "base/mutant.h"
 #include "commands/coordination/sequences.h"
-#include "consistency/need.h"
 
 namespace distkv::resp {
 
@@ -62,7 +61,8 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, base::
     const bool was_quick = service_.world().mono_now() < block.lapses;
     const std::uint64_t size =
         std::min(std::max(was_quick ? 2 * block.size : 1, block.callers), kBlockSizeMax);
-    consistency::make_strong(context);
+    context.level =
+        model::Level::kStrong;  // Also at none: all clients of the node share the block.
     context.write_level = model::WriteLevel::kStrong;
     std::vector<model::Op> ops{commands::lease_of(name, size)};
     const model::Reply reply =

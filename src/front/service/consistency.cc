@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/format.h"
 #include "commands/words.h"
 #include "model/session_token.h"
 #include "time/skew_guard.h"
@@ -38,6 +39,16 @@ Result<std::uint64_t> parse_age(ByteView text) {
     return amount * each;
 }
 
+Result<std::uint64_t> parse_versions(ByteView text) {
+    const std::int64_t count = commands::integer_in(text).value_or(0);
+    if (count < 1 || std::cmp_greater(count, consistency::kVersionsMax)) {
+        return refuse(
+            fmt::format("the number of versions must be 1 to {}, not {}; strong misses none",
+                        consistency::kVersionsMax, quoted(text)));
+    }
+    return static_cast<std::uint64_t>(count);
+}
+
 constexpr ByteView kWriteLevels[] = {"default", "quorum", "strong"};  // As model::WriteLevel.
 
 Result<model::WriteLevel> parse_write_level(ByteView word) {
@@ -55,9 +66,10 @@ ByteView word_for(model::WriteLevel level) {
 }
 
 void Consistency::apply(model::Context& context) const {
+    context.level = level_in(context.level);
     if (level) {
-        context.level = *level;
         context.age_max_ms = age_max_ms;
+        context.versions_max = versions_max;
     }
     context.on_lag = on_lag.value_or(context.on_lag);
     context.on_partition = on_partition.value_or(context.on_partition);
@@ -73,8 +85,13 @@ Result<Consistency> take_consistency(wire::RespArguments& words) {
             if (words.empty()) {
                 return refuse("bounded needs a maximum staleness, for example: bounded 500ms");
             }
-            said.age_max_ms = TRY(parse_age(words[0]));
-            words = words.subspan(1);
+            if (words.size() > 1 && says(words[1], "VERSIONS")) {
+                said.versions_max = TRY(parse_versions(words[0]));
+                words = words.subspan(2);
+            } else {
+                said.age_max_ms = TRY(parse_age(words[0]));
+                words = words.subspan(1);
+            }
         }
     }
     if (!words.empty() && says(words[0], "ONLAG")) {
@@ -98,6 +115,8 @@ Result<bool> take_parameter(ByteView name, ByteView value, Consistency& into) {
         into.level = TRY(model::parse_level(value));
     } else if (name == "max_staleness" && into.age_max_ms == 0) {
         into.age_max_ms = TRY(parse_age(value));
+    } else if (name == "max_versions" && into.versions_max == 0) {
+        into.versions_max = TRY(parse_versions(value));
     } else if (name == "on_lag" && !into.on_lag) {
         into.on_lag = TRY(model::parse_on_lag(value));
     } else if (name == "on_partition" && !into.on_partition) {
@@ -131,10 +150,24 @@ Result<Consistency> parse_consistency(ByteView field) {
 
 Result<void> check(const Consistency& consistency) {
     const bool bounded = consistency.level == model::Level::kBounded;
+    if (consistency.versions_max > 0) {
+        return bounded && consistency.age_max_ms == 0
+                   ? Result<void>()
+                   : refuse("max_versions requires level=bounded, and replaces max_staleness");
+    }
     if (bounded != (consistency.age_max_ms > 0)) {
         return refuse(
             "level=bounded and max_staleness require each other, for example: "
             "level=bounded&max_staleness=500ms");
+    }
+    return {};
+}
+
+Result<void> check_for_write(const Consistency& consistency) {
+    if (consistency.on_partition == model::OnPartition::kAvailable) {
+        return refuse(
+            "a write cannot be ap, because only the home takes writes; leave that out, or use the "
+            "write level quorum to wait for no other region");
     }
     return {};
 }

@@ -14,7 +14,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "model/context.h"
+#include "consistency/need.h"
 #include "service/cluster.h"
 #include "wire/resp/resp_request.h"
 
@@ -26,6 +26,14 @@ struct Consistency {
     std::optional<model::OnLag> on_lag;
     std::optional<model::WriteLevel> write_level;
     std::optional<model::OnPartition> on_partition = {};
+    std::uint64_t versions_max = 0;  // For kBounded, instead of the age.
+    bool has_token = false;  // The client has brought a session. That matters if it names no level.
+
+    [[nodiscard]] model::Level level_in(model::Level of_keyspace) const {
+        return level       ? *level
+               : has_token ? consistency::level_with_token(of_keyspace)
+                           : of_keyspace;
+    }
 
     // Leaves those members of the context as they are that the client did not name.
     void apply(model::Context& context) const;
@@ -41,12 +49,14 @@ base::Result<Consistency> take_consistency(wire::RespArguments& words);
 // Parses the value of the HTTP field `Consistency`.
 base::Result<Consistency> parse_consistency(base::ByteView field);
 
-// Parses the query parameter level, max_staleness, on_lag, on_partition or write_level. Returns
-// false for others.
+// Parses the query parameter level, max_staleness, max_versions, on_lag, on_partition or
+// write_level. Returns false for others.
 base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Consistency& into);
 
-// Refuses kBounded without an age, and an age without kBounded.
+// Refuses kBounded without exactly one bound, and a bound without kBounded.
 base::Result<void> check(const Consistency& consistency);
+// Refuses what a single write cannot ask for.
+base::Result<void> check_for_write(const Consistency& consistency);
 
 // Returns the session joined with that of the token, or kInvalid with what is wrong with the token.
 base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,

@@ -20,8 +20,7 @@ TEST(Consistency, IsSaidInAField) {
     EXPECT_EQ(parse_consistency("bounded;max-staleness=2s").value().age_max_ms, 2000U);
     EXPECT_EQ(parse_consistency("write-level=quorum").value(),
               Consistency{.write_level = model::WriteLevel::kQuorum});
-    EXPECT_TRUE(
-        refusal(parse_consistency("none")).contains("is not implemented yet; use eventual"));
+    EXPECT_EQ(parse_consistency("bounded; max-versions=7").value().versions_max, 7U);
     EXPECT_TRUE(refusal(parse_consistency("strong; weak")).contains("unknown or repeated"));
     EXPECT_TRUE(refusal(parse_consistency("strong; max-age=5")).contains("unknown or repeated"));
     for (const std::string_view wrong :

@@ -68,6 +68,35 @@ void Feeds::catch_up(model::Context& context, SlotId slot) const {
     consistency::catch_up(context, heard(context.keyspace, slot));
 }
 
+time::Duration Feeds::age(KeyspaceId keyspace) {
+    const time::MonoTime now = world_.mono_now();
+    time::Duration oldest{};
+    SlotId covered;
+    for (auto each = feeds_.lower_bound({keyspace, {}});
+         each != feeds_.end() && each->first.first == keyspace; ++each) {
+        Feed& feed = each->second;
+        feed.eager_until = now + kLinger;
+        if (feed.complete && feed.slots.from <= covered) {
+            covered = feed.slots.until;
+            oldest = std::max(oldest, now - feed.complete->time);
+        }
+    }
+    return covered.value == model::kSlots ? oldest : consistency::kAnyAge;
+}
+
+// A transaction is acknowledged while its intents are open, and their events come later.
+void Feeds::Feed::take(const model::Coverage& coverage, time::MonoTime sent_at) {
+    const Heard now{sent_at - std::chrono::microseconds(coverage.age_us), coverage.newest};
+    if (now.stamp <= coverage.finished || MUTANT(listener_ignores_intents)) {
+        complete = now;
+        unfinished.reset();
+    } else if (!unfinished) {
+        unfinished = now;
+    } else if (unfinished->stamp <= coverage.finished) {
+        complete = std::exchange(unfinished, now);
+    }
+}
+
 Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
     const auto is_beginning = [&keyspaces](const auto& each) {
         return each.second.heard == time::Hlc{} &&
@@ -97,8 +126,13 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
     bool was_at_home = false;
     time::MonoTime answered_at = world_.mono_now();
     while (listener_.wants(keyspace) || world_.mono_now() - feed.asked_at < kLinger) {
-        const Result<model::EventPage> page = co_await cluster_.listen(
-            {.keyspace = keyspace, .slot = feed.slots.from, .topic = topic_, .after = feed.heard});
+        const time::MonoTime sent_at = world_.mono_now();
+        const Result<model::EventPage> page =
+            co_await cluster_.listen({.keyspace = keyspace,
+                                      .slot = feed.slots.from,
+                                      .topic = topic_,
+                                      .after = feed.heard,
+                                      .is_eager = sent_at < feed.eager_until});
         if (!page && cluster_.partitions(keyspace).empty()) {  // The keyspace was dropped.
             listener_.miss(keyspace, feed.slots);
             break;
@@ -117,6 +151,11 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
         const bool begins = std::exchange(feed.heard, page->until) == time::Hlc{};
         // A branch that was not listened to may have shown writes that it has taken back since.
         const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
+        if (is_changes && epoch < page->epoch && page->coverage) {
+            // The last changes may be lost, and the new home may stamp below them.
+            feed.heard = std::max(page->coverage->newest, time::Hlc{1});
+            feed.unfinished.reset();
+        }
         epoch = page->epoch;
         was_at_home = page->is_from_home;
         if (is_changes ? page->has_gap || has_moved : page->has_gap && !begins) {
@@ -124,6 +163,9 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
         }
         for (const model::Event& event : page->events) {
             listener_.hear(keyspace, event);
+        }
+        if (page->coverage) {
+            feed.take(*page->coverage, sent_at);
         }
         if (begins) {
             begun_.wake_all();

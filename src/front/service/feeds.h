@@ -41,11 +41,25 @@ public:
     // Makes a read of that slot show every change that was heard so far.
     void catch_up(model::Context& context, model::SlotId slot) const;
 
+    // The listener has heard of each write that was acknowledged this long ago. kAnyAge: not
+    // known. For a while after this call, the loops ask more often.
+    time::Duration age(model::KeyspaceId keyspace);
+
 private:
+    struct Heard {  // What was acknowledged before `time` is in the entries up to `stamp`.
+        time::MonoTime time;
+        time::Hlc stamp;
+    };
     struct Feed {
         model::SlotRange slots;
         time::Hlc heard;
         time::MonoTime asked_at;
+        time::MonoTime eager_until{};
+        std::optional<Heard> complete = {};
+        std::optional<Heard> unfinished =
+            {};  // It holds once the intents up to its stamp are gone.
+
+        void take(const model::Coverage& coverage, time::MonoTime sent_at);
     };
     using Place = std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the feed's last.
 

@@ -143,6 +143,8 @@
     X(partition_safe_time_passes_locks, "a snapshot is read where a transaction may yet write")    \
     X(partition_trusts_a_voucher_early, "a replica passes for as fresh as a leader that it lags")  \
     X(partition_asks_no_majority, "a follower answers a quorum read from its own state")           \
+    X(partition_outruns_its_promise, "a home acknowledges more than a branch may lack")            \
+    X(listener_ignores_intents, "a cache passes for fresh while a transaction is unfinished")      \
     X(coordinator_mixes_moments, "each partition of a snapshot keeps its own moment")              \
     X(resp_tracks_stale_reads, "a tracked read may be older than the changes that were heard")     \
     X(resp_keeps_the_turn, "a blocked client that leaves does not wake the next one")              \

@@ -31,6 +31,9 @@ struct Context {
     time::Hlc seen;                // The latest write that the client has made or read.
     time::Hlc snapshot = {};       // See SessionToken::snapshot.
     time::Hlc moment = {};         // If not 0, a snapshot is as of this. Else the replica chooses.
+    // Also for kBounded. If `versions_max` is not 0, it replaces the age.
+    std::uint64_t versions_max = 0;
+    bool shows_seen = false;         // The read must keep the promise of kSession too.
     std::optional<time::Hlc> as_of;  // If set, reads the state as of that moment.
     Client client;
     WriteLevel write_level = WriteLevel::kKeyspace;
@@ -64,7 +67,8 @@ struct Context {
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&
                age_max_ms == other.age_max_ms && seen == other.seen && snapshot == other.snapshot &&
-               moment == other.moment && as_of == other.as_of && client == other.client &&
+               moment == other.moment && versions_max == other.versions_max &&
+               shows_seen == other.shows_seen && as_of == other.as_of && client == other.client &&
                write_level == other.write_level &&
                (explanation == nullptr) == (other.explanation == nullptr);
     }

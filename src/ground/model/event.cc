@@ -23,6 +23,7 @@ void fields(auto& f, Like<EventQuery> auto& query) {
     f.number(query.slot, kSlots - 1, "slot");
     f.choice(query.topic, Topic::kMessages, "topic");
     f.field(query.after, "after");
+    f.flag(query.is_eager, "is eager");
 }
 
 void fields(auto& f, Like<EventPage> auto& page) {
@@ -32,6 +33,10 @@ void fields(auto& f, Like<EventPage> auto& page) {
     f.flag(page.is_from_home, "is from home");
     f.flag(page.has_gap, "has a gap");
     f(page.events);
+    f.maybe(page.coverage, "has a coverage", [](auto& f, auto& coverage) {
+        f.number(coverage.age_us, UINT32_MAX, "age");
+        f(coverage.newest, coverage.finished);
+    });
 }
 
 void encode(const std::vector<Event>& events, base::Encoder& out) {

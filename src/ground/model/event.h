@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/codec.h"
@@ -36,8 +37,20 @@ struct EventQuery {
     SlotId slot;
     Topic topic = Topic::kChanges;
     time::Hlc after;  // If zero, the answer comes at once, with no events, and says where to begin.
+    bool is_eager = false;  // The answer waits only briefly, so that its age stays small.
 
     bool operator==(const EventQuery&) const = default;
+};
+
+// What a page that ends with the replica's last event says about the writes that it covers.
+struct Coverage {
+    // The entries up to `newest` hold all that was acknowledged this long before the query arrived.
+    std::uint64_t age_us = 0;
+    time::Hlc newest;
+    // The entries up to this have had all their events. Those of an intent come with its finish.
+    time::Hlc finished;
+
+    bool operator==(const Coverage&) const = default;
 };
 
 struct EventPage {
@@ -46,6 +59,7 @@ struct EventPage {
     bool is_from_home = false;
     bool has_gap = false;  // Events before these are missing.
     std::vector<Event> events;
+    std::optional<Coverage> coverage = {};
 
     bool operator==(const EventPage&) const = default;
 };
@@ -54,11 +68,12 @@ struct EventPage {
 void encode(const std::vector<Event>& events, base::Encoder& out);
 base::Result<std::vector<Event>> decode_events(base::Decoder& in);
 
-//     byte version, 1; varint keyspace, policy version, slot; byte topic; 8 bytes after
+//     byte version, 1; varint keyspace, policy version, slot; byte topic; 8 bytes after; byte eager
 base::Bytes encode(const EventQuery& query);
 base::Result<EventQuery> decode_event_query(base::ByteView bytes);
 
-//     byte version, 1; 8 bytes until; varint epoch; bytes 1 or 0: from home, has a gap; the events
+//     byte version, 1; 8 bytes until; varint epoch; bytes 1 or 0: from home, has a gap; the events;
+//     byte 0, or byte 1 and the coverage
 base::Bytes encode(const EventPage& page);
 base::Result<EventPage> decode_event_page(base::ByteView bytes);
 

@@ -11,14 +11,21 @@ using base::Result;
 
 namespace {
 
-constexpr auto kLevels = std::to_array<std::string_view>(
-    {"strong", "eventual", "bounded", "session", "prefix", "causal", "quorum"});
 constexpr auto kOnLag = std::to_array<std::string_view>({"redirect", "wait", "downgrade", "fail"});
 
 }  // namespace
 
 std::string_view name_of(Level level) {
-    return kLevels.at(static_cast<std::size_t>(level));
+    return std::ranges::find(kLevels, level, &NamedLevel::level)->name;
+}
+
+std::string level_names() {
+    std::string names;
+    for (const NamedLevel& each : kLevels) {
+        names += names.empty() ? "" : &each + 1 == std::end(kLevels) ? " or " : ", ";
+        names += each.name;
+    }
+    return names;
 }
 
 std::string_view name_of(OnLag on_lag) {
@@ -30,19 +37,16 @@ std::string_view name_of(OnPartition on_partition) {
 }
 
 Result<Level> parse_level(std::string_view name) {
-    const auto* const found = std::ranges::find(kLevels, name);
-    if (found != kLevels.end()) {
-        return static_cast<Level>(found - kLevels.begin());
+    const auto* const found = std::ranges::find(kLevels, name, &NamedLevel::name);
+    if (found != std::end(kLevels)) {
+        return found->level;
     }
     if (name == "sequential") {
         return Level::kCausal;
     }
-    if (name == "none") {
-        return base::fail(Errc::kInvalid, "the level 'none' is not implemented yet; use eventual");
-    }
-    return base::fail(Errc::kInvalid,
-                      "unknown consistency level '" + std::string(name.substr(0, 64)) +
-                          "'; use strong, quorum, causal, session, bounded, prefix or eventual");
+    return base::fail(Errc::kInvalid, "unknown consistency level '" +
+                                          std::string(name.substr(0, 64)) + "'; use " +
+                                          level_names());
 }
 
 Result<OnLag> parse_on_lag(std::string_view name) {

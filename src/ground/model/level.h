@@ -18,13 +18,25 @@ namespace distkv::model {
 enum class Level : std::uint8_t {
     kStrong = 0,    // Everything that was acknowledged before it was asked.
     kEventual = 1,  // Whatever the replica that is asked has.
-    kBounded = 2,   // Everything that was acknowledged a given time before it was asked.
+    kBounded = 2,   // Everything that was acknowledged a given time ago, or all but some writes.
     kSession = 3,   // Everything up to a stamp: what the client has written and read before.
     kPrefix = 4,    // All writes up to one moment, and no others. That moment never goes back.
     kCausal = 5,    // The same, and the moment is not before anything that the client has seen.
     kQuorum = 6,    // As kStrong, key by key. It needs a majority of the home, but no leader.
+    kNone = 7,  // Only what was written at this level on the same node, and is still in its memory.
 };
-inline constexpr Level kLastLevel = Level::kQuorum;
+inline constexpr Level kLastLevel = Level::kNone;
+
+struct NamedLevel {
+    Level level;
+    std::string_view name;
+};
+// The strongest comes first. Parsers, errors and help all go by this list.
+inline constexpr NamedLevel kLevels[] = {
+    {Level::kStrong, "strong"},     {Level::kQuorum, "quorum"},   {Level::kCausal, "causal"},
+    {Level::kSession, "session"},   {Level::kBounded, "bounded"}, {Level::kPrefix, "prefix"},
+    {Level::kEventual, "eventual"}, {Level::kNone, "none"}};
+std::string level_names();  // "strong, quorum, ... or none"
 
 // Says what happens when the nearest branch has not received those writes.
 enum class OnLag : std::uint8_t {
@@ -51,7 +63,7 @@ std::string_view name_of(Level level);  // "strong"
 std::string_view name_of(OnLag on_lag);
 std::string_view name_of(OnPartition on_partition);
 
-// Names are lowercase. An unknown one is kInvalid; a planned level gets a message of its own.
+// Names are lowercase. An unknown one is kInvalid.
 base::Result<Level> parse_level(std::string_view name);
 base::Result<OnLag> parse_on_lag(std::string_view name);
 base::Result<OnPartition> parse_on_partition(std::string_view name);

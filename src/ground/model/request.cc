@@ -283,6 +283,8 @@ void fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     f.choice(context.level, kLastLevel, "level");
     if (context.level == Level::kBounded) {
         f.field(context.age_max_ms, "greatest age");
+        f.number(context.versions_max, UINT32_MAX, "most versions");
+        f.flag(context.shows_seen, "shows what was seen");
     }
     context_fields(f, request, explanation);
     f.field(request.id.coordinator, "coordinator");

@@ -98,7 +98,7 @@ TEST(Request, GoldenBytesOfLevels) {
                           .moment = {7},
                           .explanation = &explanation};
     for (const auto& [context, front] :
-         {std::pair(bounded, text("\1\1\0\2\x09\0\0\0\4", 9)),
+         {std::pair(bounded, text("\1\1\0\2\x09\0\0\0\0\0\4", 11)),
           std::pair(
               session,
               text("\1\1\0\3\16\5\0\0\0\0\0\0\0\6\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\0\0\1", 32))}) {
@@ -162,7 +162,7 @@ TEST(Request, AnErrorNamesWhatIsWrong) {
         {text("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00", 10), "a request: invalid keyspace id 0"},
         {text("\x01\x80\x80\x80\x80\x10\x00\x00\x00\x00\x00\x00\x00\x00", 14),
          "a request: invalid keyspace id 4294967296"},
-        {text("\x01\x01\x00\x07", 4), "a request: level: 7 is above 6"},
+        {text("\x01\x01\x00\x08", 4), "a request: level: 8 is above 7"},
         {head() + "\x81\x80\x01", "a request: watched count: 16385 is above 16384"},
         {head() + "\x01\x03wat", "a request: watched 0: version: the input ends early"},
         {front + "\x81\x80\x01", "a request: operation count: 16385 is above 16384"},

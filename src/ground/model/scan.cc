@@ -33,6 +33,9 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.field(scan.keys_min, "keys");
     f.choice(scan.context.level, kLastLevel, "level");
     f.field(scan.context.age_max_ms, "greatest age");
+    if (scan.context.level == Level::kBounded) {
+        f.number(scan.context.versions_max, UINT32_MAX, "most versions");
+    }
     f.field(scan.context.seen, "seen");
     f.field(scan.context.snapshot, "snapshot");
     f.number(scan.bytes_max, kScanBytesMax, "bytes");

@@ -204,7 +204,8 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
     const bool reads = call.method == "GET";
     std::vector<Bytes> query = names_at(call, CallArgument::Place::kQuery);
     if (reads) {
-        query.insert(query.end(), {"level", "max_staleness", "on_lag", "on_partition"});
+        query.insert(query.end(),
+                     {"level", "max_staleness", "max_versions", "on_lag", "on_partition"});
     } else {
         query.emplace_back("write_level");
     }

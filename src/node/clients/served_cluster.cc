@@ -17,6 +17,8 @@ namespace distkv::node {
 using base::Errc;
 using base::NodeId;
 using base::Result;
+using consistency::is_scratch;
+using consistency::needs_replicas;
 using model::KeyspaceId;
 using model::Op;
 using model::Reply;
@@ -42,6 +44,18 @@ std::uint64_t copies_in(const directory::Branch& branch) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
 }
 
+Task<std::vector<Result<model::Done>>> each_in_scratch(Scratch& scratch, model::Context context,
+                                                       std::span<const Op> ops) {
+    Result<Reply> reply = scratch.run(context, ops);
+    std::vector<Result<model::Done>> done;
+    done.reserve(ops.size());
+    for (std::size_t i = 0; i < ops.size(); ++i) {
+        done.push_back(reply ? Result<model::Done>({std::move(reply->answers[i]), reply->at, {}})
+                             : std::unexpected(reply.error()));
+    }
+    co_return done;
+}
+
 class ServedSnapshot final : public service::Snapshot {
 public:
     ServedSnapshot(const txn::Parts& parts, KeyspaceId keyspace, time::Hlc as_of)
@@ -51,7 +65,11 @@ public:
         return snapshot_.run(std::move(ops), budget);
     }
     Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override {
-        return snapshot_.commit(std::move(context), isolation == service::Isolation::kSerializable);
+        if (is_scratch(context.level)) {
+            co_return needs_replicas("COMMIT");
+        }
+        co_return co_await snapshot_.commit(std::move(context),
+                                            isolation == service::Isolation::kSerializable);
     }
     [[nodiscard]] std::size_t bytes() const override { return snapshot_.bytes(); }
 
@@ -63,6 +81,9 @@ private:
 
 Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
                                        std::vector<model::Watched> watched) {
+    if (is_scratch(context.level)) {
+        co_return scratch_.run(context, ops, watched);
+    }
     auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
@@ -80,6 +101,9 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
 
 std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
                                                      std::span<const Op> ops) {
+    if (is_scratch(context.level)) {
+        return scratch_.run(context, ops);
+    }
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return std::nullopt;
@@ -91,6 +115,9 @@ std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& conte
 
 std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
                                                        model::SlotId slot, base::ByteView key) {
+    if (is_scratch(context.level)) {
+        return std::nullopt;
+    }
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return std::nullopt;
@@ -102,6 +129,9 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
 
 Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context context,
                                                                std::span<const Op> ops) {
+    if (is_scratch(context.level)) {
+        return each_in_scratch(scratch_, std::move(context), ops);
+    }
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return run_each_in_new(std::move(context), ops);
@@ -111,6 +141,9 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context co
 }
 
 Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Context context) {
+    if (is_scratch(context.level)) {
+        co_return needs_replicas("BEGIN");
+    }
     const KeyspaceId keyspace =
         CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     time::Hlc as_of = std::max(now(), context.seen);
@@ -124,6 +157,9 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
 
 Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,
                                                       time::Hlc until, std::uint64_t versions_max) {
+    if (is_scratch(context.level)) {
+        co_return needs_replicas("a read of the past");
+    }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
         co_return model::PastPage();
@@ -159,6 +195,12 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
 
 Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
                                                     service::ScanFrom from) {
+    if (is_scratch(context.level)) {
+        if (from.hidden) {
+            co_return needs_replicas("this list");
+        }
+        co_return scratch_.scan(context.keyspace, from);
+    }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
         co_return service::ScanPage{};
@@ -179,6 +221,13 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
 }
 
 Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
+    if (is_scratch(context.level)) {
+        service::ScanPage all = scratch_.scan(context.keyspace, {.keys_max = SIZE_MAX});
+        for (service::ScannedKey& each : all.keys) {
+            CO_TRY(take(std::move(each.key)));
+        }
+        co_return all.at;
+    }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
         co_return time::Hlc{};
@@ -188,6 +237,9 @@ Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey
 }
 
 Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) {
+    if (is_scratch(context.level)) {
+        co_return scratch_.count(context.keyspace);
+    }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
         co_return model::KeyCount();
@@ -197,6 +249,10 @@ Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) 
 }
 
 Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
+    if (is_scratch(context.level)) {
+        scratch_.flush(context.keyspace);
+        co_return time::Hlc{};
+    }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     co_return keyspace ? co_await coordinator_.clear(in_keyspace(std::move(context), *keyspace))
                        : time::Hlc{};

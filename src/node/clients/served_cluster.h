@@ -5,6 +5,7 @@
 #include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 #include "node/clients/databases.h"
+#include "node/clients/scratch.h"
 #include "node/settings/client_networks.h"
 #include "service/cluster.h"
 #include "txn/snapshot.h"
@@ -27,6 +28,7 @@ public:
 
     // Applies to clients that connect from now on.
     void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
+    [[nodiscard]] const Scratch& scratch() const { return scratch_; }
 
     world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
                                                 std::vector<model::Watched> watched) override;
@@ -89,6 +91,7 @@ private:
     const control::Probes& probes_;
     Databases databases_;
     ClientNetworks networks_;
+    Scratch scratch_{world_};
 };
 
 }  // namespace distkv::node

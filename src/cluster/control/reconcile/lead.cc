@@ -182,6 +182,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     next.after = branch->after;
     next.sealed = (is_known && now.sealed) || branch->deposed != directory::Deposed::kNo;
     next.has_branches = keyspace.regions.size() > 1;
+    next.versions_behind = next.has_branches ? keyspace.versions_behind : 0;
     next.has_standbys = !branch->standbys.wanted.empty();
     next.needs_standby =
         next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;

@@ -51,14 +51,15 @@ Reads::Way Reads::way_for(GroupId id, const LocalReplica& here, const Need& need
 
 Task<Result<void>> Reads::prepare(GroupId id, const model::Context& context, Way way) {
     const time::MonoTime began = world_.mono_now();
-    if (way == Way::kLease) {
+    const Need need = consistency::need_of(context);
+    if (way == Way::kLease || need.counts_versions()) {
         static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
         replicas_.explain(id, context, began, {.kind = model::StepKind::kConfirmedLeader});
     } else if (way == Way::kMajority && !MUTANT(partition_asks_no_majority)) {
         CO_TRY(standbys_.check_without_leader(id, CO_TRY(replicas_.here(id))));
         static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kQuorum)));
         replicas_.explain(id, context, began, {.kind = model::StepKind::kAskedMajority});
-    } else if (const Need need = consistency::need_of(context); need.keeps_session) {
+    } else if (need.keeps_session) {
         for (auto due = began + patience(id, need); world_.mono_now() < due;
              due = began + patience(id, need)) {
             static_cast<void>(
@@ -120,6 +121,10 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
     }
     if (basis.leading != nullptr) {
         basis.fresh = recency_.of_leader(id, here, *basis.leading, false);
+        // The home goes by the receipts of the branch's leader, and another node may lead by now.
+        if (basis.need.counts_versions() && host_.lease_index(id)) {
+            basis.fresh.versions = basis.leading->following.versions_behind(world_.mono_now());
+        }
     } else if (const auto polled = recency_.of_follower(id, here)) {
         basis.fresh = *polled;
     } else if (record.state.has_standbys) {

@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kListenFor = 500ms;  // Less than a coordinator waits for an attempt.
+constexpr time::Duration kListenEagerlyFor = 100ms;
 constexpr time::Duration kChangesWantedFor = 5s;
 constexpr time::Duration kListenedAgeMax = 2s;  // Listeners leave an older branch for the home.
 
@@ -25,6 +26,23 @@ Task<Result<void>> wait_for_event(RecentEvents& events, time::Hlc after) {
         co_await events.added().wait();
     }
     co_return Result<void>();
+}
+
+// A home had its lease and permission after the query arrived.
+std::optional<model::Coverage> coverage_of(const Record& record, const Leading& leading,
+                                           time::MonoTime arrived) {
+    const auto current_at = record.state.is_home() ? arrived : leading.following.current_at();
+    if (!current_at) {
+        return std::nullopt;
+    }
+    const auto age =
+        std::chrono::ceil<std::chrono::microseconds>(arrived - std::min(arrived, *current_at));
+    model::Coverage coverage{static_cast<std::uint64_t>(age.count()), record.seen.newest(),
+                             record.seen.newest()};
+    for (const auto& [attempt, intent] : record.transactions.intents()) {
+        coverage.finished = std::min(coverage.finished, time::Hlc{intent.at.word - 1});
+    }
+    return coverage;
 }
 
 }  // namespace
@@ -92,10 +110,13 @@ Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& quer
     co_return Result<void>();
 }
 
-// Like a read, it shows nothing that the standbys lack.
+// Like a read, it shows no message that the standbys lack. Changes do not wait for them, because
+// a write may be acknowledged without them.
 Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query) {
-    const time::MonoTime due = world_.mono_now() + kListenFor;
+    const time::MonoTime arrived = world_.mono_now();
+    const time::MonoTime due = arrived + (query.is_eager ? kListenEagerlyFor : kListenFor);
     CO_TRY(co_await check_recent(id, query));
+    const Tenure tenure = CO_TRY(replicas_.lead_now(id))->tenure;
     GroupEvents& all = store_.events_of(id);
     const bool is_changes = query.topic == model::Topic::kChanges;
     RecentEvents& events = is_changes ? all.changes : all.messages;
@@ -106,7 +127,7 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
     if (query.after != time::Hlc{} &&
         co_await world::with_deadline(world_.scheduler(), due,
                                       wait_for_event(events, query.after)) &&
-        CO_TRY(replicas_.here(id)).machine.now().state.has_standbys) {
+        !is_changes && CO_TRY(replicas_.here(id)).machine.now().state.has_standbys) {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), due, standbys_.await_standbys(id, events.next(query.after))));
     }
@@ -114,11 +135,14 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
     const Record& record = store_.find(id)->now();
     all.stands_at(record.seen.newest());
     model::EventPage page = events.page(
-        query.after, record.state.has_standbys
+        query.after, record.state.has_standbys && !is_changes
                          ? std::min(StandbyGate::acknowledged(leading, record), all.newest)
                          : all.newest);
     if (!is_changes && !record.state.is_home() && page.has_gap && query.after != time::Hlc{}) {
         co_return base::fail(Errc::kRedirect, "this region lacks messages that the home may have");
+    }
+    if (page.until >= all.newest && leading.tenure == tenure) {
+        page.coverage = coverage_of(record, leading, arrived);
     }
     page.epoch = record.state.epoch;
     page.is_from_home = record.state.is_home();

@@ -76,6 +76,10 @@ void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
     Following& following = leading.following;
     following.current_at_ = std::max(following.current_at_, told.current_at);
     following.is_verified_ = following.is_verified_ || (told.asks_permission && told.current_at);
+    if (told.versions_behind > 0 && told.current_at) {
+        following.promised_ = told.versions_behind;
+        following.promised_until_ = *told.current_at + consistency::kPromiseLasts;
+    }
     leading.promises.raise_closed(told.closed);
     standbys_.take_acknowledged(id, leading, told.acknowledged);
     const Record& record = store_.find(id)->now();

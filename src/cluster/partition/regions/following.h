@@ -23,7 +23,8 @@ struct HomeStatus {
     time::Hlc closed;        // The home will stamp nothing more up to this.
     time::Hlc acknowledged;  // All other standbys have the writes up to this.
     bool asks_permission = false;
-    time::Hlc settled = {};  // No further row will appear up to this (read/recency.h).
+    time::Hlc settled = {};             // No further row will appear up to this (read/recency.h).
+    std::uint64_t versions_behind = 0;  // If not 0, a promise. It counts from `current_at`.
 };
 
 // What the branch answers.

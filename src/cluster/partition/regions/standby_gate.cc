@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "partition/route.h"
+#include "world/deadline.h"
 
 namespace distkv::partition {
 
@@ -142,6 +143,7 @@ void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
     CHECK(best.follower != id, "a home is not its own standby");
     best.newest = std::max(best.newest, receipt.newest);
     best.permits_until = std::max(best.permits_until, receipt.permits_until);
+    (*leading)->backlog.take_receipt(receipt.follower, receipt.newest);
     wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
 }
 
@@ -160,6 +162,39 @@ std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follo
     }
     CHECK(store_.find(id)->now().state.is_home());
     return held_by_standbys(**leading, store_.find(id)->now(), follower);
+}
+
+// ---- Bounds by versions
+
+std::uint64_t StandbyGate::promise(GroupId id, GroupId follower, time::MonoTime heard_at) {
+    const Record& record = store_.find(id)->now();
+    Leading* const leading =
+        record.state.versions_behind > 0 ? replicas_.lead_now(id).value_or(nullptr) : nullptr;
+    const bool promises = leading != nullptr && !leading->proposals.state() &&
+                          leading->backlog.promise(follower, record.seen.newest(), heard_at);
+    return promises ? record.state.versions_behind : 0;
+}
+
+// A step of a transaction has no answers, and may stand for any number of writes.
+Task<Result<void>> StandbyGate::keep_promises(GroupId id, const Reply& reply) {
+    const bool is_counted = !reply.answers.empty() && reply.transacted == time::Hlc{};
+    const consistency::Backlog::Write write{reply.at,
+                                            is_counted ? reply.answers.size() : UINT64_MAX};
+    Waiting waiting(*this, id, {});
+    const auto receipt = [&waiting]() -> Task<Result<void>> {
+        co_await waiting.wait();
+        co_return Result<void>();
+    };
+    for (bool is_first = true;; is_first = false) {
+        Leading& leading = *CO_TRY(replicas_.lead_now(id));
+        const auto again = leading.backlog.acknowledge(
+            write, store_.find(id)->now().state.versions_behind, world_.mono_now());
+        if (!again) {
+            co_return Result<void>();
+        }
+        throttled_ += is_first ? 1 : 0;
+        static_cast<void>(co_await world::with_deadline(world_.scheduler(), *again, receipt()));
+    }
 }
 
 // ---- Answers
@@ -227,6 +262,7 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
     };
     CHECK(state.has_branches);
     const std::uint64_t epoch = state.epoch;
+    const bool has_promises = state.versions_behind > 0;
     const WriteLevel level = context.write_level;
     // A retry may have found the answer of a transaction, which waits at every level.
     const bool is_protected = level == WriteLevel::kKeyspace || reply.transacted != time::Hlc{};
@@ -238,10 +274,17 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
         }
         replicas_.explain(id, context, began, {.kind = model::StepKind::kReplicated});
     }
+    if (has_promises) {
+        if (const Result<void> kept = co_await keep_promises(id, reply); !kept) {
+            co_return unknown(kept.error().detail);
+        }
+    }
     if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
         co_return unknown("another region may have taken over");
     }
-    if (const Leading* const leading = replicas_.last_led(id)) {
+    // These receipts do not tell who has the other parts of a transaction.
+    if (const Leading* const leading = replicas_.last_led(id);
+        leading != nullptr && reply.transacted == time::Hlc{}) {
         for (const auto& [follower, receipt] : leading->acknowledgements.receipts_) {
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;

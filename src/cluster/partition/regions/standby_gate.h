@@ -40,6 +40,11 @@ public:
     [[nodiscard]] std::optional<time::Hlc> acknowledged_for(base::GroupId id,
                                                             base::GroupId follower);
 
+    // For a current home that sends a branch all that it has: returns HomeStatus::versions_behind.
+    std::uint64_t promise(base::GroupId id, base::GroupId follower, time::MonoTime heard_at);
+    // How many writes have waited because of such a promise.
+    [[nodiscard]] std::uint64_t throttled() const { return throttled_; }
+
     // Wakes the answers that wait for standbys, up to that stamp, so that they check again.
     void wake_answers(base::GroupId id, time::Hlc until = time::kHlcMax);
 
@@ -60,6 +65,7 @@ public:
 private:
     class Waiting;
 
+    world::Task<base::Result<void>> keep_promises(base::GroupId id, const model::Reply& reply);
     [[nodiscard]] base::Result<void> check_still_home(base::GroupId id, const GroupState& state);
     [[nodiscard]] static time::Hlc held_by_standbys(const Leading& leading, const Record& record,
                                                     base::GroupId but = {});
@@ -73,6 +79,7 @@ private:
         return History::kAgreed;
     };
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;
+    std::uint64_t throttled_ = 0;
 };
 
 }  // namespace distkv::partition

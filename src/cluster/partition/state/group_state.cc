@@ -55,11 +55,17 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     f.number(state.own_space, model::kSpaceIdMax, "space");
     f(state.origin, state.history_ms, state.follows);
     f(state.after.word, state.home_since);
-    f.bits(state.has_branches, state.has_standbys, state.needs_standby, state.commit_wait);
+    bool bounds_versions = state.versions_behind > 0;
+    f.bits(state.has_branches, state.has_standbys, state.needs_standby, state.commit_wait,
+           bounds_versions);
     f(state.standbys_version);
     f.list(state.standbys, base::kUnbounded, "standby");
     f(state.limit.bytes);
     f.choice(state.limit.eviction, model::Eviction::kNone, "eviction");
+    if (bounds_versions) {
+        f.number(state.versions_behind, UINT32_MAX, "versions behind");
+        f.check(state.versions_behind > 0, "a bound by versions is at least 1");
+    }
 }
 
 void GroupState::encode(base::Encoder& out) const {

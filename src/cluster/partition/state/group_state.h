@@ -9,7 +9,7 @@
 //     varint  stamp above which it writes, position from which on it is the home; byte 1 has
 //             branches + 2 has standbys + 4 needs one + 8 commit-wait; varint version of the
 //             standbys, their number, each group
-//     varint  memory limit in bytes; byte its policy
+//     varint  memory limit in bytes; byte its policy; varint versions behind, if the flags have 16
 #pragma once
 
 #include <cstdint>
@@ -49,8 +49,9 @@ struct GroupState {
     // At a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
     std::vector<base::GroupId> standbys;
-    model::MemoryLimit limit = {};  // This partition's share.
-    bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
+    model::MemoryLimit limit = {};      // This partition's share.
+    bool commit_wait = false;           // Stamps follow true time (partition/commit_wait.h).
+    std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
 
     bool operator==(const GroupState&) const = default;
 

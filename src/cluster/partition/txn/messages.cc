@@ -109,7 +109,7 @@ void fields(auto& f, Like<TxnReply> auto& reply) {
     f.choice(reply.status, TxnReply::Status::kLost, "status");
     auto& fetched = reply.fetched;
     f(reply.at, fetched.hold, fetched.floor, fetched.now, fetched.seen);
-    f(fetched.origin.region, fetched.origin.incarnation);
+    f(fetched.origin.region, fetched.origin.incarnation, reply.replicated_to);
     f.table(fetched.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
 }
 

@@ -128,6 +128,7 @@ struct TxnReply {
     Status status = Status::kDone;
     time::Hlc at;  // The next step must be stamped above this.
     Fetched fetched = {};
+    std::uint64_t replicated_to = 0;  // Of its entry, as in model::Reply.
 
     bool operator==(const TxnReply&) const = default;
 };

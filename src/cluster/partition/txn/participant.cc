@@ -85,6 +85,7 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
             CO_TRY(co_await writes_.await_write(
                 id, is_abort || MUTANT(txn_skips_the_standbys) ? alone : context, *pending));
             reply.at = pending->reply.at;
+            reply.replicated_to = pending->reply.replicated_to;
             co_return reply;
         }
         if (std::holds_alternative<AwaitLock>(attempt->result) &&

@@ -16,6 +16,11 @@ Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     const LocalReplica replica = CO_TRY(replicas_.here(id));
     Leading* leading = CO_TRY(replicas_.lead(id, replica));
     CO_TRY(leading->proposals.state().value_or(replica.machine.now().state).check_next(state));
+    if (const GroupState& now = replica.machine.now().state;
+        now.is_home() && now.versions_behind > 0 && now.versions_behind != state.versions_behind &&
+        !leading->backlog.retire(world_.mono_now())) {
+        co_return base::fail(Errc::kRetry, "a branch still relies on the former versions_behind");
+    }
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
     CHECK(at.term == leading->tenure.term);
     leading->proposals.note_state(state, at.index);

@@ -96,6 +96,12 @@ Result<void> pttl(Words words, Plan& plan) {
     return one(words, model::GetTimeLeft{}, say::number, plan);
 }
 
+Result<void> getwithttl(Words words, Plan& plan) {
+    TRY(one(words, model::Get{}, say::value_and_number, plan));
+    plan.ops.push_back({base::Bytes(words[1]), model::GetTimeLeft{}});
+    return {};
+}
+
 Result<void> expiretime(Words words, Plan& plan) {
     return one(words, model::Look{}, say::second_of_end, plan);
 }

@@ -98,7 +98,7 @@ struct KeyspaceHealth {
 };
 
 struct HotPartition {
-    model::KeyspaceId keyspace;
+    std::string keyspace;
     std::uint64_t partition = 0;
     std::uint64_t requests_per_s = 0;
     Fields fields() {

@@ -8,6 +8,7 @@
 #include "admin/keyspaces/history_text.h"
 #include "base/check.h"
 #include "base/format.h"
+#include "consistency/need.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
@@ -28,9 +29,6 @@ constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
                                              "sum",    "minimum", "union"};
 constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
-// Not `bounded`: it needs a staleness limit, which only a request can give.
-constexpr std::string_view kKeyspaceLevels[] = {"strong",  "quorum", "causal",  "sequential",
-                                                "session", "prefix", "eventual"};
 
 template <class T>
 Result<void> store(Result<T> parsed, T& into) {
@@ -108,9 +106,9 @@ constexpr Setting kKeyspaceSettings[] = {
      }},
     {.name = "level", .example = "session",
      .by_default = "`session` with several regions, else `strong`",
-     .help = "The default level of reads: strong, quorum, causal, session, prefix or eventual.",
+     .help = "The default level of requests: any but bounded.",
      .parse = [](const Json& value, KeyspaceDraft& draft) -> Result<void> {
-         static_cast<void>(TRY(read_choice(value, kKeyspaceLevels)));
+         TRY(require(*value.text() != "bounded", "only a request can be bounded; use session"));
          draft.policy.level_is_named = true;
          return store(model::parse_level(*value.text()), draft.policy.level);
      },
@@ -121,6 +119,14 @@ constexpr Setting kKeyspaceSettings[] = {
          return store(model::parse_on_partition(*value.text()), draft.policy.on_partition);
      },
      .show = [](const Policy& policy, const State&) { return Json(name_of(policy.on_partition)); }},
+    {.name = "versions_behind", .type = kNumber, .example = "100", .by_default = "`0`",
+     .help = "How many acknowledged writes of a partition a region may lack; 0 means any number.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         draft.policy.versions_behind = *value.number();
+         return require(draft.policy.versions_behind <= consistency::kVersionsMax,
+                        fmt::format("must be 0 to {}", consistency::kVersionsMax));
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.versions_behind); }},
     {.name = "maxmemory", .type = kSize, .example = "1gb", .by_default = "`0`",
      .help = "The limit on the bytes of keys and values; 0 means no limit.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {

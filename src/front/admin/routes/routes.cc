@@ -17,7 +17,7 @@ using world::Task;
 Routes routes(const Parts& parts) {
     Routes all;
     for (const auto family : {cluster_routes, keyspace_routes, region_routes, failover_routes,
-                              orphan_routes, transaction_routes, audit_routes}) {
+                              orphan_routes, transaction_routes, hot_routes, audit_routes}) {
         std::ranges::move(family(parts), std::back_inserter(all));
     }
     return all;

@@ -61,8 +61,7 @@ TEST(ClusterRoutes, KeyspacesComeAndGo) {
              {"POST", kKeyspaces, R"({"name":"x","history":"1h","history":"2h"})", 400,
               "member 'history' is given twice"},
              {"POST", kKeyspaces, R"({"name":"x","level":"bogus"})", 400,
-              "level: must be strong, quorum, causal, sequential, session, prefix or eventual, not "
-              "'bogus'"},
+              "level: unknown consistency level 'bogus'; use strong, quorum"},
              {"POST", "/v1/regions", R"({"name":"Nearest","place":"1,2"})", 400, "is reserved"},
              {"DELETE", "/v1/keyspaces/shop?dry_run=true", "", 400, "unknown parameter 'dry_run'"},
              {"DELETE", "/v1/keyspaces/shop", "", 200, "true"},

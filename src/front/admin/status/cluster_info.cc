@@ -110,8 +110,8 @@ ClusterInfo cluster_info(const directory::State& directory, const control::Probe
     }
     for (const auto& hot :
          placement::hot_partitions(control::ClusterView(directory, probes).cluster())) {
-        info.hot.push_back(
-            {hot.partition.keyspace, hot.partition.partition.value, hot.requests_per_s});
+        info.hot.push_back({directory.find(hot.partition.keyspace)->name,
+                            hot.partition.partition.value, hot.requests_per_s});
     }
     for (const directory::ChangeOverview& change : overview.changes) {
         info.changes.push_back({change.group, change.keyspace, change.slots.from.value,

@@ -25,6 +25,7 @@ constexpr time::Duration kReportTimeout = 1s;
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
 constexpr const char* kLocksQuestion = "\x03";
+constexpr const char* kHeatQuestion = "\x04";
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
@@ -97,6 +98,9 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             if (question.starts_with(kLocksQuestion)) {
                 const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
                 co_return to_json(own_transactions(asked)).line();
+            }
+            if (question == kHeatQuestion) {
+                co_return to_json(own_heat()).line();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -295,6 +299,53 @@ Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
         }
     }
     co_return joined(std::move(lists), asked.limit);
+}
+
+HotList RegionWatch::own_heat() const {
+    using coordinator::Heat;
+    const directory::State& state = parts_.copy.state();
+    const auto add = [&](std::vector<HotSpot>& spots, Heat::Partition partition, Heat::Uses uses) {
+        const auto home = state.branch_of(partition.first, partition.second);
+        if (home) {
+            spots.push_back({.keyspace = state.find(partition.first)->name,
+                             .first_slot = partition.second.value,
+                             .last_slot = state.find(*home)->slots.until.value - 1,
+                             .leader = parts_.probes.leader_of(*home),
+                             .reads_per_s = uses.reads,
+                             .writes_per_s = uses.writes,
+                             .via = {parts_.world.node()}});
+        }
+        return home.has_value();
+    };
+    const Heat::Table rates = parts_.heat.rates(parts_.world.mono_now());
+    HotList list;
+    for (const auto& [partition, uses] : rates.partitions) {
+        add(list.partitions, partition, uses);
+    }
+    for (const auto& [name, uses] : rates.keys) {
+        if (add(list.keys, name.first, uses)) {
+            show_bytes(name.second, list.keys.back().key, list.keys.back().key_base64);
+        }
+    }
+    return list;
+}
+
+Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
+    const auto members = std::views::keys(parts_.copy.state().contents().members);
+    const std::set<NodeId> nodes(members.begin(), members.end());
+    std::map<NodeId, base::Bytes> answers = co_await answers_of(
+        nodes, kHeatQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    HotList all;
+    for (const NodeId node : nodes) {
+        if (auto one =
+                node == parts_.world.node() ? own_heat() : from_json<HotList>(answers[node])) {
+            std::ranges::move(one->partitions, std::back_inserter(all.partitions));
+            std::ranges::move(one->keys, std::back_inserter(all.keys));
+        } else {
+            all.unanswered.push_back(node);
+        }
+    }
+    co_return all;
 }
 
 Task<std::map<NodeId, base::Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes,

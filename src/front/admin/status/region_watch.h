@@ -1,16 +1,18 @@
 // Collects the region reports (region_report.h) of all nodes, and serves this node's own.
 //
 // The same service tells who holds locks. That question is byte 3 and a ListTransactions, and the
-// answer is a TransactionList, both in JSON.
+// answer is a TransactionList, both in JSON. Byte 4 asks for a HotList.
 #pragma once
 
 #include <set>
 
+#include "admin/api/hot.h"
 #include "admin/api/transactions.h"
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
 #include "control/failover/failovers.h"
 #include "control/probes/probes.h"
+#include "coordinator/heat.h"
 #include "replication/replicator.h"
 
 namespace distkv::admin {
@@ -27,6 +29,7 @@ public:
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
         const control::Failovers& failovers;
+        coordinator::Heat& heat;
     };
     explicit RegionWatch(const Parts& parts);
 
@@ -40,6 +43,9 @@ public:
 
     // Joins what the leaders on all nodes that answer within a second know of transactions.
     world::Task<TransactionList> ask_for_transactions(ListTransactions asked, time::Budget budget);
+
+    // Returns the spots of all nodes that answer within a second, side by side.
+    world::Task<HotList> ask_for_heat(time::Budget budget);
 
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
@@ -55,6 +61,7 @@ private:
     world::Task<std::map<base::NodeId, base::Bytes>> answers_of(std::set<base::NodeId> nodes,
                                                                 base::Bytes question,
                                                                 time::Duration timeout);
+    [[nodiscard]] HotList own_heat() const;
     TransactionList own_transactions(const ListTransactions& asked);
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,

@@ -83,7 +83,8 @@ HttpRoute keys_route(service::Service& service) {
             .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
             .permission = Permission::kUser,
             .name = "listKeys",
-            .query = {"after", "limit", "level", "max_staleness", "on_lag", "on_partition"},
+            .query = {"after", "limit", "level", "max_staleness", "max_versions", "on_lag",
+                      "on_partition"},
             .headers = context_headers(),
             .answers = {{200, {"KeyPage"}, {"X-DistKV-Session"}}}};
 }

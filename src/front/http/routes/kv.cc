@@ -39,8 +39,7 @@ struct Asked {
     wire::HttpFields fields;
     commands::Guard guard;  // Empty for GET.
     bool removes = false;
-    // For GET:
-    HttpView view = {};
+    HttpView view = {};  // A write has only `certificate`.
     // For PUT:
     base::ByteView value = {};
     model::Lifetime lifetime = {};
@@ -50,14 +49,15 @@ struct Asked {
 base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
         asked.removes = true;
-        return http_write_options(turn, asked.context);
+        asked.view.certificate = TRY(http_write_options(turn, asked.context));
+        return {};
     }
     if (turn.request.method != "PUT") {
         asked.view = TRY(http_read_options(turn, service.world().wall_now(), asked.context));
         return {};
     }
     asked.value = turn.request.body;
-    TRY(http_write_options(turn, asked.context));
+    asked.view.certificate = TRY(http_write_options(turn, asked.context));
     asked.lifetime = TRY(http_ttl(turn.target));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
         return base::fail(base::Errc::kInvalid,
@@ -173,8 +173,6 @@ Task<HttpReply> get(Service& service, Asked& asked) {
         note_seen(context, page->newest());
         co_return say_past(asked.key, *page);
     }
-    model::Certificate certificate;
-    context.certificate = asked.view.certificate ? &certificate : nullptr;
     auto found = co_await http_read(service, context,
                                     {{asked.key, model::Look{}}, {asked.key, model::Get{}}});
     if (!found) {
@@ -182,12 +180,7 @@ Task<HttpReply> get(Service& service, Asked& asked) {
     }
     CHECK(found->answers.size() == 2);
     note_seen(context, found->at);
-    HttpReply reply = say_value(asked, *std::move(found));
-    if (asked.view.certificate) {
-        reply.fields.push_back(
-            {"X-DistKV-Certificate", json_of(certificate, service, context).line()});
-    }
-    co_return reply;
+    co_return say_value(asked, *std::move(found));
 }
 
 // ---- writing
@@ -316,7 +309,13 @@ Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
     if (!asked) {
         co_return asked.error();
     }
+    model::Certificate certificate;
+    asked->context.certificate = asked->view.certificate ? &certificate : nullptr;
     HttpReply reply = co_await how(service, *asked);
+    if (certificate.node != base::NodeId{} && reply.status < 500) {
+        reply.fields.push_back(
+            {"X-DistKV-Certificate", json_of(certificate, service, asked->context).line()});
+    }
     add_session(reply, service, asked->context);
     co_return reply;
 }
@@ -331,45 +330,45 @@ std::vector<HttpRoute> kv_routes(Service& service) {
         const auto asked = asked_of(service, turn);
         return asked ? std::nullopt : std::optional(asked.error());
     };
-    const std::vector<base::ByteView> found = {"ETag", "X-DistKV-Version", "X-DistKV-Expires",
-                                               "X-DistKV-Time", "X-DistKV-Session"};
-    std::vector<base::ByteView> certified = found;
-    certified.emplace_back("X-DistKV-Certificate");
-    return {{.method = "GET",
-             .path = Bytes(kPath),
-             .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
-                     "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
-             .answer = by(get),
-             .permission = Permission::kUser,
-             .measured = service::Measured::kRead,
-             .name = "getKey",
-             .query = {"level", "max_staleness", "on_lag", "on_partition", "certificate", "as_of",
-                       "history", "limit"},
-             .headers = context_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
-             .answers = {{200, {"Bytes", "KeyHistory"}, certified}, {304, {}, certified}}},
-            {.method = "PUT",
-             .path = Bytes(kPath),
-             .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
-             .answer = by(put),
-             .permission = Permission::kUser,
-             .refuse = refuse,
-             .body_bytes_max = base::limits::kValueBytesMax,
-             .measured = service::Measured::kWrite,
-             .name = "putKey",
-             .query = {"ttl", "ttl_ms", "write_level"},
-             .headers = guard_headers({"If-Match", "If-None-Match"}),
-             .body = "Bytes",
-             .answers = {{201, {}, found}, {204, {}, found}}},
-            {.method = "DELETE",
-             .path = Bytes(kPath),
-             .what = "Deletes a key.",
-             .answer = by(remove),
-             .permission = Permission::kUser,
-             .measured = service::Measured::kWrite,
-             .name = "deleteKey",
-             .query = {"write_level"},
-             .headers = guard_headers({"If-Match", "If-None-Match"}),
-             .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session"}}}}};
+    const std::vector<base::ByteView> certified = {
+        "ETag",          "X-DistKV-Version", "X-DistKV-Expires",
+        "X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"};
+    return {
+        {.method = "GET",
+         .path = Bytes(kPath),
+         .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
+                 "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
+         .answer = by(get),
+         .permission = Permission::kUser,
+         .measured = service::Measured::kRead,
+         .name = "getKey",
+         .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
+                   "certificate", "as_of", "history", "limit"},
+         .headers = context_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
+         .answers = {{200, {"Bytes", "KeyHistory"}, certified}, {304, {}, certified}}},
+        {.method = "PUT",
+         .path = Bytes(kPath),
+         .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
+         .answer = by(put),
+         .permission = Permission::kUser,
+         .refuse = refuse,
+         .body_bytes_max = base::limits::kValueBytesMax,
+         .measured = service::Measured::kWrite,
+         .name = "putKey",
+         .query = {"ttl", "ttl_ms", "write_level", "level", "certificate"},
+         .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
+         .body = "Bytes",
+         .answers = {{201, {}, certified}, {204, {}, certified}}},
+        {.method = "DELETE",
+         .path = Bytes(kPath),
+         .what = "Deletes a key.",
+         .answer = by(remove),
+         .permission = Permission::kUser,
+         .measured = service::Measured::kWrite,
+         .name = "deleteKey",
+         .query = {"write_level", "level", "certificate"},
+         .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
+         .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"}}}}};
 }
 
 }  // namespace distkv::http

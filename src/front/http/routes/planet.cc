@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "commands/plan.h"
+#include "consistency/need.h"
 #include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
@@ -137,9 +138,12 @@ public:
         if (!context) {
             co_return context.error();
         }
-        if (const auto taken = http_write_options(turn, *context); !taken) {
-            co_return http_problem(taken.error(), true);
+        const Result<bool> is_certified = http_write_options(turn, *context);
+        if (!is_certified) {
+            co_return http_problem(is_certified.error(), true);
         }
+        model::Certificate certificate;
+        context->certificate = *is_certified ? &certificate : nullptr;
         const auto guard = http_guard(turn, service::kDefaultKeyspace, "set");
         if (!guard) {
             co_return guard.error();
@@ -154,13 +158,19 @@ public:
             co_return http_problem(*error, true);
         }
         const service::Spread spread =
-            regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
-        HttpReply reply = said({{"primary_region", shown(spread.primary)},
-                                {"replicated_to", shown(spread.acknowledged)},
-                                {"replicating_to", shown(spread.on_the_way)},
-                                {"version", to_string(done->answers[0].version)},
-                                {"region", shown(regions_.here())},
-                                {"latency_ms", millis(service_.world().mono_now() - began)}});
+            consistency::is_scratch(context->level)
+                ? service::Spread()
+                : regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
+        Json::Object facts{{"primary_region", shown(spread.primary)},
+                           {"replicated_to", shown(spread.acknowledged)},
+                           {"replicating_to", shown(spread.on_the_way)},
+                           {"version", to_string(done->answers[0].version)},
+                           {"region", shown(regions_.here())},
+                           {"latency_ms", millis(service_.world().mono_now() - began)}};
+        if (*is_certified) {
+            facts.emplace_back("certificate", json_of(certificate, service_, *context));
+        }
+        HttpReply reply = said(std::move(facts));
         add_session(reply, service_, *context);
         co_return reply;
     }
@@ -234,8 +244,8 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
              .name = "write",
-             .query = {"write_level"},
-             .headers = guard_headers(),
+             .query = {"write_level", "level", "certificate"},
+             .headers = guard_headers({"X-DistKV-Certificate"}),
              .body = "WriteRequest",
              .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
              .json = R"({"key":"user:123","value":"data"})"},
@@ -247,7 +257,8 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .permission = Permission::kUser,
              .measured = service::Measured::kRead,
              .name = "read",
-             .query = {"level", "max_staleness", "on_lag", "on_partition", "certificate"},
+             .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
+                       "certificate"},
              .headers = context_headers({"X-DistKV-Certificate"}),
              .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
             {.method = "GET",

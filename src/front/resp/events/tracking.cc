@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/table.h"
+#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/session.h"
 
@@ -55,7 +56,7 @@ void Tracking::stop(Connection& client) {
 void Tracking::note_tracked_reads(const Connection& client, std::span<const model::Op> ops) {
     Watch& watch = join(client);
     const Tracked& how = *client.tracked;
-    const bool tracks = !how.broadcasts && (how.opt == Tracked::Opt::kIn) == how.is_opted;
+    const bool tracks = !how.broadcasts && how.caches();
     const auto note = [&](ByteView key, bool writes) {
         if (writes) {
             note_write(watch, client, key);
@@ -118,6 +119,17 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
     }
 }
 
+time::Duration Tracking::age(const Connection& client) {
+    // Within EXEC, pushes wait behind the reply.
+    time::Duration oldest = client.pushes.empty() ? time::Duration() : consistency::kAnyAge;
+    for (const auto& [keyspace, watch] : watches_) {
+        if (watch.clients.contains(client.id)) {
+            oldest = std::max(oldest, feeds_.age(keyspace));
+        }
+    }
+    return oldest;
+}
+
 bool Tracking::wants(KeyspaceId keyspace) const {
     return watches_.contains(keyspace);
 }
@@ -144,6 +156,9 @@ void Tracking::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     if (wants(keyspace)) {
         for (const std::uint64_t id : watches_[keyspace].clients) {
             invalidate(id, std::nullopt, {});
+        }
+        if (cluster_.partitions(keyspace).empty()) {  // It was dropped.
+            watches_.erase(keyspace);
         }
     }
 }

@@ -39,6 +39,9 @@ public:
     void adjust(const Connection& client, std::span<const model::Op> ops,
                 model::Context& context) const;
 
+    // The client has been sent the invalidations of all writes acknowledged this long ago.
+    time::Duration age(const Connection& client);
+
     [[nodiscard]] std::size_t clients() const { return clients_.size(); }
 
 private:

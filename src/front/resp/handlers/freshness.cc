@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "base/format.h"
 #include "consistency/need.h"
 #include "model/session_token.h"
 #include "resp/answer.h"
@@ -32,9 +33,10 @@ void consistency(Turn& turn) {
             return;
         }
         std::string said(name_of(context->level));
-        said += context->level == model::Level::kBounded
-                    ? " " + std::to_string(context->age_max_ms) + "ms"
-                    : "";
+        if (context->level == model::Level::kBounded) {
+            said += context->versions_max > 0 ? fmt::format(" {} versions", context->versions_max)
+                                              : fmt::format(" {}ms", context->age_max_ms);
+        }
         said += context->on_lag != model::OnLag::kRedirect
                     ? " onlag " + std::string(name_of(context->on_lag))
                     : "";
@@ -53,7 +55,8 @@ void consistency(Turn& turn) {
     } else if (const auto said = service::take_consistency(words)) {
         // Words about reads leave writes as they are, and the other way round.
         const service::Consistency& before = turn.client.consistency;
-        wanted = said->level || said->on_lag ? *said : before;
+        wanted = said->level ? *said : before;
+        wanted.on_lag = said->on_lag ? said->on_lag : wanted.on_lag;
         wanted.on_partition = said->on_partition ? said->on_partition : wanted.on_partition;
         wanted.write_level = said->write_level ? said->write_level : before.write_level;
     } else {
@@ -63,6 +66,10 @@ void consistency(Turn& turn) {
     if (!words.empty()) {
         turn.out.error("ERR unknown CONSISTENCY option " + quoted(words[0]) +
                        "; for example: CONSISTENCY bounded 500ms ONLAG fail");
+        return;
+    }
+    if (turn.client.tracked && wanted.level && consistency::is_scratch(*wanted.level)) {
+        turn.out.error(consistency::needs_replicas("tracking").error().detail);
         return;
     }
     turn.client.consistency = wanted;
@@ -93,9 +100,7 @@ void session(Turn& turn) {
     turn.client.seen = seen->seen;
     turn.client.at_stake = *seen;
     turn.client.no_loss_up_to = {};
-    static_cast<void>(keyspace_of(turn));  // Without one, the level is session.
-    turn.client.consistency.level = turn.client.consistency.level.value_or(
-        consistency::level_with_token(level_of(turn.client)));
+    turn.client.consistency.has_token = true;
     say_ok(turn);
 }
 

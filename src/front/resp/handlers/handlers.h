@@ -111,6 +111,7 @@ base::Result<void> publish(const Turn& turn, Plan& plan);
 Task<void> client_tracking(Turn& turn);
 void client_caching(Turn& turn);
 void client_getredir(Turn& turn);
+void client_fresh(Turn& turn);
 void client_trackinginfo(Turn& turn);
 
 // ../blocking.cc

@@ -208,7 +208,7 @@ Task<void> count_keys(Facts& facts) {
     const auto count_in = [&](const service::Keyspace& keyspace) {
         model::Context context = selected.value_or(model::Context());
         context.keyspace = keyspace.id;
-        context.level = turn.client.consistency.level.value_or(keyspace.level);
+        context.level = turn.client.consistency.level_in(keyspace.level);
         context.budget = budget;
         context.session = nullptr;  // INFO never tells of a loss.
         return all.count_keys(std::move(context));

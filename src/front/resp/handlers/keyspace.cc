@@ -1,10 +1,12 @@
 // Commands about many keys that cannot be expressed as operations on each: SCAN, KEYS, DBSIZE,
 // RANDOMKEY, FLUSHDB, FLUSHALL.
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "base/limits.h"
 #include "commands/scan.h"
+#include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/error_text.h"
@@ -67,9 +69,13 @@ Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
 
 Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
     service::Cluster& cluster = turn.service.cluster();
-    // Another node may have made a database just now.
-    CO_TRY(co_await cluster.change_settings({}, context.budget));
-    const std::vector<std::uint64_t> databases = cluster.facts().databases;
+    std::vector<std::uint64_t> databases(service::kDatabases);
+    std::iota(databases.begin(), databases.end(), 0);
+    if (!consistency::is_scratch(context.level)) {
+        // Another node may have made a database just now.
+        CO_TRY(co_await cluster.change_settings({}, context.budget));
+        databases = cluster.facts().databases;
+    }
     for (const std::uint64_t number : databases) {
         context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
         const Result<void> done = co_await flush_selected(turn, context);

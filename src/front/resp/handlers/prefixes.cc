@@ -4,6 +4,7 @@
 //     EXPLAIN command ...       does it, and tells how, instead of the answer
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
 #include "base/format.h"
+#include "consistency/need.h"
 #include "model/session_token.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -105,13 +106,16 @@ Task<void> with(Turn& turn) {
         turn.out.error(inner.error().detail);
         co_return;
     }
-    if (wanted->on_partition == model::OnPartition::kAvailable && inner->plan.writes()) {
-        turn.out.error(
-            "ERR a write cannot be ap, because only the home takes writes; leave out ONPARTITION, "
-            "or use WRITE quorum to wait for no other region");
+    const bool writes = inner->plan.writes();
+    if (const auto fits = writes ? service::check_for_write(*wanted) : Result<void>(); !fits) {
+        turn.out.error(error_text(fits.error(), false));
         co_return;
     }
-    if (turn.client.tracked) {
+    if (turn.client.tracked && (writes || turn.client.tracked->caches())) {
+        if (!writes && consistency::is_scratch(context->level)) {
+            turn.out.error(consistency::needs_replicas("tracking").error().detail);
+            co_return;
+        }
         turn.service.tracking().note_reads(turn.client, inner->plan.ops);
         turn.service.tracking().adjust(turn.client, inner->plan.ops, *context);
     }

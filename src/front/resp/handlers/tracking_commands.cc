@@ -1,5 +1,6 @@
-// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
+// CLIENT TRACKING, CACHING, FRESH, GETREDIR and TRACKINGINFO.
 #include "base/format.h"
+#include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -108,6 +109,9 @@ Task<Result<void>> switch_tracking(Turn& turn) {
     }
     CO_TRY(check_change(turn.client.tracked, wanted));
     const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
+    if (consistency::is_scratch(level_of(turn.client))) {
+        co_return consistency::needs_replicas("tracking");
+    }
     CO_TRY(co_await tracking.prepare(keyspace, turn.service.budget()));
     turn.client.tracked = std::move(wanted);
     tracking.start(turn.client);
@@ -137,6 +141,21 @@ void client_caching(Turn& turn) {
     } else {
         how->opts_next = true;
         turn.out.simple("OK");
+    }
+}
+
+// Only the order of pushes and replies on one connection proves anything.
+void client_fresh(Turn& turn) {
+    const Connection& client = turn.client;
+    if (!client.tracked || client.tracked->redirect != 0 ||
+        client.version != wire::RespVersion::k3) {
+        turn.out.error(
+            "ERR CLIENT FRESH needs the invalidations on this connection; send HELLO 3, and CLIENT "
+            "TRACKING ON without REDIRECT");
+    } else if (const auto age = turn.service.tracking().age(client); age == consistency::kAnyAge) {
+        turn.out.null();
+    } else {
+        turn.out.integer(std::chrono::ceil<std::chrono::milliseconds>(age).count());
     }
 }
 

@@ -1,0 +1,51 @@
+// Finds the partitions and keys that this node's clients use most, from a sample of their requests.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/rng.h"
+#include "model/key_name.h"
+#include "time/instant.h"
+
+namespace distkv::coordinator {
+
+class Heat {
+public:
+    static constexpr std::size_t kKeyBytesMax = 256;  // Longer keys count by their beginning.
+
+    struct Uses {
+        std::uint64_t reads = 0;
+        std::uint64_t writes = 0;
+    };
+    using Partition = std::pair<model::KeyspaceId, model::SlotId>;  // With its first slot.
+    struct Table {
+        std::map<Partition, Uses> partitions;
+        std::map<std::pair<Partition, base::Bytes>, Uses> keys;  // Only frequent ones.
+    };
+
+    explicit Heat(base::Rng rng) : rng_(rng) {}
+
+    // Call this for each operation. If it returns true, add() its keys.
+    bool samples() { return --until_sample_ == 0 && draw_next(); }
+    void add(const Partition& partition, base::ByteView key, bool writes, time::MonoTime now);
+
+    // Returns estimates for each second, over the last 5 to 10 s.
+    Table rates(time::MonoTime now);
+    // Whether its reads are worth spreading. That costs each replica its polls.
+    bool is_hot(const Partition& partition, time::MonoTime now);
+
+private:
+    bool draw_next();
+    void advance(time::MonoTime now);
+    [[nodiscard]] std::uint64_t rate_of(std::uint64_t samples, time::MonoTime now) const;
+
+    base::Rng rng_;
+    std::uint64_t until_sample_ = 1;  // Invariant: at least 1.
+    Table present_;                   // The samples since `turned_at_`,
+    Table former_;                    // and those of the period before.
+    time::MonoTime turned_at_{};
+};
+
+}  // namespace distkv::coordinator

@@ -1,0 +1,31 @@
+#include "coordinator/heat.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::coordinator {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(Heat, FindsOneKeyAmongManyAndForgetsIt) {
+    Heat heat(base::Rng(1));
+    const Heat::Partition read{{1}, {0}};
+    const Heat::Partition written{{1}, {256}};
+    time::MonoTime now{100s};
+    for (int i = 0; i < 800'000; ++i, now += 10us) {
+        const bool writes = i % 8 != 0;
+        if (heat.samples()) {
+            heat.add(writes ? written : read, writes ? std::to_string(i) : "star", writes, now);
+        }
+    }
+    const Heat::Table rates = heat.rates(now);
+    ASSERT_EQ(rates.keys.size(), 1U);
+    EXPECT_NEAR(static_cast<double>(rates.keys.at({read, "star"}).reads), 12'500, 2000);
+    EXPECT_NEAR(static_cast<double>(rates.partitions.at(written).writes), 87'500, 4000);
+    EXPECT_TRUE(heat.is_hot(read, now));
+    EXPECT_FALSE(heat.is_hot(written, now));
+    EXPECT_TRUE(heat.rates(now + 10s).partitions.empty());
+}
+
+}  // namespace
+}  // namespace distkv::coordinator

@@ -1,0 +1,65 @@
+#include "consistency/backlog.h"
+
+#include "base/mutant.h"
+
+namespace distkv::consistency {
+
+namespace {
+
+constexpr time::Duration kPromiseKeptFor = kPromiseLasts * 21 / 20;  // Clocks drift.
+constexpr time::Duration kRetiredFor = std::chrono::seconds(5);
+
+}  // namespace
+
+Backlog::Backlog(time::MonoTime now) : inherited_until_(now + kPromiseKeptFor) {}
+
+bool Backlog::promise(base::GroupId branch, time::Hlc newest, time::MonoTime heard_at) {
+    if (heard_at < retired_until_) {
+        return false;
+    }
+    forget_ended(heard_at);
+    Promise& promise = promises_.try_emplace(branch, Promise{heard_at, newest}).first->second;
+    promise.ends = std::max(promise.ends, heard_at + kPromiseKeptFor);
+    return true;
+}
+
+void Backlog::take_receipt(base::GroupId branch, time::Hlc newest) {
+    if (const auto found = promises_.find(branch); found != promises_.end()) {
+        found->second.has = std::max(found->second.has, newest);
+    }
+}
+
+std::optional<time::MonoTime> Backlog::acknowledge(const Write& write, std::uint64_t bound,
+                                                   time::MonoTime now) {
+    if (now < inherited_until_) {
+        return inherited_until_;
+    }
+    forget_ended(now);
+    Promise last{now, time::kHlcMax};
+    for (const auto& [branch, promise] : promises_) {
+        last = promise.has < last.has ? promise : last;
+    }
+    lacking_.erase(lacking_.begin(), lacking_.upper_bound(last.has));
+    if (write.at <= last.has || MUTANT(partition_outruns_its_promise)) {
+        return std::nullopt;
+    }
+    if (write.versions > bound || lacking_.size() > bound - write.versions) {
+        return last.ends;
+    }
+    for (std::uint64_t i = 0; i < write.versions; ++i) {
+        lacking_.insert(write.at);
+    }
+    return std::nullopt;
+}
+
+bool Backlog::retire(time::MonoTime now) {
+    retired_until_ = now + kRetiredFor;
+    forget_ended(now);
+    return promises_.empty() && now >= inherited_until_;
+}
+
+void Backlog::forget_ended(time::MonoTime now) {
+    std::erase_if(promises_, [now](const auto& at) { return at.second.ends <= now; });
+}
+
+}  // namespace distkv::consistency

@@ -1,0 +1,213 @@
+#include "node/clients/scratch.h"
+
+#include "base/limits.h"
+#include "consistency/certify.h"
+#include "consistency/need.h"
+#include "crdt/liveness.h"
+#include "model/slot.h"
+
+namespace distkv::node {
+
+using base::Result;
+using consistency::needs_replicas;
+
+namespace {
+
+std::size_t memory_of(const crdt::KeyState& cells) {
+    std::size_t bytes = cells.empty() ? 0 : sizeof cells;
+    for (const crdt::Effect& each : cells.all()) {
+        bytes += sizeof each + (2 * each.field.element.size()) + each.cell.value.size();
+    }
+    return bytes;
+}
+
+}  // namespace
+
+// The first stamp is random, so that the versions of other nodes and starts do not match.
+Scratch::Scratch(world::World& world)
+    : world_(world),
+      interpreter_([&world] { return world.mono_now(); }),
+      rng_(world.rng().fork("scratch")),
+      last_{time::Hlc{1 + rng_.below(std::uint64_t{1} << 48)}, {model::RegionId{1}, 1}} {}
+
+Result<crdt::KeyState> Scratch::core(model::KeyName& name) {
+    if (model::is_hidden(name.key)) {
+        return needs_replicas("a lock, reservation, saga or idempotency key");
+    }
+    name.slot = model::slot_of(name.key);
+    const auto found = entries_.find({keyspace_, name.slot, name.key});
+    if (found == entries_.end()) {
+        crdt::KeyState nothing;
+        nothing.whole = false;
+        return nothing;
+    }
+    by_use_.splice(by_use_.end(), by_use_, found->second.place);
+    return found->second.core;
+}
+
+Result<crdt::KeyState> Scratch::element(const model::KeyName& name, crdt::Tag tag,
+                                        base::ByteView element) {
+    if (const auto key = entries_.find({keyspace_, name.slot, name.key}); key != entries_.end()) {
+        const auto& parts = key->second.parts;
+        if (const auto part = parts.find({tag, base::Bytes(element)}); part != parts.end()) {
+            return part->second;
+        }
+    }
+    return crdt::KeyState();
+}
+
+Result<model::Reply> Scratch::run(const model::Context& context, std::span<const model::Op> ops,
+                                  std::span<const model::Watched> watched) {
+    const model::Request request{.context = {.keyspace = {1}}, .ops = {ops.begin(), ops.end()}};
+    TRY(model::check(request));
+    if (context.as_of) {
+        return needs_replicas("a read of the past");
+    }
+    if (request.writes() && context.write_level != model::WriteLevel::kKeyspace) {
+        return needs_replicas("a write level");
+    }
+    keyspace_ = context.keyspace;
+    std::vector<base::Bytes> unswept;
+    model::Reply reply = TRY(evaluate(ops, watched, unswept));
+    while (!unswept.empty()) {
+        const model::Op reap{std::move(unswept.back()), model::Reap{}};
+        unswept.pop_back();
+        static_cast<void>(evaluate({&reap, 1}, {}, unswept));  // What is left only takes room.
+    }
+    for (; bytes_ > kBytesMax; ++evicted_) {
+        erase(entries_.find(*by_use_.front()));
+    }
+    if (context.certificate != nullptr) {
+        consistency::add_part(*context.certificate, {.level = context.level,
+                                                     .age_us = std::nullopt,
+                                                     .at = time::Hlc::at(world_.wall_now()),
+                                                     .node = world_.node()});
+    }
+    if (context.explanation != nullptr) {
+        context.explanation->add({.kind = model::StepKind::kFoundInMemory, .node = world_.node()});
+    }
+    return reply;
+}
+
+Result<model::Reply> Scratch::evaluate(std::span<const model::Op> ops,
+                                       std::span<const model::Watched> watched,
+                                       std::vector<base::Bytes>& unswept) {
+    const time::Hlc now = time::Hlc::at(world_.wall_now());
+    model::VersionVector seen;
+    seen.raise(last_);
+    commands::Workspace keys(*this);
+    keys.begin(now, {time::Hlc{last_.hlc.word + 1}, last_.origin}, std::move(seen));
+    keys.set_seed(rng_.next());
+    model::Reply reply{.at = last_.hlc};
+    for (const model::Watched& each : watched) {
+        if (!partition::is_as_it_was(each, TRY(keys.open(each.key))->core, now, gone_)) {
+            reply.watched_changed = true;
+            return reply;
+        }
+    }
+    std::size_t bytes = 0;
+    for (const model::Op& op : ops) {
+        bytes += model::bytes_max_of(reply.answers.emplace_back(TRY(keys.run(op))));
+        if (bytes > base::limits::kRequestBytesMax) {
+            return base::fail(base::Errc::kInvalid,
+                              model::reply_too_large(base::limits::kRequestBytesMax));
+        }
+    }
+    const commands::Written written = TRY(keys.finish());
+    if (!written.messages.empty()) {
+        return needs_replicas("PUBLISH");
+    }
+    reply.at = last_.hlc = keys.writer().dot.hlc;
+    for (auto& [name, key] : keys.keys()) {
+        if (key.changed) {
+            if (!key.is_gone() && key.reap_at_ms() == 0) {
+                unswept.push_back(name);
+            }
+            store(key);
+        }
+    }
+    return reply;
+}
+
+void Scratch::store(commands::OpenKey& key) {
+    const auto [found, is_new] = entries_.try_emplace({keyspace_, key.name.slot, key.name.key});
+    Entry& entry = found->second;
+    if (is_new) {
+        entry.place = by_use_.insert(by_use_.end(), &found->first);
+        entry.bytes = sizeof(Entries::value_type) + key.name.key.size();
+        bytes_ += entry.bytes;
+    }
+    if (key.is_gone()) {
+        erase(found);
+        return;
+    }
+    const auto replace = [&entry](crdt::KeyState& stored, crdt::KeyState& cells) {
+        entry.bytes = entry.bytes + memory_of(cells) - memory_of(stored);
+        stored = std::move(cells);
+    };
+    bytes_ -= entry.bytes;
+    replace(entry.core, key.core);
+    for (auto& [field, part] : key.parts) {
+        if (part.changed && crdt::has_element(field.first)) {
+            const auto stored = entry.parts.try_emplace(field).first;
+            replace(stored->second, part.cells);
+            if (stored->second.empty()) {
+                entry.parts.erase(stored);
+            }
+        }
+    }
+    bytes_ += entry.bytes;
+}
+
+void Scratch::erase(Entries::iterator entry) {
+    gone_.add(entry->first.key, last_.hlc);
+    bytes_ -= entry->second.bytes;
+    by_use_.erase(entry->second.place);
+    entries_.erase(entry);
+}
+
+crdt::Type Scratch::type_of(const Entry& entry) const {
+    return crdt::type_at(entry.core, crdt::header_of(entry.core), time::Hlc::at(world_.wall_now()));
+}
+
+// A page has whole slots, and a cursor is a slot.
+service::ScanPage Scratch::scan(model::KeyspaceId keyspace, service::ScanFrom from) {
+    service::ScanPage page;
+    model::SlotId slot{from.is_anywhere ? rng_.below(model::kSlots) : from.cursor};
+    for (auto each = entries_.lower_bound({keyspace, slot});
+         each != entries_.end() && each->first.keyspace == keyspace; ++each) {
+        if (std::exchange(slot, each->first.slot) != each->first.slot &&
+            page.keys.size() >= from.keys_max) {
+            page.next = slot.value;
+            break;
+        }
+        if (const crdt::Type type = type_of(each->second); type != crdt::Type::kNone) {
+            page.keys.push_back({each->first.key, std::to_underlying(type)});
+        }
+    }
+    if (from.is_anywhere && page.keys.empty()) {
+        return scan(keyspace, {.keys_max = from.keys_max});
+    }
+    return page;
+}
+
+model::KeyCount Scratch::count(model::KeyspaceId keyspace) {
+    model::KeyCount count;
+    for (const auto& [name, entry] : entries_) {
+        if (name.keyspace == keyspace && type_of(entry) != crdt::Type::kNone) {
+            ++count.keys;
+            count.usage.expiring += crdt::header_of(entry.core).expires_ms ? 1 : 0;
+            count.usage.bytes += entry.bytes;
+        }
+    }
+    return count;
+}
+
+void Scratch::flush(model::KeyspaceId keyspace) {
+    for (auto each = entries_.lower_bound({keyspace});
+         each != entries_.end() && each->first.keyspace == keyspace;) {
+        erase(each++);
+    }
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,73 @@
+// The keys of the level `none`. They live in this node's memory, apart from the keyspace's other
+// keys, and nothing is logged. When the table is full, the least recently used keys go.
+#pragma once
+
+#include <list>
+#include <map>
+
+#include "commands/workspace.h"
+#include "partition/write/gone_keys.h"
+#include "service/cluster.h"
+#include "world/world.h"
+
+namespace distkv::node {
+
+class Scratch final : commands::Source {
+public:
+    static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
+
+    explicit Scratch(world::World& world);
+
+    // These are as those of service::Cluster, but never wait.
+    base::Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
+                                   std::span<const model::Watched> watched = {});
+    service::ScanPage scan(model::KeyspaceId keyspace, service::ScanFrom from);
+    model::KeyCount count(model::KeyspaceId keyspace);
+    void flush(model::KeyspaceId keyspace);
+
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
+
+private:
+    struct Name {
+        model::KeyspaceId keyspace;
+        model::SlotId slot = {};
+        base::Bytes key = {};
+
+        auto operator<=>(const Name&) const = default;
+    };
+    struct Entry {
+        crdt::KeyState core;
+        std::map<std::pair<crdt::Tag, base::Bytes>, crdt::KeyState> parts;
+        std::size_t bytes = 0;
+        std::list<const Name*>::iterator place;  // In `by_use_`.
+    };
+    using Entries = std::map<Name, Entry>;
+
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+    lua::Interpreter& interpreter() override { return interpreter_; }
+
+    // Adds to `unswept` the keys that still hold elements of a former value.
+    base::Result<model::Reply> evaluate(std::span<const model::Op> ops,
+                                        std::span<const model::Watched> watched,
+                                        std::vector<base::Bytes>& unswept);
+    void store(commands::OpenKey& key);
+    void erase(Entries::iterator entry);
+    [[nodiscard]] crdt::Type type_of(const Entry& entry) const;
+
+    world::World& world_;
+    lua::Interpreter interpreter_;
+    base::Rng rng_;
+    // Stamps only count the writes. They are far below any time, so they mean nothing to a session.
+    model::Dot last_;
+    model::KeyspaceId keyspace_;  // Of the running request.
+    Entries entries_;
+    std::list<const Name*> by_use_;  // The least recently used comes first.
+    partition::LastWrites gone_;
+    std::size_t bytes_ = 0;  // Invariant: the sum of the entries' bytes.
+    std::uint64_t evicted_ = 0;
+};
+
+}  // namespace distkv::node
