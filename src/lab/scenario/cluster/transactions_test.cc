@@ -110,6 +110,25 @@ TEST(PlantedBugs, AQuorumReadThatAsksNobodyIsNoticed) {
     expect_caught("partition_asks_no_majority", "quorum", kTxnSeedsMax, transact_in_one_region);
 }
 
+ClusterReport transact_without_standbys(std::uint64_t seed) {
+    return run_cluster({.seed = seed,
+                        .nodes = 3,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .transactions = true});
+}
+
+// Only a part of the seeds has a bound by versions, or a cache.
+TEST(PlantedBugs, AHomeThatOutrunsItsPromiseIsNoticed) {
+    expect_caught("partition_outruns_its_promise", "more than one version", 4 * kTxnSeedsMax,
+                  transact_without_standbys);
+}
+
+TEST(PlantedBugs, ACacheThatMissesChangesIsNoticed) {
+    expect_caught("listener_is_not_told_of_gaps", "a cache is older", 4 * kTxnSeedsMax,
+                  transact_in_one_region);
+}
+
 TEST(PlantedBugs, AnOversoldStockIsNoticed) {
     expect_caught("commands_oversell", "is oversold", kTxnSeedsMax, transact_in_one_region);
 }

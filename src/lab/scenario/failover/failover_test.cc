@@ -239,20 +239,20 @@ Task<void> probe(node::Running& running, std::string& row) {
     const auto cell = [&](model::Level level, model::OnPartition on_partition,
                           model::Action action) -> Task<void> {
         model::Certificate reached;
-        const auto reply = co_await running.coordinator.execute(
-            {.context = {.keyspace = {1},
-                         .level = level,
-                         .age_max_ms = 2000,
-                         .on_partition = on_partition,
-                         .budget = time::Budget::starting(running.world.mono_now(), 2500ms),
-                         .certificate = &reached},
-             .ops = {{"probe", action}}});
+        const auto reply = co_await running.served.run(
+            {.keyspace = {1},
+             .level = level,
+             .age_max_ms = 2000,
+             .on_partition = on_partition,
+             .budget = time::Budget::starting(running.world.mono_now(), 2500ms),
+             .certificate = &reached},
+            {{"probe", action}}, {});
         row += !reply                                             ? " no |"
                : reached.level == kEventual && level != kEventual ? " stale |"
                                                                   : " yes |";
     };
     for (const model::Level level :
-         {kEventual, kPrefix, kSession, kCausal, kBounded, kQuorum, kStrong}) {
+         {kNone, kEventual, kPrefix, kSession, kCausal, kBounded, kQuorum, kStrong}) {
         co_await cell(level, model::OnPartition::kConsistent, model::Get{});
     }
     for (const model::Level level : {kBounded, kQuorum, kStrong}) {
@@ -269,9 +269,9 @@ std::string matrix_of(Acknowledge acknowledge) {
         {"nearest region dead", [](Protected& its) { its.planet().node({2}).crash(); }},
         {"far region cut off", [](Protected& its) { its.cut_off(3); }}};
     std::string table =
-        "| fault | client in | eventual | prefix | session | causal | bounded | quorum | strong | "
-        "bounded, ap | quorum, ap | strong, ap | write "
-        "|\n|---|---|---|---|---|---|---|---|---|---|---|---|---|\n";
+        "| fault | client in | none | eventual | prefix | session | causal | bounded | quorum | "
+        "strong | bounded, ap | quorum, ap | strong, ap | write "
+        "|\n|---|---|---|---|---|---|---|---|---|---|---|---|---|---|\n";
     for (const auto& [name, strike] : faults) {
         std::map<std::uint64_t, std::string> rows;
         Protected planet(1, acknowledge, 28s);

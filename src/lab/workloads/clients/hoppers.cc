@@ -9,6 +9,8 @@
 //   causal           also shows all that the session has written or read
 //   session          shows that too, key by key
 //   sequential       no two causal reads each miss a write that the other one knew of
+//   by versions      misses no more acknowledged writes of a key than it may
+//   a cache          is no older than CLIENT FRESH says
 #include <algorithm>
 #include <array>
 
@@ -65,6 +67,16 @@ const RespValue& field_in(const RespValue& certificate, std::string_view name) {
     return certificate.items.at(i + 1);
 }
 
+std::string any_level(base::Rng& rng) {
+    constexpr std::array kLevels{"causal", "causal",  "prefix",   "prefix", "session",
+                                 "quorum", "bounded", "versions", "strong"};
+    return kLevels.at(rng.below(kLevels.size()));
+}
+
+std::string words_for(const std::string& level) {
+    return level == "versions" ? "bounded 1 versions" : level == "bounded" ? "bounded 1s" : level;
+}
+
 class Hoppers final : public Transacting {
 public:
     using Transacting::Transacting;
@@ -72,6 +84,17 @@ public:
     void start_on_client(world::Scope& tasks, World& world) override {
         for (std::uint64_t i = 0; i < kHoppersPerMachine; ++i) {
             tasks.spawn("hopper", hop(world));
+        }
+        // In other runs groups can fall asleep.
+        if (has_listeners() && world.node().value % 2 == 0) {
+            tasks.spawn("cache", keep_cache(world));
+        }
+    }
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        if (run_.branches && bed_.rng.fork("versions").below(4) == 0) {
+            tasks.spawn("versions", bound_versions(running));
+            tasks.spawn("watcher", watch_versions(running));
         }
     }
 
@@ -86,6 +109,72 @@ private:
         Readings values;
         Readings known;
     };
+
+    Task<void> bound_versions(node::Running& running) {
+        for (;; co_await running.world.sleep_for(1s)) {
+            const auto* const keyspace = running.directory.state().find(kDefaultKeyspace);
+            if (keyspace != nullptr && keyspace->versions_behind == 0 &&
+                running.directory.leads_in_term() != 0) {
+                co_await submit(
+                    running,
+                    directory::set_policy(kDefaultKeyspace, *keyspace,
+                                          &directory::Policy::versions_behind, std::uint64_t{1}),
+                    3s);
+            }
+        }
+    }
+
+    // A client's way to a replica is hardly shorter than that of the writes. This one has none.
+    Task<void> watch_versions(node::Running& running) {
+        const model::Op get{key_of_dial(kQuestion), model::Get{}};
+        for (; !bed_.is_quiet(); co_await running.world.sleep_for(50ms)) {
+            const auto reply = running.coordinator.read_now(
+                {.keyspace = kDefaultKeyspace, .level = model::Level::kBounded, .versions_max = 1},
+                {&get, 1});
+            if (reply && *reply) {
+                const auto& value = std::get<model::MaybeBytes>((*reply)->answers.at(0).answer);
+                judge_versions(bed_.now(),
+                               {std::stoll(value.value_or("0")), kUnread, kUnread, kUnread});
+            }
+        }
+    }
+
+    Task<void> keep_cache(World& world) {
+        constexpr std::array kLevels{"eventual", "bounded 1s ONLAG downgrade", "causal"};
+        base::Rng& rng = world.rng();
+        RespClient client(world);
+        Readings cache{};
+        client.on_push = [&cache](const RespValue& push) {
+            const auto& keys = push.items.at(1).items;
+            for (std::size_t i = 0; i < kDials; ++i) {
+                if (keys.empty() || keys[0].text == key_of_dial(i)) {
+                    cache.at(i) = kUnread;
+                }
+            }
+        };
+        for (; !bed_.is_quiet(); co_await rest(world, kHopperPause)) {
+            if (!client.is_connected()) {
+                cache.fill(kUnread);
+                co_await connect(client, rng.next(),
+                                 {split("HELLO 3"), split("CLIENT TRACKING ON")});
+                continue;
+            }
+            const time::Duration called = bed_.now();
+            const auto age = co_await client.ask(split("CLIENT FRESH"), kTimeout);
+            if (age && age->kind == RespValue::Kind::kInteger) {
+                expect("a cache is older than it is told", cache,
+                       answered_before(called - (age->integer * 1ms)));
+                count("caches checked");
+            }
+            if (const std::size_t dial = rng.below(kDials); age && cache.at(dial) == kUnread) {
+                Words words =
+                    split(fmt::format("WITH {} GET", kLevels.at(rng.below(kLevels.size()))));
+                words.push_back(key_of_dial(dial));
+                const auto value = co_await client.ask(std::move(words), kTimeout);
+                cache.at(dial) = value ? integer_of(*value) : kUnread;
+            }
+        }
+    }
 
     Task<void> hop(World& world) {
         base::Rng& rng = world.rng();
@@ -102,10 +191,10 @@ private:
             if (what == 0) {
                 co_await raise(hopper, kLeftTwin);
             } else if (what == 1 && co_await raise(hopper, kQuestion)) {
-                co_await raise(hopper, kReply);
+                co_await raise(hopper, rng.below(4) == 0 ? kQuestion : kReply);
             }
             if (hopper.client.is_connected()) {
-                co_await read(hopper, rng);
+                co_await (rng.below(4) == 0 ? read_plainly(hopper, rng) : read(hopper, rng));
             }
         }
     }
@@ -141,6 +230,7 @@ private:
         if (reply) {
             Readings values{};
             values.at(dial) = reply->items[0].integer;
+            raised_.at(dial).emplace(values.at(dial), bed_.now());
             take_in(hopper.known, values);
             take_in(answered_.try_emplace(bed_.now(), answered_.rbegin()->second).first->second,
                     values);
@@ -148,14 +238,27 @@ private:
         co_return reply.has_value();
     }
 
+    // The short way of a GET, in a pipeline.
+    Task<void> read_plainly(Hopper& hopper, base::Rng& rng) {
+        const std::string level = any_level(rng);
+        const std::size_t dial = rng.below(kDials);
+        const time::Duration called = bed_.now();
+        const Replies replies = co_await ask(
+            hopper.client,
+            {split("CONSISTENCY " + words_for(level)), {"GET", key_of_dial(dial)}, {"SESSION"}});
+        if (replies[0] && replies[1] && replies[2]) {
+            hopper.token = replies[2]->text;
+            Readings values{kUnread, kUnread, kUnread, kUnread};
+            values.at(dial) = integer_of(*replies[1]);
+            judge(hopper, level, called, values);
+        }
+    }
+
     Task<void> read(Hopper& hopper, base::Rng& rng) {
-        constexpr std::array kLevels{"causal",  "causal", "prefix", "prefix",
-                                     "session", "quorum", "bounded"};
-        const std::string level = kLevels.at(rng.below(kLevels.size()));
+        const std::string level = any_level(rng);
         const std::size_t first = rng.below(kDials);
         const std::size_t keys = rng.below(2) == 0 ? 1 : std::size_t{kDials};
-        Words words = split(
-            fmt::format("WITH {} {} CERTIFICATE MGET", level, level == "bounded" ? "1s" : ""));
+        Words words = split(fmt::format("WITH {} CERTIFICATE MGET", words_for(level)));
         for (std::size_t i = 0; i < keys; ++i) {
             words.push_back(key_of_dial((first + i) % kDials));
         }
@@ -174,12 +277,14 @@ private:
                    answered_before(called - (age.integer * 1ms)));
         }
         judge(hopper, level, called, values);
-        count(level + " reads checked");
     }
 
     void judge(Hopper& hopper, const std::string& level, time::Duration called,
                const Readings& values) {
-        if (level == "quorum" || level == "bounded") {
+        count(level + " reads checked");
+        if (level == "versions") {
+            judge_versions(called, values);
+        } else if (level == "strong" || level == "quorum" || level == "bounded") {
             expect(level + " misses an acknowledged write", values,
                    answered_before(called - (level == "bounded" ? 1s : 0s)));
         } else if (level != "prefix") {
@@ -201,6 +306,16 @@ private:
         }
     }
 
+    void judge_versions(time::Duration called, const Readings& values) {
+        for (std::size_t i = 0; i < kDials; ++i) {
+            const auto& raised = raised_.at(i == kRightTwin ? std::size_t{kLeftTwin} : i);
+            if (std::count_if(raised.upper_bound(values.at(i)), raised.end(),
+                              [called](const auto& at) { return at.second < called; }) > 1) {
+                violate("a read misses more than one version: it shows" + text_of_readings(values));
+            }
+        }
+    }
+
     void expect(const std::string& otherwise, const Readings& values, const Readings& least) {
         if (misses(values, least)) {
             violate(fmt::format("{}: it shows{}, and must show{}", otherwise,
@@ -213,6 +328,7 @@ private:
     }
 
     std::map<time::Duration, Readings> answered_{{time::Duration::min(), {}}};  // Writes, by then.
+    std::array<std::map<std::int64_t, time::Duration>, kDials> raised_;  // When each was answered.
     std::vector<CausalRead> causal_;
 };
 
