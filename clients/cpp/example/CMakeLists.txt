@@ -1,0 +1,5 @@
+cmake_minimum_required(VERSION 3.16)
+project(prices LANGUAGES CXX)
+find_package(distkv REQUIRED)
+add_executable(prices prices.cc)
+target_link_libraries(prices distkv::client)
