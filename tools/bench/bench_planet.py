@@ -3,7 +3,8 @@
 
     tools/bench/bench_planet.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
 
-Three regions in one process (`distkv dev`), with distances where the row says so. Every figure is the
+Three regions in one process (`distkv dev`), with distances where the row says so. The rows on
+levels and caches use three nodes of one region (levels.py). Every figure is the
 median of N runs that alternate between the two. The last row is about time: how long after a write in
 us-east was begun asia-pac shows it, less what light and cables need. Exit code 1 when a target is missed.
 """
@@ -15,6 +16,7 @@ import sys
 import threading
 import time
 
+import levels
 from bench_cluster import Redis, Servers, Table, options
 from real_nodes import PROGRAM, Redis as Client, free_ports
 
@@ -181,6 +183,7 @@ def main():
     table = Table(options(__doc__))
     beside_redis(table)
     beside_one_region(table)
+    levels.measure(table)
     how_late(table)
     return 1 if table.missed else 0
 
