@@ -42,7 +42,8 @@ STEPS=(
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
     "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
     "coordination  | waits | the guides to locks, sagas and their kin          | release"
-    "consistency   | waits | docs/guide/consistency.md, to the letter          | release"
+    "consistency   | waits | the guides to levels, near-caches and hot keys    | release npm"
+    "cpp_client    | waits | the C++ client uses a real node                   | release"
     "readme        | waits | the README's first minute, pasted at once         | release"
     "users         | waits | docs/guide/users.md; users in three real regions  | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
@@ -356,12 +357,15 @@ step_transactions() {
 
 step_consistency() {
     local said
-    said=$(timeout 120 tests/system/try_page.sh docs/guide/consistency.md | tee /dev/stderr)
+    said=$(SOURCE=$PWD NODE_PATH=$PWD/tests/clients/node_modules CXX=clang++-19 \
+        timeout 300 tests/system/try_page.sh docs/guide/{near-cache,consistency}.md \
+        docs/operate/hot.md | tee /dev/stderr)
     # What was written in Virginia is read in Tokyo, over RESP and over HTTP.
     grep -qx hello-again <<<"$said" && grep -q '^{"value":"hello",.*"ASIA-PAC"' <<<"$said" ||
         die "a client did not see what it had written"
-    echo "1 0 0" >"$COUNTS"
+    echo "3 0 0" >"$COUNTS"
 }
+step_cpp_client() { timeout 300 tests/system/cpp_client.py; }
 
 # Uses the stored corpus and a fixed seed, so that a commit always gets the same verdict.
 # `./dev fuzz` searches for new inputs.
