@@ -80,7 +80,8 @@ std::optional<GroupId> State::branch_of(KeyspaceId keyspace, model::SlotId slot,
     if (found == nullptr || found->state != KeyspaceState::kActive || slot.value >= model::kSlots) {
         return std::nullopt;
     }
-    const auto branches = by_region_.find({keyspace, region});
+    const auto branches =
+        region == RegionId{} ? by_region_.end() : by_region_.find({keyspace, region});
     if (region != RegionId{} && branches == by_region_.end()) {
         return std::nullopt;
     }

@@ -194,33 +194,37 @@ RespRequestDecoder::Step RespRequestDecoder::read_bulk_header() {
     return Step::kWhole;
 }
 
-RespRequestDecoder::Step RespRequestDecoder::read_number(std::int64_t& number,
-                                                         std::string_view name,
-                                                         std::string_view too_long) {
+inline RespRequestDecoder::Step RespRequestDecoder::read_number(std::int64_t& number,
+                                                                std::string_view name,
+                                                                std::string_view too_long) {
     const base::ByteView rest = buffer_.view().substr(at_ + 1);
     if (const std::size_t bytes = quick_number(rest.data(), rest.size(), number); bytes > 0) {
         at_ += 1 + bytes;
         return Step::kWhole;
     }
-    base::ByteView line;
-    std::size_t next = 0;
-    switch (take_resp_line(rest, base::limits::kRespHeaderBytesMax, line, next)) {
-        case RespLine::kNothingYet:
-            return Step::kNothingYet;
-        case RespLine::kTooLong:
-            return fail(std::string(too_long));
-        case RespLine::kBareReturn:
-            return fail("expected '\\n' after '\\r' in " + std::string(name));
-        case RespLine::kWhole:
-            break;
-    }
-    const auto parsed = parse_resp_integer(line);
-    if (!parsed) {
-        return fail("invalid " + std::string(name) + ", not an integer");
-    }
-    number = *parsed;
-    at_ += 1 + next;
-    return Step::kWhole;
+    // Apart, so that the lines above are small enough to be inlined.
+    const auto slowly = [=, this, &number] [[gnu::noinline]] () {
+        base::ByteView line;
+        std::size_t next = 0;
+        switch (take_resp_line(rest, base::limits::kRespHeaderBytesMax, line, next)) {
+            case RespLine::kNothingYet:
+                return Step::kNothingYet;
+            case RespLine::kTooLong:
+                return fail(std::string(too_long));
+            case RespLine::kBareReturn:
+                return fail("expected '\\n' after '\\r' in " + std::string(name));
+            case RespLine::kWhole:
+                break;
+        }
+        const auto parsed = parse_resp_integer(line);
+        if (!parsed) {
+            return fail("invalid " + std::string(name) + ", not an integer");
+        }
+        number = *parsed;
+        at_ += 1 + next;
+        return Step::kWhole;
+    };
+    return slowly();
 }
 
 RespRequestDecoder::Step RespRequestDecoder::read_inline() {
