@@ -31,7 +31,7 @@ unless Sidekiq.server?
 
   Failing.perform_async
   wait('a job that has failed waits for its retry') { Sidekiq::RetrySet.new.size == 1 }
-  Sidekiq::RetrySet.new.retry_all
+  Sidekiq::RetrySet.new.first.retry # retry_all would go on while the job fails fast enough.
   wait('it fails again') { Sidekiq::Stats.new.then { |all| all.retry_size + all.dead_size == 1 } }
 
   wait('each job has run once, the scheduled one too') { notes == texts + ['z'] }
