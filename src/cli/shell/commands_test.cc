@@ -51,7 +51,7 @@ TEST(ShellCommands, Complete) {
     for (const auto& [line, found] : {std::pair("hgeta", "hgetall"),
                                       {"HGE", "HGET HGETALL"},
                                       {"client set", "setinfo setname"},
-                                      {"with s", "session strong"},
+                                      {"with s", "strong session"},
                                       {"with bounded 1s zsc", "zscan zscore"},
                                       {"help xinfo st", "stream"},
                                       {"get ge", ""},

@@ -35,6 +35,7 @@ constexpr Syntax kSyntaxes[] = {
     {"bitop", "AND|OR|XOR|NOT destination key [key ...]"},
     {"bitfield", "key [GET type offset] [SET type offset value] [INCRBY type offset amount]"},
     {"bitfield_ro", "key [GET type offset ...]"},
+    {"getwithttl", "key"},
     {"lcs", "key key [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN]"},
     {"expire", "key seconds [NX|XX|GT|LT]"},
     {"pexpire", "key ms [NX|XX|GT|LT]"},

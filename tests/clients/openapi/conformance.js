@@ -208,7 +208,8 @@ async function coordination() {
 async function reads() {
   const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
                   kind: 'lagging', file: 'page.css', uid: '1', stock: 'order:1', id: 'order:1'};
-  const needs = {'max_staleness': {level: 'bounded'}, 'getKey limit': {history: true}};
+  const needs = {'max_staleness': {level: 'bounded'}, 'max_versions': {level: 'bounded'},
+                 'getKey limit': {history: true}};
   for (const [name, {method, path, parameters}] of operations) {
     if (method !== 'GET') continue;
     inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';

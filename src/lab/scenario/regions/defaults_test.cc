@@ -157,7 +157,7 @@ TEST(Defaults, LessProtectionNeedsConsent) {
             {"failover", R"("always")"},
             {"replication", "1"},
             {"acknowledge", R"("async")"}};
-        const std::string rest = R"("level":"session","on_partition":"cp",)"
+        const std::string rest = R"("level":"session","on_partition":"cp","versions_behind":0,)"
                                  R"("maxmemory":0,"maxmemory-policy":)"
                                  R"("noeviction","acknowledge":"semi-sync")";
         for (const auto& [name, value] : lower) {
