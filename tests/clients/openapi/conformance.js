@@ -224,6 +224,10 @@ async function reads() {
       }
     }
   }
+  const certified = {keyspace: 'default', key: 'certified', certificate: true};
+  await call('putKey', {...certified, body: 'new'}, 201);
+  await call('putKey', {...certified, body: 'again'}, 204);
+  await call('deleteKey', certified, 204);
   await call('listRoutesAsText', {accept: 'text/html'});
   await call('getConsoleFile', {file: 'index.html'});
   await call('getConsoleFile', {file: 'page.js'});
