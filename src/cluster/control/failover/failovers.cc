@@ -127,12 +127,13 @@ Task<void> Failovers::run() {
 }
 
 // A branch that has not answered may have what the move would lose. One round proves nothing: its
-// answer may be lost, or this node may be the one that is cut off.
+// answer may be lost, or this node may be the one that is cut off. A branch that has just come back
+// cannot succeed before it has logged the new epoch, so it counts as absent until then.
 bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& survivors) {
     const time::MonoTime now = parts_.world.mono_now();
     bool waits = false;
     for (const GroupId branch : parts_.directory.state().followers_of(move.group)) {
-        if (survivors.contains(branch)) {
+        if (survivors.contains(branch) && survivors.at(branch).epoch == move.epoch) {
             absent_.erase(branch);
         } else if (move.lossy) {
             waits = now - absent_.try_emplace(branch, now).first->second < kAbsentFor || waits;
