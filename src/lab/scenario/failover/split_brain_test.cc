@@ -245,6 +245,37 @@ TEST(Successors, ABranchThatMissesOneRoundIsNotPassedOver) {
     }
 }
 
+// The foremost branch is away from when the home is deposed until the old permission has ended.
+// Then it answers, but its disk is slow to log the new epoch.
+TEST(Successors, ABranchThatHasJustComeBackIsNotPassedOver) {
+    for (const time::Duration away : {9000ms, 9300ms, 9600ms, 9900ms}) {
+        Split shop(Acknowledge::kAsync, OrphanRule::kReview);
+        shop.act(Split::kBefore - 2s, Split::kNewHome, [&](Shopper here) -> Task<void> {
+            const directory::State& state = here.node.directory.state();
+            const model::KeyspaceId keyspace = here.context().keyspace;
+            co_await Split::submit(
+                here.node, directory::PauseRegion{keyspace, *state.region_named("eu-west"), true});
+            while (state.find(*state.branch_of(keyspace, {}))->deposed == directory::Deposed::kNo) {
+                co_await here.node.world.sleep_for(1ms);
+            }
+            sim::Node& foremost = shop.planet().node({Split::kThird});
+            foremost.crash();
+            shop.cut({Split::kNewHome}, {Split::kThird});
+            co_await here.node.world.sleep_for(1s);
+            foremost.start();
+            co_await here.node.world.sleep_for(away);
+            shop.mend({Split::kNewHome}, {Split::kThird});
+            for (int i = 0; i < 5000 && here.node.directory.leads_in_term() == 0; ++i) {
+                co_await here.node.world.sleep_for(1ms);
+            }
+            foremost.disk().hang_for(900ms);
+        });
+        shop.expect(Split::kBefore, Split::kOldHome, {"sold", model::Increment{1}}, "1");
+        shop.expect(Split::kSettled - 5s, Split::kNewHome, {"sold", model::Get{}}, "1");
+        shop.play();
+    }
+}
+
 INSTANTIATE_TEST_SUITE_P(, SplitBrainLong,
                          testing::Values(Acknowledge::kAsync, Acknowledge::kSemiSync,
                                          Acknowledge::kSync),
