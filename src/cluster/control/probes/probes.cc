@@ -19,7 +19,9 @@ namespace {
 constexpr time::Duration kProbeEvery = 500ms;
 constexpr std::uint64_t kTimesASecond = 2;
 static_assert(kProbeEvery * kTimesASecond == 1s);
-constexpr time::Duration kUpFor = 4s;         // Several probes may be lost in a row.
+constexpr time::Duration kUpFor = 4s;  // Several probes may be lost in a row.
+// The others learn by gossip whom this node hears. They must know before their own kUpFor is over.
+constexpr time::Duration kHeardFor = kUpFor / 2;
 constexpr time::Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
 
 // When a node dies, others come to lead many groups within a moment.
@@ -209,7 +211,8 @@ time::Duration Probes::silence_of(NodeId node) const {
 std::vector<NodeId> Probes::hears() const {
     std::vector<NodeId> up;
     for (const auto& [node, heard] : heard_) {
-        if (is_up(node) && !host_.is_silent(world::control_address(node))) {
+        if (is_up(node) && world_.mono_now() - heard.at < kHeardFor &&
+            !host_.is_silent(world::control_address(node))) {
             up.push_back(node);
         }
     }
