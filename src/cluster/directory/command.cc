@@ -113,6 +113,7 @@ void fields(auto& f, Like<MoveHome> auto& command) {
     f.list(command.level, kRegionsMax, "branch");
     f(command.lossy, command.kept_until);
     f.bits(command.cuts, command.is_takeover, command.is_unverified);
+    f(command.inherits);
 }
 
 void fields(auto& f, Like<SetStandbys> auto& command) {

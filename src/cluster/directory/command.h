@@ -183,6 +183,7 @@ struct MoveHome {
     // The home has not handed over, so `to` may lack writes at the level quorum above that stamp.
     bool is_takeover = false;
     bool is_unverified = false;  // As in Failover.
+    time::Hlc inherits = {};     // As in Branch.
     bool operator==(const MoveHome&) const = default;
 };
 

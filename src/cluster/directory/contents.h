@@ -223,6 +223,8 @@ struct Branch {
     // Only a home has these.
     time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
     time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
+    // The last write that it had when it was chosen. Without that, it does not become the home.
+    time::Hlc inherits;
     Standbys standbys;
     Deposed deposed = Deposed::kNo;
 

@@ -77,7 +77,7 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f.list(partition.initial, kReplicationFactorMax, "replica");
     f(partition.preferred_leader);
     f(partition.region, partition.follows, partition.after.word, partition.cut.word);
-    f(partition.standbys);
+    f(partition.inherits.word, partition.standbys);
     f.choice(partition.deposed, Deposed::kNo, Deposed::kAtAnyCost);
 }
 

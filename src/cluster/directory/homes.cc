@@ -152,7 +152,8 @@ base::Result<Answer> State::run(const MoveHome& command) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
         next.standbys = first_standbys(keyspace.protection.acknowledge, command);
         next.cut = command.cuts ? command.kept_until : time::Hlc{};
-        home.cut = {};
+        next.inherits = command.cuts ? time::Hlc{} : command.inherits;
+        home.cut = home.inherits = {};
         home.standbys = {};
         if (was_deposed && !keyspace.protection.fails_back &&
             keyspace.regions.front() == home.region) {

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "control/failover/standbys.h"
+#include "control/failover/succession.h"
 #include "control/reconcile/reconciler.h"
 
 namespace distkv::control {
@@ -65,11 +66,30 @@ Task<Result<void>> Reconciler::reconcile_home(GroupId group, std::uint64_t term)
     std::unreachable();
 }
 
+// Whether the branch was chosen as the next home, and has lost writes since then. If it began a
+// reign, the other branches would take those writes for orphans.
+bool Reconciler::lacks_inheritance(GroupId group) const {
+    const directory::State& state = client_.state();
+    const directory::Branch* const branch = state.find(group);
+    const partition::StoreMachine* const machine = store_.find(group);
+    if (branch == nullptr || machine == nullptr || machine->now().state.is_home() ||
+        machine->now().seen.newest() >= branch->inherits) {
+        return false;
+    }
+    const auto is_given_up = [&](GroupId other) {
+        return state.may_lose(*branch) &&
+               std::ranges::all_of(state.find(other)->replicas, [&](const auto& at) {
+                   return probes_.silence_of(at.second.node) >= kFailoverSilence;
+               });
+    };
+    return !std::ranges::all_of(state.followers_of(group), is_given_up);
+}
+
 // Has a home deposed that lacks what its branches have. The directory's leader picks the successor.
 Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
     // The branches of a former leader are ahead of it too, so make sure that this one leads.
     static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    if (home_state(group, term) == nullptr) {
+    if (home_state(group, term) == nullptr && !lacks_inheritance(group)) {
         co_return Result<void>();
     }
     const directory::Branch& home = *client_.state().find(group);
@@ -234,6 +254,7 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
           "a handover loses no write");
     if (!stays) {
         moves.level = {group};
+        moves.inherits = has_all(to) ? store_.find(group)->now().seen.newest() : time::Hlc{};
         std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),
                              [&](GroupId branch) { return branch != to && has_all(branch); });
         sort_as_standbys(client_.state(), to, moves.level);

@@ -161,6 +161,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     if (since < kLevelFor && (unfenced > 0 || move.level.size() + 1 < fenced.size())) {
         return std::nullopt;
     }
+    move.inherits = move.level.empty() ? time::Hlc{} : tip_of(move.to).newest;
     std::erase_if(move.level, [&](GroupId branch) { return state.is_paused(*state.find(branch)); });
     sort_as_standbys(state, move.to, move.level);
     return move;

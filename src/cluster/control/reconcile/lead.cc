@@ -111,7 +111,7 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     CHECK(group != kDirectoryGroup);
     CHECK(led_groups_[group].term == term);
     CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
-    CO_TRY(co_await configure(group));
+    CO_TRY(co_await (lacks_inheritance(group) ? resign(group, term) : configure(group)));
     CO_TRY(co_await reconcile_home(group, term));
     const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {

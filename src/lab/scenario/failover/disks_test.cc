@@ -178,6 +178,36 @@ TEST(OldDisk, AnAsyncHomeAnswersNothingBeforeItHasCompared) {
     planet.expect_all_is_well();
 }
 
+// It goes back after its last receipt, at the moment when the directory makes it the home.
+TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
+    Disks planet(1, 24s);
+    sim::Node& next = planet.planet().node({2});
+    std::optional<sim::DiskImage::Backup> backup;
+    planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = next.disk().back_up(); });
+    planet.order(kDiskFailsAt, [&planet] {
+        directory::FailOver move{.cause = FailoverCause::kPlanned,
+                                 .to = *planet.state().region_named("eu-west")};
+        for (const base::GroupId home : planet.state().branches_in({1})) {
+            move.homes[home] = planet.state().find(home)->epoch;
+        }
+        return move;
+    });
+    for (time::Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
+        planet.at(when, [&](ThreeNodes&) {
+            const directory::State& state = planet.running(1)->directory.state();
+            const auto& moves = state.find(model::KeyspaceId{1})->failovers;
+            if (backup && !moves.empty() && moves.front().settled > 0) {
+                next.crash();
+                next.disk().restore(*std::exchange(backup, std::nullopt));
+                next.start();
+            }
+        });
+    }
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 15s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
 // The home writes on until its log is longer than that of the branches.
 TEST(OldDisk, ABranchThatDiffersDeposesItsHome) {
     Disks planet(1, 40s);
