@@ -24,9 +24,13 @@ public:
 
     Result<Place> seek(ByteView key) override {
         const ByteView from = std::max(key, ByteView(range_.from));
+        // If the cursor below is there already, a seek would pass the same removed rows again.
+        const bool is_there =
+            shows_own_ && own_->key < from && (below_is_ == Place::kEnd || from <= below_->key());
+        shows_own_ = false;
         name_ = layer_.buffer->names().lower_bound(from);
         find_own();
-        below_is_ = TRY(below_->seek(from));
+        below_is_ = is_there ? below_is_ : TRY(below_->seek(from));
         return settle();
     }
     Result<Place> next() override {
@@ -61,6 +65,7 @@ private:
 
     // Passes what the own change replaces too.
     Result<void> pass_own() {
+        shows_own_ = false;
         if (below_is_ == Place::kAtKey && below_->key() == own_->key) {
             below_is_ = TRY(below_->next());
         }
