@@ -94,7 +94,6 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(Planted{"partition_forgets_proposals", "not linearizable"},
                     Planted{"partition_ignores_overlay", "not linearizable"},
                     Planted{"partition_answers_the_neighbour", ""},
-                    Planted{"partition_gets_without_lease", "not linearizable"},
                     Planted{"partition_expires_beyond_ceiling", "came back", true},
                     Planted{"partition_stamps_go_back", "was stamped after"},
                     Planted{"partition_claims_to_be_recent", "a replica showed"},

@@ -2,6 +2,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/mutant.h"
 #include "scenario/regions/visitor_test.h"
 #include "scenario/swarm_test.h"
 
@@ -287,6 +288,34 @@ TEST(Levels, AReadThatWouldNotWaitFailsAtOnceIfOnlyTheHomeCanAnswer) {
         }
         EXPECT_EQ(co_await visitor.last(3, "WITH eventual SINTER {a}1 {a}2"), "[]");
     });
+}
+
+// Returns how many strong GETs a leader that is cut off answers on the short way, without a lease.
+int gets_without_a_lease() {
+    int answered = 0;
+    ThreeNodes planet(1, 120s);
+    visit_from(planet, 3, 1, [&](Visitor& visitor) -> Task<void> {
+        EXPECT_EQ(co_await visitor.last(1, "SET a 1, GET a"), "1");
+        const base::GroupId group = visitor.home_of("a");
+        const base::NodeId leader = visitor.node.probes.leader_of(group);
+        node::Running& node = *planet.running(leader.value);
+        planet.cut(leader, {leader.value % 3 + 1});
+        planet.cut(leader, {(leader.value + 1) % 3 + 1});
+        for (int i = 0; i < 2000; ++i, co_await visitor.node.world.sleep_for(2ms)) {
+            const auto value =
+                node.coordinator.get_now({.keyspace = {1}}, model::slot_of("a"), "a");
+            answered += value && !node.host.lease_index(group) ? 1 : 0;
+        }
+    });
+    return answered;
+}
+
+TEST(ShortWay, ALeaderNeedsItsLease) {
+    EXPECT_EQ(gets_without_a_lease(), 0);
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("partition_gets_without_lease");
+    EXPECT_GT(gets_without_a_lease(), 0);
+#endif
 }
 
 }  // namespace
