@@ -28,6 +28,14 @@ bool leads_a_waiting_home(Running& running) {
     });
 }
 
+bool leads_active(Running& running, bool (*is_so)(const partition::Record&)) {
+    return std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+        const auto* const machine = running.store.find(group);
+        return machine != nullptr && machine->now().state.is_active() &&
+               running.host.find(group)->is_leader() && is_so(machine->now());
+    });
+}
+
 struct PermissionWatch {
     Running& running;
     time::MonoTime permitted_at = running.world.mono_now();
@@ -36,7 +44,14 @@ struct PermissionWatch {
     void look() {
         using enum control::Condition;
         const time::MonoTime now = running.world.mono_now();
-        permitted_at = leads_a_waiting_home(running) ? permitted_at : now;
+        running.probes.set_condition(kOutdated,
+                                     leads_active(running, [](const partition::Record& its) {
+                                         return its.peering.is_outdated;
+                                     }));
+        const bool merges = leads_active(running, [](const partition::Record& its) {
+            return its.peering.is_busy() || !its.peering.is_whole(its.state);
+        });
+        permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);
 
         renews_since = running.directory.state().cluster().regions.size() > 1 ? renews_since : now;

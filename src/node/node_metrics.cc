@@ -266,6 +266,25 @@ void write_clocks(const Running& node, MetricsText& text) {
         node.probes.light().misplaced().size());
 }
 
+void write_merges(const Running& node, MetricsText& text) {
+    const partition::Merger::Counts& counts = node.partitions.merger.counts();
+    one(text, "distkv_merged_writes_total", Kind::kCounter,
+        "Writes of other regions that were merged into active keyspaces.", counts.writes);
+    one(text, "distkv_merged_backlogs_total", Kind::kCounter,
+        "Differences and large writes that were merged while their partition waited.",
+        counts.backlogs);
+    one(text, "distkv_merges_from_the_future_total", Kind::kCounter,
+        "Merges that were put off, because their stamp is over a minute ahead.",
+        counts.from_the_future);
+    std::uint64_t held = 0;
+    for (const base::GroupId group : node.host.groups()) {
+        const auto leading = node.partitions.replicas.lead_now(group);
+        held += leading ? (*leading)->active.held_bytes : 0;
+    }
+    one(text, "distkv_uncollected_bytes", Kind::kGauge,
+        "Deleted data of active keyspaces, kept until all regions have seen the deletion.", held);
+}
+
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
 void write_safety(const Running& node, const admin::Safety& safety, admin::RegionReport own,
                   MetricsText& text) {
@@ -334,6 +353,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_commit_wait(node, text);
     co_await write_disk_use(node, text);
     write_clocks(node, text);
+    write_merges(node, text);
     write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);
 }
 

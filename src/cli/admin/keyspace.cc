@@ -63,9 +63,10 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                  {"RPO"}});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
-                   shown(each.home), shown(each.regions), Cell(shown(each.paused), Tone::kWarn),
-                   shown(each.partitions), shown(each.policy.text("replication")),
-                   shown(each.policy.text("history")), shown(each.policy.text("level")),
+                   each.mode == "active" ? "all" : shown(each.home), shown(each.regions),
+                   Cell(shown(each.paused), Tone::kWarn), shown(each.partitions),
+                   shown(each.policy.text("replication")), shown(each.policy.text("history")),
+                   shown(each.policy.text("level")),
                    each.safety ? protection_cell(each.safety->state) : Cell(""),
                    each.safety ? rpo_cell(each.safety->rpo) : ""});
     }

@@ -178,6 +178,8 @@ constexpr Syntax kSyntaxes[] = {
     {"client|setname", "name"},
     {"client|setinfo", "LIB-NAME|LIB-VER value"},
     {"command|docs command|info", "[command ...]"},
+    {"conflicts|list", "[KEY key] [SINCE moment] [FROM id]"},
+    {"conflicts|restore", "key id [FORCE]"},
     {"config|get", "pattern [pattern ...]"},
     {"config|set", "parameter value [parameter value ...]"},
     {"slowlog|get", "[count]"},

@@ -19,8 +19,9 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .regions = std::move(regions),
             .branches = has_branches,
             .disasters = options.disasters,
-            .applications = !options.transactions,
+            .applications = !options.transactions && !options.active,
             .transactions = options.transactions,
+            .active = options.active,
             .length = options.length};
 }
 
@@ -46,6 +47,7 @@ std::string options_of(const SimCluster& options) {
         }
     }
     text += options.disasters ? " --disasters" : "";
+    text += options.active ? " --active" : "";
     if (options.transactions) {
         text += text.empty() ? "--transactions" : " --transactions";
     }
@@ -96,6 +98,11 @@ Exit run_sim_cluster(const SimCluster& options, const Output& output) {
                         options.regions == 1
                             ? "--nodes-per-region is for --regions 2 and more; use --nodes"
                             : "--nodes is for one region; use --nodes-per-region");
+    }
+    if (options.active && (options.regions < 2 || options.disasters)) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--active needs --regions 2 to 5, and brings its own faults instead of --disasters");
     }
     if (options.disasters && options.regions < 3) {
         return complain(output, Exit::kBadUsage,

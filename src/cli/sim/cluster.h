@@ -13,6 +13,7 @@ struct SimCluster : SwarmOptions {
     std::size_t nodes_per_region = 0;  // With several regions. 0: the seed decides.
     bool disasters = false;
     bool transactions = false;
+    bool active = false;
 };
 
 Scenario cluster_scenario(const SimCluster& options);

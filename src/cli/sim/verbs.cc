@@ -83,6 +83,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--transactions", cluster_.transactions,
              "Clients run transactions across partitions, and faults strike between the steps of "
              "a commit");
+    add_flag(app, "--active", cluster_.active,
+             "Clients write to an active keyspace in all regions, which are cut off in turn (needs "
+             "--regions)");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");

@@ -120,7 +120,10 @@ private:
     struct Route {
         base::GroupId group;
         std::uint64_t policy_version = 0;
-        std::uint64_t epoch = 0;  // 0 if the keyspace has no regions.
+        std::uint64_t epoch = 0;         // 0 if the keyspace has no regions.
+        model::RegionId active_in = {};  // The region of the branch, if the keyspace is active.
+
+        [[nodiscard]] bool is_active() const { return active_in != model::RegionId{}; }
 
         // Returns Request::epoch. A new session has lost nothing, and eventual promises nothing.
         [[nodiscard]] std::uint64_t epoch_for(const model::Context& context) const {
@@ -138,6 +141,12 @@ private:
 
     // route.cc
     [[nodiscard]] base::Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
+    // Routes to the branch that takes this client's writes.
+    [[nodiscard]] base::Result<Route> route_write(const model::Context& context,
+                                                  model::SlotId slot) const;
+    [[nodiscard]] base::Result<Route> route_active(const model::Context& context,
+                                                   model::SlotId slot, Route first) const;
+    [[nodiscard]] model::RegionId region_of(const model::Context& context) const;
     // Routes to the home or nearby, as the read's level demands.
     [[nodiscard]] base::Result<Route> route_read(const model::Context& context,
                                                  model::SlotId slot) const;
@@ -170,6 +179,9 @@ private:
     void add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
                     bool writes);
     static void add_snapshot(const model::Context& context, const model::Reply& reply);
+    // For active keyspaces: what the branch must have of other regions, and what it has shown.
+    static model::RegionStamps seen_elsewhere(const model::Context& context, const Route& where);
+    static void add_region(const model::Context& context, const Route& where, time::Hlc at);
 
     // keep_trying.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
@@ -194,6 +206,8 @@ private:
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc
+    world::Task<base::Result<void>> remove_all(model::Context context, model::SlotId from,
+                                               time::Hlc& last);
     world::Task<base::Result<model::ScanPage>> scan_partition(model::Scan scan);
     world::Task<base::Result<model::ScanPage>> scan_side_by_side(
         model::Scan first, std::vector<model::ScanPlace> starts);

@@ -71,8 +71,7 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         const consistency::Need need = consistency::need_of(request.context);
         const bool would_not_wait =
             need.takes_anything() || request.context.on_partition == model::OnPartition::kAvailable;
-        if (would_not_wait &&
-            is_out_of_reach(CO_TRY(route(request.context.keyspace, slot)).group)) {
+        if (would_not_wait && is_out_of_reach(CO_TRY(route_write(request.context, slot)).group)) {
             co_return base::fail(
                 Errc::kRetry,
                 "only the home can combine keys of several partitions, and it is out of reach; "
@@ -122,7 +121,7 @@ void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
 Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& request) const {
     const time::Duration left = request.context.budget.left(parts_.world.mono_now());
     if (left < kAroundTheWorld) {
-        const GroupId home = TRY(route(request.context.keyspace, slot)).group;
+        const GroupId home = TRY(route_write(request.context, slot)).group;
         TRY(check_deadline(parts_, home, request, left));
     }
     return {};
@@ -169,6 +168,9 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
         return std::unexpected(where.error());
     }
     asked_now_.context = context;
+    if (where->is_active()) {
+        asked_now_.context.elsewhere = seen_elsewhere(context, *where);
+    }
     asked_now_.policy_version = where->policy_version;
     asked_now_.epoch = where->epoch_for(context);
     asked_now_.ops.assign(ops.begin(), ops.end());
@@ -179,6 +181,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     if (reply) {
         certify(asked_now_, where->group, parts_.world.node(), **reply);
         add_snapshot(context, **reply);
+        add_region(context, *where, (*reply)->at);
         count_request(context.keyspace, ops);
         ++counts_.local;
     }
@@ -188,11 +191,16 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
 std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
                                                      model::SlotId slot, base::ByteView key) {
     const Result<Route> where = route_read(context, slot);
-    if (!where || model::is_hidden(key)) {
+    if (!where || model::is_hidden(key) ||
+        (where->is_active() && !seen_elsewhere(context, *where).empty())) {
         return std::nullopt;
     }
     const auto value = parts_.partitions.reads.get_now(
         where->group, where->policy_version, where->epoch_for(context), context, slot, key);
+    if (value && where->is_active()) {
+        add_region(context, *where,
+                   parts_.partitions.replicas.store().find(where->group)->now().seen.newest());
+    }
     if (value) {
         ++counts_.requests;
         ++counts_.local;

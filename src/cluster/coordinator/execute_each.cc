@@ -58,7 +58,7 @@ struct Coordinator::Batch {
         places.reserve(ops.size());
         for (std::size_t i = 0; i < ops.size(); ++i) {
             const model::SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
-            if (const Result<Route> where = owner.route(context.keyspace, slot)) {
+            if (const Result<Route> where = owner.route_write(context, slot)) {
                 places.push_back({*where, i});
             } else {
                 done[i] = std::unexpected(where.error());
@@ -86,6 +86,9 @@ struct Coordinator::Batch {
         }
         if (request.writes()) {
             consistency::make_strong(request.context);
+        }
+        if (part.route().is_active()) {
+            request.context.elsewhere = seen_elsewhere(request.context, part.route());
         }
         request.epoch = part.route().epoch_for(request.context);
         request.id = part.id;
@@ -143,6 +146,7 @@ struct Coordinator::Batch {
         Request request;
         fill(part, request);
         request.is_repeated = may_have_happened;
+        request.context.branch = may_have_happened ? part.route().group : context.branch;
         if (request.writes() || context.reply_bytes_max == 0) {
             settle(part, co_await owner.execute(std::move(request)));
             co_return;
@@ -250,8 +254,10 @@ struct Coordinator::Batch {
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
     Batch batch{*this, std::move(context), ops};
-    // An operation that may leave its partition must keep its order with all others.
-    batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave));
+    // An operation that may leave its partition must keep its order with all others. In an active
+    // keyspace none can.
+    batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave) &&
+                !route(batch.context.keyspace, {}).value_or(Route()).is_active());
     if (batch.parts.size() > 1 && consistency::need_of(batch.context).is_snapshot &&
         std::ranges::none_of(ops, model::writes, &Op::action)) {
         co_await batch.read_at_one_moment();
@@ -274,6 +280,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
             retries_.succeeded();
             ++counts_.local;
             add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
+            add_region(batch.context, part.route(), part.pending->reply.at);
             batch.settle(part, std::move(part.pending->reply));
         } else {
             ++counts_.retries;

@@ -205,6 +205,24 @@ struct Coordinator::Errand {
         is_nearby = !need.needs_home() && !needs_homes;
     }
 
+    // In an active keyspace the client's own branch counts as the home.
+    Result<Route> route_home(model::KeyspaceId keyspace, model::SlotId slot) {
+        if (context == nullptr) {
+            Result<Route> home = owner.route(keyspace, slot);
+            return home && home->is_active() ? consistency::needs_primary("a read of the past")
+                                             : home;
+        }
+        if (request != nullptr && request->is_repeated && context->branch == GroupId{}) {
+            context->branch = last_home;
+        }
+        const Route home = TRY(owner.route_write(*context, slot));
+        last_home = home.group;
+        if (home.is_active()) {
+            context->elsewhere = seen_elsewhere(*context, home);
+        }
+        return home;
+    }
+
     // A read with `ap` turns to the nearest replica.
     void check_home(GroupId home) {
         if (is_nearby || needs_homes || context == nullptr ||
@@ -230,7 +248,7 @@ struct Coordinator::Errand {
                                               : owner.likely_leader(group);
     }
 
-    void note_answer(GroupId group, NodeId node, std::uint64_t admitted,
+    void note_answer(const Route& where, NodeId node, std::uint64_t admitted,
                      const Answered& answer) const {
         owner.retries_.succeeded();
         if (context == nullptr) {
@@ -238,11 +256,13 @@ struct Coordinator::Errand {
         }
         if (request != nullptr) {
             const auto& reply = std::get<model::Reply>(answer);
-            owner.certify(*request, group, node, reply);
+            owner.certify(*request, where.group, node, reply);
             owner.add_answer(*context, admitted, reply.at, request->writes());
             add_snapshot(*context, reply);
+            add_region(*context, where, reply.at);
         } else {
             owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
+            add_region(*context, where, std::get<model::ScanPage>(answer).at);
         }
         owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
         owner.counts_.downgrades += context->level != level ? 1 : 0;
@@ -256,6 +276,7 @@ struct Coordinator::Errand {
     bool is_nearby = false;    // Else it goes to the home.
     bool is_at_follower = false;
     int failures = 0;
+    GroupId last_home;
     std::optional<time::MonoTime> home_asked_at;
 };
 
@@ -272,7 +293,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     TimeUsed used(parts_.world.mono_now());
     while (!budget.spent(parts_.world.mono_now())) {
         // Route again each time: the directory may have changed.
-        const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
+        const Route home =
+            CO_TRY(keeping_doubt(errand.route_home(keyspace, slot), may_have_happened));
         errand.check_home(home.group);
         const Route where = errand.is_nearby ? CO_TRY(route_nearby(*context, slot)) : home;
         note_route(asked, where.policy_version, context != nullptr ? where.epoch_for(*context) : 0);
@@ -287,7 +309,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const time::Duration took = parts_.world.mono_now() - began;
         explain_attempt(asked, parts_.world.node(), node, where.group, answer, took);
         if (answer) {
-            errand.note_answer(where.group, node, *admitted, *answer);
+            errand.note_answer(where, node, *admitted, *answer);
             co_return answer;
         }
         last = std::move(answer).error();
@@ -318,7 +340,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const auto pause = std::max(backoff.next(retries_), moved ? took : time::Duration{});
         const time::MonoTime again = std::min(parts_.world.mono_now() + pause, budget.deadline());
         co_await await_retry(parts_.world, again, moved ? std::optional(where.group) : std::nullopt,
-                             [&] { return route(keyspace, slot); });
+                             [&] { return errand.route_home(keyspace, slot); });
     }
     if (budget.spent(parts_.world.mono_now())) {
         last.detail += used.text();
@@ -333,7 +355,7 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
     Result<Answered> answer;
     for (const bool nearby : {true, true, false}) {
         const Route where =
-            CO_TRY(nearby ? route_nearby(context, query.slot) : route(query.keyspace, query.slot));
+            CO_TRY(nearby ? route_nearby(context, query.slot) : route_write(context, query.slot));
         query.policy_version = where.policy_version;
         answer = co_await attempt(
             likely_leader(where.group), where.group, query,

@@ -196,18 +196,39 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
     co_return count;
 }
 
+// Deletes the keys of an active partition one by one, so that it takes only what it has seen.
+Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, time::Hlc& last) {
+    constexpr std::uint64_t kRemovedAtOnce = 100;
+    consistency::make_strong(context);
+    for (std::optional next = ScanPlace::at(from); next;) {
+        model::Scan scan{.context = context, .from = *next, .keys_min = kRemovedAtOnce};
+        ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
+        model::Request request{.context = context};
+        for (model::ScannedKey& each : page.keys) {
+            request.ops.push_back({std::move(each.key), model::Remove{}});
+        }
+        if (!request.ops.empty()) {
+            const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
+            last = std::max(last, at);
+        }
+        next = page.next;
+    }
+    co_return Result<void>();
+}
+
 Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     time::Hlc last;
-    bool any = false;
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
+        if (CO_TRY(route(context.keyspace, slots.from)).is_active()) {
+            co_return co_await remove_all(context, slots.from, last);
+        }
         model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};
         const auto reply = CO_TRY(co_await execute(std::move(request)));
         last = std::max(last, reply.at);
-        any = true;
         co_return Result<void>();
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);
-    if (!all && any) {
+    if (!all && last != time::Hlc{}) {
         co_return base::fail(Errc::kUnknown, "some keys were deleted; " + all.error().detail);
     }
     CO_TRY(all);

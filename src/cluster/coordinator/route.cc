@@ -22,25 +22,60 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
+    if (found->is_active) {
+        return Route{*group, found->policy_version, 0, found->regions.front()};
+    }
     return Route{*group, found->policy_version,
                  found->regions.empty() ? 0 : directory.find(*group)->epoch};
 }
 
+Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
+                                                    model::SlotId slot) const {
+    Result<Route> home = route(context.keyspace, slot);
+    if (home && home->is_active()) {
+        home = route_active(context, slot, *home);
+    }
+    return home;
+}
+
+// Each branch remembers only its own answers. A retry at another one would count an INCR twice.
+Result<Coordinator::Route> Coordinator::route_active(const model::Context& context,
+                                                     model::SlotId slot, Route first) const {
+    TRY(consistency::check_for_active(context));
+    const directory::State& directory = parts_.directory();
+    GroupId group = context.branch;
+    if (group == GroupId{}) {
+        const auto there = directory.branch_of(context.keyspace, slot, region_of(context));
+        const bool is_near =
+            there && (parts_.host.find(*there) != nullptr || !is_out_of_reach(*there));
+        group = is_near ? *there : nearest_branch(first.group);
+    }
+    const directory::Branch* const branch = directory.find(group);
+    if (branch == nullptr) {
+        return base::fail(Errc::kRetry, "the region has left the keyspace");
+    }
+    return Route{group, first.policy_version, 0, branch->region};
+}
+
+model::RegionId Coordinator::region_of(const model::Context& context) const {
+    const directory::Member* const here = parts_.directory().find(parts_.world.node());
+    return context.client.region != model::RegionId{} || here == nullptr ? context.client.region
+                                                                         : here->region;
+}
+
 Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
                                                    model::SlotId slot) const {
-    return consistency::need_of(context).needs_home() ? route(context.keyspace, slot)
+    return consistency::need_of(context).needs_home() ? route_write(context, slot)
                                                       : route_nearby(context, slot);
 }
 
 Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& context,
                                                      model::SlotId slot) const {
     Route route = TRY(this->route(context.keyspace, slot));
-    const directory::State& directory = parts_.directory();
-    const directory::Member* const here = directory.find(parts_.world.node());
-    const model::RegionId region = context.client.region != model::RegionId{} || here == nullptr
-                                       ? context.client.region
-                                       : here->region;
-    const auto there = directory.branch_of(context.keyspace, slot, region);
+    if (route.is_active()) {
+        return route_active(context, slot, route);
+    }
+    const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
     route.group = there ? *there : nearest_branch(route.group);
     return route;
 }
@@ -56,6 +91,7 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     }
     std::vector<GroupId> branches = {home};
     std::ranges::copy(directory.followers_of(home), std::back_inserter(branches));
+    std::ranges::copy(directory.peers_of(home), std::back_inserter(branches));
     GroupId best = home;
     time::Duration shortest = time::Duration::max();
     for (const GroupId group : branches) {
@@ -96,6 +132,13 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
     }
     consistency::add_part(*context.certificate,
                           consistency::certify(request, reply, std::move(witness)));
+    // The leader of an active branch knows only its own region's writes for certain.
+    if (const directory::Keyspace* const keyspace = directory.find(context.keyspace);
+        keyspace != nullptr && keyspace->is_active &&
+        context.certificate->level == model::Level::kStrong) {
+        context.certificate->level = model::Level::kSession;
+        context.certificate->age_us = reply.age_us;
+    }
 }
 
 bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {

@@ -78,4 +78,16 @@ void Coordinator::add_snapshot(const model::Context& context, const model::Reply
     }
 }
 
+model::RegionStamps Coordinator::seen_elsewhere(const model::Context& context, const Route& where) {
+    const consistency::Need need = consistency::need_of(context);
+    const bool waits = context.session != nullptr && (need.keeps_session || need.needs_home());
+    return waits ? context.session->regions.without(where.active_in) : model::RegionStamps();
+}
+
+void Coordinator::add_region(const model::Context& context, const Route& where, time::Hlc at) {
+    if (where.is_active() && context.session != nullptr) {
+        context.session->regions.raise(where.active_in, at);
+    }
+}
+
 }  // namespace distkv::coordinator

@@ -46,4 +46,13 @@ namespace distkv::directory {
 // Returns a group's first membership. It depends on nothing that changes, so all founders agree.
 [[nodiscard]] raft::Membership founding_membership(const Branch& branch);
 
+// Each branch of an active keyspace writes as an origin of its own. A region that is added again,
+// or rebuilt, has new groups, and so never repeats a dot.
+inline model::Origin origin_of(GroupId group, const Branch& branch) {
+    return {branch.region, group.value + 1};
+}
+inline GroupId group_of(const model::Origin& origin) {
+    return {origin.incarnation - 1};
+}
+
 }  // namespace distkv::directory

@@ -51,6 +51,46 @@ bool State::needs_rebuilding(const Branch& branch) const {
            has_lost_majority(branch);
 }
 
+std::vector<GroupId> State::peers_of(GroupId group) const {
+    const Branch& branch = contents_.branches.at(group);
+    const Keyspace& keyspace = contents_.keyspaces.at(branch.keyspace);
+    std::vector<GroupId> peers;
+    for (const RegionId region : keyspace.regions) {
+        const auto peer = keyspace.is_active ? branch_of(branch.keyspace, branch.slots.from, region)
+                                             : std::nullopt;
+        if (peer && peer != group) {
+            peers.push_back(*peer);
+        }
+    }
+    return peers;
+}
+
+GroupId State::writer_for(GroupId home, NodeId node) const {
+    for (const GroupId peer : peers_of(home)) {
+        if (find(node) != nullptr && find(node)->region == find(peer)->region) {
+            return peer;
+        }
+    }
+    return home;
+}
+
+// Lets the branches in that region stand for their partitions. No data moves.
+base::Result<void> State::name_first_peers(KeyspaceId keyspace, RegionId region) {
+    const std::vector<GroupId> firsts = branches_in(keyspace, region);
+    if (firsts.empty()) {
+        return fail(Errc::kInvalid, "keep a region that has the keyspace, and name it first");
+    }
+    if (std::ranges::any_of(branches_in(keyspace), [this](GroupId founder) {
+            return find(founder)->epoch == 1 && find(founder)->reported_change == 0;
+        })) {
+        return fail(Errc::kRetry, "the keyspace is still being created");
+    }
+    for (const GroupId first : firsts) {
+        begin_epoch(find(first)->follows, first);
+    }
+    return {};
+}
+
 bool State::is_paused(const Branch& branch) const {
     return std::ranges::binary_search(contents_.keyspaces.at(branch.keyspace).paused,
                                       branch.region);
@@ -86,6 +126,9 @@ base::Result<Answer> State::run(const AddRegion& command) {
 
 base::Result<Answer> State::run(const PauseRegion& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
+    if (keyspace.is_active && command.paused) {
+        return fail(Errc::kInvalid, "'" + keyspace.name + "' is active, and cannot be paused");
+    }
     const auto place = std::ranges::lower_bound(keyspace.paused, command.region);
     const bool is_paused = place != keyspace.paused.end() && *place == command.region;
     if (is_paused == command.paused) {
@@ -145,7 +188,7 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
     TRY(check_room((keyspace.regions.empty() ? more - 1 : more) * keyspace.partitions));
     for (const RegionId region : keyspace.regions) {
         const bool stays = std::ranges::find(command.regions, region) != command.regions.end();
-        if (!stays && has_home_in(command.keyspace, region)) {
+        if (!stays && !keyspace.is_active && has_home_in(command.keyspace, region)) {
             return fail(Errc::kInvalid, "the home of '" + keyspace.name + "' is in " +
                                             cluster().regions.at(region).name +
                                             ": move it first, by naming another region before it");
@@ -171,6 +214,9 @@ base::Result<Answer> State::run(const SetRegions& command) {
                     "the regions of '" + keyspace.name + "' were set meanwhile: try again");
     }
     TRY(check_regions(command, keyspace));
+    if (keyspace.is_active && command.regions.front() != keyspace.regions.front()) {
+        TRY(name_first_peers(command.keyspace, command.regions.front()));
+    }
     const bool had_none = keyspace.regions.empty();
     keyspace.spreads = command.spreads;
     if (had_none && keyspace.spreads && !keyspace.level_is_named) {

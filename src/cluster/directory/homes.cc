@@ -116,6 +116,7 @@ base::Result<void> State::check_branches(GroupId home, GroupId but,
 void State::begin_epoch(GroupId home, GroupId next) {
     std::set<GroupId> branches = followers_of(home);
     branches.insert(home);
+    std::ranges::copy(peers_of(home), std::inserter(branches, branches.end()));
     CHECK(branches.contains(next));
     for (const GroupId branch : branches) {
         forget(branch, contents_.branches.at(branch));

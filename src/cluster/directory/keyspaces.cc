@@ -26,6 +26,27 @@ base::Result<void> check_factor(std::uint64_t factor) {
     return {};
 }
 
+// These settings need one order of all writes.
+base::Result<void> check_active(const Policy& policy) {
+    const std::pair<bool, const char*> refused[] = {
+        {policy.level != model::Level::kSession && policy.level != model::Level::kEventual,
+         "level but session or eventual"},
+        {policy.history_ms > 0, "history"},
+        {policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
+         "standby, failover or orphans, and is always async"},
+        {policy.limit.eviction != model::Eviction::kNone, "eviction"},
+        {policy.is_atomic, "atomic=keyspace"},
+        {policy.commit_wait, "commit_wait"},
+        {policy.versions_behind > 0, "versions_behind"}};
+    for (const auto& [is_set, what] : refused) {
+        if (policy.is_active && is_set) {
+            return fail(Errc::kInvalid,
+                        fmt::format("an active keyspace has no {}; use mode=primary", what));
+        }
+    }
+    return {};
+}
+
 base::Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
@@ -50,6 +71,10 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_standby(command.policy.protection, command.regions));
+    TRY(check_active(command.policy));
+    if (command.policy.is_active && command.regions.empty()) {
+        return fail(Errc::kInvalid, "an active keyspace needs regions; name them in 'regions'");
+    }
     if (!is_name(command.name)) {
         return fail(Errc::kInvalid,
                     "a keyspace needs a name of 1 to 64 letters a-z, digits, '_-.'");
@@ -191,6 +216,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
+    TRY(check_active(policy));
+    if (policy.is_active != keyspace.is_active) {
+        return fail(Errc::kInvalid, "the mode of a keyspace cannot change; create another one");
+    }
     // A connection keeps the level that it found, and would go on writing to the other set of keys.
     if ((policy.level == model::Level::kNone) != (keyspace.level == model::Level::kNone)) {
         return fail(Errc::kInvalid,

@@ -26,6 +26,7 @@ struct Policy {
     bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
+    bool is_active = false;  // Every region writes. It is fixed when the keyspace is created.
 
     bool operator==(const Policy&) const = default;
 };
@@ -58,6 +59,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
             io.choice(choice, model::OnPartition::kConsistent, model::OnPartition::kAvailable);
         });
         part(policy.versions_behind);
+        part(policy.is_active);
     });
     f(policy.replication_factor);
 }

@@ -60,6 +60,12 @@ public:
     // Returns the branches that follow the group.
     [[nodiscard]] const std::set<GroupId>& followers_of(GroupId group) const;
 
+    // In an active keyspace no branch follows another, and the "home" only stands for its
+    // partition. Returns the other branches of such a partition; none for any other.
+    [[nodiscard]] std::vector<GroupId> peers_of(GroupId group) const;
+    // Returns the peer in that node's region if there is one, and else the home.
+    [[nodiscard]] GroupId writer_for(GroupId home, NodeId node) const;
+
     // Returns the branch that should replace this home; nullopt if it stays, or none exists yet.
     [[nodiscard]] std::optional<GroupId> home_wanted(GroupId home) const;
 
@@ -121,6 +127,7 @@ private:
     base::Result<Answer> run(const PauseRegion& command);
     [[nodiscard]] bool has_home_in(KeyspaceId keyspace, RegionId region) const;
     base::Result<RegionId> add_region(const std::string& name);
+    base::Result<void> name_first_peers(KeyspaceId keyspace, RegionId region);
     [[nodiscard]] base::Result<void> check_regions(const std::vector<RegionId>& regions) const;
     [[nodiscard]] base::Result<void> check_regions(const SetRegions& command,
                                                    const Keyspace& keyspace) const;

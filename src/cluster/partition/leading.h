@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "consistency/backlog.h"
 #include "consistency/freshness.h"
+#include "partition/active/peering.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
 #include "partition/txn/locks.h"
@@ -65,7 +66,8 @@ public:
     explicit WritesInFlight(const model::VersionVector& applied)
         : seen_(applied), gone_(applied.newest()), removed_(applied.newest()) {}
 
-    // These three cover the applied writes and the pending ones.
+    // These four cover the applied writes and the pending ones.
+    [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
     [[nodiscard]] time::Hlc newest() const { return seen_.newest(); }
     [[nodiscard]] const LastWrites& gone() const { return gone_; }
     // Like gone(), but reaping and a Clear count as writes too.
@@ -220,6 +222,7 @@ struct Leading {
     ReapSchedule reaping;
     Locks locks;
     Cache cache;  // Only used under a memory limit.
+    ActiveLead active;
 
     // The age is that of a following branch. A home does not know its own by this alone.
     [[nodiscard]] consistency::Freshness freshness(time::MonoTime now) const;

@@ -21,6 +21,7 @@ namespace {
 
 // A lock that lapses, or is lost with its leader, wakes no request. So each request looks again.
 constexpr time::Duration kLookAtLockEvery = std::chrono::milliseconds(100);
+constexpr time::Duration kComparesWithPeersFor = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -65,6 +66,9 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     leading.writes.note_applied(applied);
     leading.proposals.note_applied(applied);
     leading.locks.note_applied(applied);
+    if (here.machine.now().state.is_active()) {
+        leading.active.news.count(here.machine.now().seen);
+    }
     return &leading;
 }
 
@@ -89,6 +93,9 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     if (!MUTANT(partition_forgets_former_promises)) {
         leading.promises.raise_floor(record.state.after);
     }
+    first_led_at_ = first_led_at_.value_or(now);
+    leading.active = {.proposed = record.peering,
+                      .compares_until = *first_led_at_ + kComparesWithPeersFor};
     // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
     leading.clock.base_ =
         std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),
@@ -108,13 +115,18 @@ std::uint64_t LocalReplicas::requests_of(GroupId id) const {
 std::optional<consistency::Freshness> LocalReplicas::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
     const multiraft::GroupView* const group = host_.find(id);
-    if (found == nullptr || !found->following.current_at() || group == nullptr ||
-        group->core.role() != raft::Role::kLeader || group->core.term() != found->tenure.term ||
-        group->life != found->tenure.life ||
+    if (found == nullptr || group == nullptr || group->core.role() != raft::Role::kLeader ||
+        group->core.term() != found->tenure.term || group->life != found->tenure.life ||
         found->tenure.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return found->freshness(world_.mono_now());
+    const time::MonoTime now = world_.mono_now();
+    if (const GroupState& state = store_.find(id)->now().state; state.is_active()) {
+        const auto current_at = found->active.news.current_at(state, now);
+        return current_at ? std::optional<consistency::Freshness>({now - *current_at})
+                          : std::nullopt;
+    }
+    return found->following.current_at() ? std::optional(found->freshness(now)) : std::nullopt;
 }
 
 std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {
@@ -223,6 +235,9 @@ void LocalReplicas::wake(GroupId id, const std::vector<base::Bytes>& keys) {
 }
 
 Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request& request) {
+    if (store_.find(id)->now().state.is_active()) {
+        co_return consistency::needs_primary("one request on keys without a common {hash tag}");
+    }
     if (!driver_) {
         co_return base::fail(Errc::kRedirect, "this node drives no transactions");
     }

@@ -144,6 +144,7 @@ private:
     clock::DurableClock& clock_;
     PartitionOptions options_;
     base::IdMap<base::GroupId, Leading> leading_;
+    std::optional<time::MonoTime> first_led_at_;
     Driver driver_;
     LockCounts lock_counts_;
     CommitWait commit_wait_{world_, clock_};

@@ -6,6 +6,8 @@
 
 #include <utility>
 
+#include "partition/active/collector.h"
+#include "partition/active/merger.h"
 #include "partition/txn/participant.h"
 #include "partition/upkeep/upkeep.h"
 
@@ -27,6 +29,8 @@ struct Partitions {
     Writes writes{replicas, standbys};
     Participant participant{replicas, standbys, reads, writes};
     Upkeep upkeep{replicas, follower, reads, writes};
+    Merger merger{replicas, recency, writes, upkeep};
+    Collector collector{replicas, writes, upkeep};
 };
 
 }  // namespace distkv::partition

@@ -37,8 +37,10 @@ enum class Service : std::uint8_t {
     kSurvivors = 11,
     kFates = 12,
     kPolls = 13,
+    kMerges = 14,
+    kDifferences = 15,
 };
-inline constexpr std::size_t kServices = 14;
+inline constexpr std::size_t kServices = 16;
 
 struct Question {
     std::uint64_t number = 0;

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "replication/offer.h"
 #include "replication/relay.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -19,6 +20,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         const auto again = replication::decode_piece(replication::encode(*piece));
         CHECK(again.has_value() && *again == *piece);
     }
+    if (const auto offers = replication::decode_offers(bytes)) {
+        CHECK(replication::encode(*offers) == bytes);
+    }
+    static_cast<void>(replication::decode_offer_replies(bytes));
+    static_cast<void>(replication::decode_difference_piece(bytes));
     replication::Packer packer;
     static_cast<void>(packer.unpack(bytes));
     static_cast<void>(replication::decode_catch_up_requests(bytes));

@@ -52,6 +52,7 @@ Task<void> Replicator::run() {
     under_way_.spawn("relay", relay_.run());
     for (;;) {
         history_.tick();
+        exchange_.tick();
         const bool is_busy = co_await round();
         begin_copies();
         if (targets_.empty()) {

@@ -19,6 +19,7 @@
 #include <map>
 #include <optional>
 
+#include "replication/exchange.h"
 #include "replication/history.h"
 #include "replication/parcel.h"
 #include "replication/position_history.h"
@@ -39,6 +40,8 @@ public:
     // The same, as if the branch had taken back its writes above `cut`; nullopt if that is unknown.
     [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower,
                                                                  time::Hlc cut) const;
+
+    [[nodiscard]] const Exchange& exchange() const { return exchange_; }
 
 private:
     // Replication to one branch, since this node became the leader of its home.
@@ -124,6 +127,7 @@ private:
     HistoryCheck history_;
     Packer packer_;
     Relay relay_;
+    Exchange exchange_{parts_};
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 

@@ -46,7 +46,11 @@ constexpr auto kSessionFields = [](auto& f, auto& session) {
     f(session.seen, session.checked);
     bool is_exposed = session.unprotected != time::Hlc{};
     bool has_snapshot = session.snapshot != time::Hlc{};
-    f.bits(is_exposed, has_snapshot);
+    bool has_regions = !session.regions.empty();
+    f.bits(is_exposed, has_snapshot, has_regions);
+    if (has_regions) {
+        f(session.regions);
+    }
     if (has_snapshot) {
         f(session.snapshot);
     }

@@ -14,7 +14,7 @@ const Signer kSigner({7}, kKeyed);
 TEST(Tokens, GoldenText) {
     const Hlc seen{0x1122334455667788};
     EXPECT_EQ(to_token(kSigner, {seen}), "AYh3ZlVEMyIRAACB8X-QcVk6gD0yxZ3c74In");
-    for (const SessionToken each : {SessionToken{}, {seen, 300}, {seen, 300, Hlc{7}}}) {
+    for (const SessionToken& each : {SessionToken{}, {seen, 300}, {seen, 300, Hlc{7}}}) {
         EXPECT_EQ(parse_token(kSigner, to_token(kSigner, each)).value(), each);
     }
 }

@@ -27,5 +27,6 @@ std::span<const Command> hyperloglog_commands();
 std::span<const Command> saga_commands();
 std::span<const Command> script_commands();
 std::span<const Command> channel_commands();
+std::span<const Command> conflict_commands();
 
 }  // namespace distkv::commands

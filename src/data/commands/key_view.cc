@@ -56,7 +56,8 @@ model::Version KeyView::version() const {
     if (MUTANT(commands_version_ignores_expiry)) {
         return value;
     }
-    return std::max(value, header.newest_setting);
+    return std::max(
+        {value, header.newest_setting, model::Dot{state.summary.merged, model::kLocalOrigin}});
 }
 
 }  // namespace distkv::commands

@@ -28,7 +28,7 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     return Step{.answer = done->reply, .effects = std::move(done->effects)};
 }
 
-// Real increments do not add up: the last of two sums wins, as with two SETs.
+// A single writer sets the sum, which then has the very digits that Redis would show.
 StepResult write(const model::IncrementReal& action, const KeyView& key_view,
                  const crdt::Writer& writer) {
     if (!key_view.readable()) {
@@ -42,6 +42,11 @@ StepResult write(const model::IncrementReal& action, const KeyView& key_view,
     const long double sum = *present + *by;
     if (!std::isfinite(sum)) {
         return Step{.answer = error("ERR increment would produce NaN or Infinity")};
+    }
+    if (writer.is_active()) {
+        auto added = crdt::string_add_fraction(key_view.state, static_cast<double>(*by), writer);
+        return added ? Step{model::MaybeBytes(std::move(added->reply)), std::move(added->effects)}
+                     : Step{.answer = std::move(added).error()};
     }
     base::Bytes text = print_real(sum);
     auto done = TRY(crdt::string_set(key_view.state, text, {.keeps_ttl = true}, writer));

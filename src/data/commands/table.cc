@@ -15,6 +15,7 @@ std::vector<Command> rows_of_all_families() {
     const auto add = [&rows](std::span<const Command> family) {
         rows.insert(rows.end(), family.begin(), family.end());
     };
+    add(conflict_commands());
     add(channel_commands());
     add(plan_commands());
     add(guard_commands());

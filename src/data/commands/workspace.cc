@@ -1,6 +1,7 @@
 #include "commands/workspace.h"
 
 #include "base/limits.h"
+#include "commands/active/merge.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
@@ -18,6 +19,8 @@ using crdt::Tag;
 using model::OpReply;
 
 namespace {
+
+constexpr std::size_t kBesideCellBytes = 64;
 
 // Sends the keyspace notifications of an action that has written.
 void notify_of(const model::Op& op, bool exists, Workspace& keys) {
@@ -163,6 +166,7 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
     key.had_elements = !key.stored.written.empty();
+    key.is_active = is_active() && !model::is_hidden(name);
     return &key;
 }
 
@@ -212,8 +216,8 @@ Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
 // Only the last version of a cell leaves the workspace, so only that one counts.
 Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
     const auto bytes_of = [&](const crdt::Cell& cell) {
-        constexpr std::size_t kBesideBytes = 64;
-        return kBesideBytes + key.name.key.size() + effect.field.element.size() + cell.value.size();
+        return kBesideCellBytes + key.name.key.size() + effect.field.element.size() +
+               cell.value.size();
     };
     const crdt::Cell* const before = part.cells.find(effect.field);
     if (before != nullptr && part.changed && before->dot.hlc >= first_) {
@@ -230,8 +234,8 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
     return {};
 }
 
-// All replicas apply the same entries in one order, so what was seen here is settled. What is
-// superseded stays in the store for those who read the past, until it is trimmed.
+// All replicas apply the same entries in one order, so with one writer all that was seen is
+// settled. What is superseded stays in the store for those who read the past, until it is trimmed.
 Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (effects.empty()) {
         return {};
@@ -242,18 +246,37 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
         }
         TRY(count_written(key, effect.cell.value.size()));
     }
-    const crdt::Type was = key.core.summary.nothing_lives()
-                               ? crdt::Type::kNone
-                               : crdt::type_at(key.core, key.header, {});
+    const auto before =
+        key.core.summary.nothing_lives() ? std::nullopt : std::optional(key.core.summary);
     if (key.header.expired(now_)) {
         notify('x', "expired", key.name.key);
     }
-    std::vector<crdt::Dropped> dropped;  // Nothing is concurrent within one origin.
-    note(key, storage::merge_and_trim(key.core, key.name, std::move(effects), seen_, dropped));
+    std::vector<crdt::Dropped> dropped;  // The writer has seen all that is here.
+    const model::VersionVector nothing;
+    note(key, storage::merge_and_trim(key.core, key.name, std::move(effects),
+                                      key.is_active ? nothing : std::as_const(seen_), dropped));
     key.written = dot_.hlc;
-    if (crdt::has_element(crdt::tag_of(was)) && key.core.summary.of(was) == 0) {
-        return sweep(*this, key, was, swept_bytes_);
+    return before ? sweep_deleted(key, *before) : Result<void>();
+}
+
+Result<void> Workspace::sweep_deleted(OpenKey& key, const crdt::Summary& before) {
+    for (std::size_t i = 0; i < crdt::kTypes; ++i) {
+        const auto type = static_cast<crdt::Type>(i);
+        if (before.of(type) > 0 && key.core.summary.of(type) == 0 &&
+            crdt::has_element(crdt::tag_of(type))) {
+            TRY(sweep(*this, key, type, swept_bytes_));
+        }
     }
+    return {};
+}
+
+Result<void> Workspace::store(OpenKey& key, storage::KeyChange change) {
+    std::size_t bytes = key.name.key.size();
+    for (const auto& [field, cell] : change.effects) {
+        bytes += kBesideCellBytes + 2 * field.element.size() + cell.value.size();
+    }
+    TRY(count_written(key, bytes));
+    note(key, std::move(change));
     return {};
 }
 
@@ -275,7 +298,8 @@ void Workspace::finish(OpenKey& key, Part& part, storage::KeyChange& change) con
         if (cell.cell.dot.hlc >= first_) {
             change.effects.push_back(cell);
         }
-        if (!crdt::shows(part.cells.group(cell.field.tag, cell.field.element), {})) {
+        const bool is_settled = !key.is_active || cell.field.owner == model::kLocalOrigin;
+        if (is_settled && !crdt::shows(part.cells.group(cell.field.tag, cell.field.element), {})) {
             dead.push_back({cell.field, cell.cell.dot});
         }
     }
@@ -293,7 +317,9 @@ Result<Written> Workspace::finish() {
         if (!key.changed || summary.written.empty()) {
             continue;
         }
-        if (key.header.any_setting_lives &&
+        // A merge or a sweep decides nothing: a third region may have added an element.
+        const bool decides = !key.is_active || (dot_.origin.is_active() && key.written >= first_);
+        if (decides && key.header.any_setting_lives &&
             crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
             TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element is gone.
         }
@@ -305,7 +331,7 @@ Result<Written> Workspace::finish() {
                 finish(key, part, change);
             }
         }
-        if (summary.nothing_lives() && !crdt::has_debris(key.core)) {
+        if (!key.is_active && summary.nothing_lives() && !crdt::has_debris(key.core)) {
             summary.written = {};  // No element is left, so the header has nothing to hide.
             std::vector<crdt::Dropped> dropped;
             std::ranges::move(
@@ -421,6 +447,9 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
 
 // A command that fails half-way cannot be taken back alone, so the whole request fails.
 Result<void> Workspace::run(const Command& command, Invocation& call) {
+    if (is_active()) {
+        TRY(check_merges(command));
+    }
     const std::uint64_t steps = steps_;
     static_cast<void>(next_writer());
     const auto* const make = std::get_if<MakePlan>(&command.how);

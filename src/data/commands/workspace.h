@@ -35,7 +35,8 @@ struct OpenKey {
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;
-    time::Hlc written;  // When a client last changed it.
+    time::Hlc written;       // When a client last changed it.
+    bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
 
     // Whether it holds no value, not even an expired one.
     [[nodiscard]] bool is_gone() const;
@@ -64,6 +65,8 @@ public:
     // Expiry is judged as of `now`. Writes are stamped from `first` upwards, which must be above
     // all of `seen`. Without `first` the workspace only reads.
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
+    // For a partition of an active keyspace. Call it before any key is opened.
+    void set_active(model::SlotRange slots) { active_slots_ = slots; }
     void set_now(time::Hlc now) { now_ = now; }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
@@ -104,6 +107,8 @@ public:
     crdt::Writer next_writer();
     [[nodiscard]] crdt::Writer writer() const { return {dot_, seen_, now_}; }
 
+    [[nodiscard]] bool is_active() const { return active_slots_.has_value(); }
+    [[nodiscard]] model::SlotRange active_slots() const { return active_slots_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
     base::Rng& rng();
@@ -127,6 +132,14 @@ public:
     base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
                              bool is_new = false);
     base::Result<void> write(OpenKey& key, Part& part, crdt::Effect effect);
+    // Returns the writer of the key's index and debris.
+    [[nodiscard]] crdt::Writer derived_writer(const OpenKey& key) const {
+        return {{dot_.hlc, key.is_active ? model::kLocalOrigin : dot_.origin}, seen_, now_};
+    }
+    // Begins to sweep each collection that `before` counts, and the key's summary does not.
+    base::Result<void> sweep_deleted(OpenKey& key, const crdt::Summary& before);
+    // Stores cells with earlier dots, which the caller has put into the key or its parts.
+    base::Result<void> store(OpenKey& key, storage::KeyChange change);
 
 private:
     base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
@@ -149,6 +162,7 @@ private:
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
+    std::optional<model::SlotRange> active_slots_;
     lua::Spent spent_by_scripts_;
     bool sees_hidden_ = true;  // False while an action or command of a client runs.
     std::uint64_t steps_ = 0;  // Counts the steps that wrote something.

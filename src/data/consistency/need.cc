@@ -22,6 +22,27 @@ std::unexpected<base::Error> needs_replicas(std::string_view what) {
                           " needs a replicated log, and the level none has none; use eventual");
 }
 
+std::unexpected<base::Error> needs_primary(std::string_view what) {
+    return base::fail(base::Errc::kInvalid,
+                      "ERR " + std::string(what) +
+                          " is not possible while every region writes; use a primary keyspace");
+}
+
+base::Result<void> check_for_active(const model::Context& context) {
+    if (context.as_of) {
+        return needs_primary("a read of the past");
+    }
+    if (context.write_level == model::WriteLevel::kStrong) {
+        return needs_primary("a strong write");
+    }
+    const Level level = context.named_level.value_or(Level::kSession);
+    const Need need = need_of({.level = level, .versions_max = context.versions_max});
+    if (need.needs_home() || need.is_snapshot) {
+        return needs_primary("the level " + std::string(name_of(level)));
+    }
+    return need.counts_versions() ? needs_primary("a bound by versions") : base::Result<void>();
+}
+
 void catch_up(model::Context& context, time::Hlc until) {
     context.seen = std::max(context.seen, until);
     context.on_partition = model::OnPartition::kConsistent;

@@ -84,6 +84,12 @@ inline bool is_scratch(model::Level level) {
 // The error for something that cannot be done there, such as "PUBLISH".
 std::unexpected<base::Error> needs_replicas(std::string_view what);
 
+// The error for something that an active keyspace cannot do, such as "BEGIN".
+std::unexpected<base::Error> needs_primary(std::string_view what);
+
+// Refuses what the client has asked for if it needs one order of all writes.
+base::Result<void> check_for_active(const model::Context& context);
+
 // Returns the level of a client that brings a session token, and names none.
 inline model::Level level_with_token(model::Level of_keyspace) {
     if (is_scratch(of_keyspace)) {

@@ -176,6 +176,8 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"GET /v1/orphans", "", 403},
             {"GET /v1/orphans?keyspace=shop", "", 200},
             {"GET /v1/transactions", "", 403},
+            {"GET /v1/conflicts", "", 403},
+            {"POST /v1/conflicts/restore", R"({"id":"0"})", 403},
             {"GET /v1/hot", "", 403},
             {"GET /v1/transactions?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},

@@ -75,7 +75,7 @@ bool has_certificate_field(const HttpTurn& turn) {
 std::string token_of(Cluster& cluster, const HttpContext& context) {
     return access::to_token(cluster.signer(),
                             {context.seen, context.session->checked, context.session->unprotected,
-                             context.session->snapshot});
+                             context.session->snapshot, context.session->regions});
 }
 
 }  // namespace

@@ -224,7 +224,8 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
                            .level = client.keyspace->level,
                            .seen = std::max(client.seen, client.written.of(slot)),
                            .snapshot = client.at_stake.snapshot,
-                           .client = {.region = client.region->id}};
+                           .client = {.region = client.region->id},
+                           .session = &client.at_stake};
     client.consistency.apply(context);
     const bool is_snapshot = consistency::is_snapshot(context.level);
     if (is_snapshot) {

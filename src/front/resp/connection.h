@@ -186,7 +186,8 @@ struct Connection {
     [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
 
     [[nodiscard]] model::SessionToken token() const {
-        return {session(), at_stake.checked, at_stake.unprotected, at_stake.snapshot};
+        return {session(), at_stake.checked, at_stake.unprotected, at_stake.snapshot,
+                at_stake.regions};
     }
     // Returns model::Context::cleared for its keyspace.
     [[nodiscard]] std::uint64_t cleared() const {

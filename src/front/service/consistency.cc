@@ -68,6 +68,7 @@ ByteView word_for(model::WriteLevel level) {
 void Consistency::apply(model::Context& context) const {
     context.level = level_in(context.level);
     if (level) {
+        context.named_level = level;
         context.age_max_ms = age_max_ms;
         context.versions_max = versions_max;
     }

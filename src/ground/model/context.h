@@ -9,6 +9,7 @@
 #include "model/explanation.h"
 #include "model/level.h"
 #include "model/origin.h"
+#include "model/region_stamps.h"
 #include "model/session_token.h"
 #include "time/budget.h"
 #include "time/hlc.h"
@@ -64,12 +65,17 @@ struct Context {
     SessionToken* session = nullptr;
     std::uint64_t cleared = 0;
 
+    // Only active keyspaces use these three, and only the first is encoded.
+    RegionStamps elsewhere = {};            // What other regions have shown the session.
+    std::optional<Level> named_level = {};  // By the client. A write's `level` is always strong.
+    base::GroupId branch = {};              // If not 0, an attempt may have taken effect there.
+
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&
                age_max_ms == other.age_max_ms && seen == other.seen && snapshot == other.snapshot &&
                moment == other.moment && versions_max == other.versions_max &&
                shows_seen == other.shows_seen && as_of == other.as_of && client == other.client &&
-               write_level == other.write_level &&
+               write_level == other.write_level && elsewhere == other.elsewhere &&
                (explanation == nullptr) == (other.explanation == nullptr);
     }
 };

@@ -25,6 +25,8 @@ enum class Hidden : std::uint8_t {
     kSequence = 6,
     kSaga = 7,
     kRunningSaga = 8,  // Exists until the saga of the same name has ended.
+    kConflicts = 9,    // These two belong to one branch of an active keyspace, and never travel.
+    kBacklog = 10,
 };
 
 // No text begins like this, and no digest in practice.

@@ -26,13 +26,17 @@ std::uint64_t Losses::checked_for(const SessionToken& session) const {
 }
 
 SessionToken Losses::join(SessionToken one, SessionToken other) const {
+    if (!one.regions.empty()) {
+        other.regions.join(one.regions);
+    }
     if (one.seen == time::Hlc{}) {
         return other;
     }
     return {.seen = std::max(one.seen, other.seen),
             .checked = std::min(checked_for(one), checked_for(other)),
             .unprotected = std::max(one.unprotected, other.unprotected),
-            .snapshot = std::max(one.snapshot, other.snapshot)};
+            .snapshot = std::max(one.snapshot, other.snapshot),
+            .regions = std::move(other.regions)};
 }
 
 std::optional<std::string> Losses::check(SessionToken& session, std::string_view keyspace) const {

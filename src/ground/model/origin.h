@@ -29,9 +29,16 @@ struct Origin {
 
     auto operator<=>(const Origin&) const = default;
 
+    // Whether it is a branch of an active keyspace, so that other origins write at the same time.
+    [[nodiscard]] bool is_active() const { return incarnation > 1; }
+
     void encode(base::Encoder& out) const;
     static base::Result<Origin> decode(base::Decoder& in);
 };
+
+// In an active keyspace, the origin of all that a branch keeps to itself: its indexes, its conflict
+// log, and the entries of its merges. No header clears it, and no peer hears of it.
+inline constexpr Origin kLocalOrigin{{0}, 1};
 
 // Identifies one write: no two writes of a partition have the same dot.
 struct Dot {

@@ -241,7 +241,12 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     bool has_seen = context.seen != time::Hlc{};
     bool has_snapshot = context.snapshot != time::Hlc{};
     bool has_moment = context.moment != time::Hlc{};
-    f.bits(has_as_of, has_seen, has_snapshot, has_moment);
+    bool has_elsewhere = !context.elsewhere.empty();
+    f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere);
+    if (has_elsewhere) {
+        f(context.elsewhere);
+        f.check(!context.elsewhere.empty(), "stamps of regions are announced, and none follow");
+    }
     if (has_as_of) {
         f.field(f.present(context.as_of), "as of");
     }

@@ -43,6 +43,10 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.maybe(scan.hidden, "is of hidden keys",
             [](auto& f, auto& kind) { f.choice(kind, Hidden::kRunningSaga, "kind"); });
     f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
+    if (f.goes_on(!scan.context.elsewhere.empty())) {
+        f(scan.context.elsewhere);
+        f.check(!scan.context.elsewhere.empty(), "a scan ends with no stamps of regions");
+    }
 }
 
 void fields(auto& f, Like<ScanPage> auto& page) {

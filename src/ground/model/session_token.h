@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "model/region_stamps.h"
 #include "time/hlc.h"
 
 namespace distkv::model {
@@ -14,6 +15,7 @@ struct SessionToken {
     std::uint64_t checked = 0;   // The last loss that it was checked against (losses.h).
     time::Hlc unprotected = {};  // Its last write that did not wait for the standbys.
     time::Hlc snapshot = {};     // Its snapshots have shown rows up to this stamp.
+    RegionStamps regions = {};   // What each region of active keyspaces has shown it.
 
     bool operator==(const SessionToken&) const = default;
 };

@@ -33,6 +33,8 @@ struct ClusterRun {
     bool applications = false;
     // More clients run transactions across partitions, and faults strike between their steps.
     bool transactions = false;
+    // More clients write to an active keyspace in all regions. Requires `branches`.
+    bool active = false;
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.

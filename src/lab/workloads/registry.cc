@@ -25,6 +25,7 @@ namespace distkv::workloads {
     X(queues, run.applications)                      \
     X(listeners, run.applications)                   \
     X(revocations, run.applications)                 \
+    X(merges, run.active)                            \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

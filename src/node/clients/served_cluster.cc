@@ -146,6 +146,9 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
     }
     const KeyspaceId keyspace =
         CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
+    if (const auto* const its = copy_.state().find(keyspace); its != nullptr && its->is_active) {
+        co_return consistency::needs_primary("BEGIN");
+    }
     time::Hlc as_of = std::max(now(), context.seen);
     // With commit-wait, every write that has been answered is stamped below the true time.
     if (const directory::Keyspace* const found = copy_.state().find(keyspace);
@@ -298,6 +301,10 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
             .on_partition = known ? directory.find(*known)->on_partition : model::OnPartition()};
     }
     const auto found = directory.keyspace_named(name);
+    if (!found && !copy_.was_current_since(time::MonoTime::min())) {
+        return base::fail(Errc::kRetry,
+                          "this node has just started, and may not know all keyspaces");
+    }
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {
         return base::fail(Errc::kNotFound,
                           "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
@@ -347,6 +354,9 @@ std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
     const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
     for (const base::GroupId group : copy_.state().branches_in(keyspace)) {
         copies = std::min(copies, copies_in(*copy_.state().find(group)));
+        for (const base::GroupId peer : copy_.state().peers_of(group)) {
+            copies = std::min(copies, copies_in(*copy_.state().find(peer)));
+        }
     }
     return copies;
 }
@@ -375,7 +385,8 @@ Result<std::vector<service::ServedSlots>> ServedCluster::topology(KeyspaceId cho
     if (!keyspace) {
         keyspace = copy_.state().keyspace_named(service::kDefaultKeyspace);
     }
-    for (const base::GroupId group : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+    for (const base::GroupId home : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+        const base::GroupId group = copy_.state().writer_for(home, world_.node());
         const directory::Branch& home_branch = *copy_.state().find(group);
         const NodeId leader = probes_.leader_of(group);
         service::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
@@ -407,7 +418,8 @@ Result<std::vector<service::ServedSlots>> ServedCluster::topology(KeyspaceId cho
 std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
     const auto keyspace = databases_.known(chosen);
     const auto group = keyspace ? copy_.state().branch_of(*keyspace, slot) : std::nullopt;
-    const NodeId leader = group ? probes_.leader_of(*group) : NodeId();
+    const NodeId leader =
+        group ? probes_.leader_of(copy_.state().writer_for(*group, world_.node())) : NodeId();
     return leader == NodeId() || leader == world_.node() ? std::nullopt : member(leader);
 }
 

@@ -1,5 +1,5 @@
-// A text that can be incremented: a string, or a field of a map. If the text is an integer or
-// missing, readers see the sum. If it is no integer, concurrent increments do not show.
+// A text that can be incremented: a string, or a field of a map. If the text is a number or
+// missing, readers see the sum. If it is no number, concurrent increments do not show.
 #pragma once
 
 #include <cstdint>
@@ -21,5 +21,9 @@ std::optional<base::Bytes> counted_text(const KeyState& state, Tag tag, base::By
 base::Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag,
                                                    base::ByteView element, std::int64_t by,
                                                    const Writer& writer);
+
+// Returns the new text. Readers add fractions as doubles, in the order of their origins.
+base::Result<Outcome<base::Bytes>> add_fraction(KeyState state, Tag tag, base::ByteView element,
+                                                double by, const Writer& writer);
 
 }  // namespace distkv::crdt

@@ -35,7 +35,7 @@ void put_element(const KeyState& state, Tag tag, ByteView element, const Writer&
 
 void remove_element(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects) {
-    if (shows(state.group(tag, element), header_of(state))) {
+    if (shows(state.group(tag, element), writer.header_for(state))) {
         effects.push_back(remove_value(state, tag, element, writer));
     }
     if (const auto amounts = amount_tag(tag)) {
@@ -69,15 +69,17 @@ std::optional<double> score_in(const KeyState& state, ByteView member, const Hea
 }
 
 // Amounts are summed in another order than Redis adds them. Where that rounds differently, or is
-// not finite, the score is set instead.
+// not finite, the score is set instead. Among several writers, adding up matters more than
+// rounding.
 Result<Effects> add_to_score(KeyState state, ByteView member, double by, const Writer& writer) {
-    const Header header = header_of(state);
+    const Header header = writer.header_for(state);
     const double sum = score_in(state, member, header).value_or(0) + by;
     Effects setting;
     put_element(state, Tag::kScore, member, writer, encode_score(sum), setting);
     const Effect added = TRY(add_amount(state, Tag::kScoreAmount, member, writer, {.real = by}));
     state.put(added);
-    if (std::isfinite(added.cell.amount.real) && score_in(state, member, header) == sum) {
+    if (std::isfinite(added.cell.amount.real) &&
+        (writer.is_active() || score_in(state, member, header) == sum)) {
         return Effects{added};
     }
     return setting;

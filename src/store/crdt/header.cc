@@ -47,7 +47,15 @@ Setting checked(base::Result<Setting> setting) {
     return *std::move(setting);
 }
 
-void join_expiry(Header& header, std::span<const Made> settings) {
+// A plain SET must not die by the SETEX that it has beaten.
+bool is_older_than_string(const model::Dot& setting, const KeyState& state, const Header& header) {
+    const Cell* const set =
+        setting.origin.is_active() ? state.find(Tag::kRegister, {}, {}) : nullptr;
+    return set != nullptr && set->kind == Kind::kValue && setting < set->dot &&
+           !header.cleared.covers(set->dot);
+}
+
+void join_expiry(Header& header, std::span<const Made> settings, const KeyState& state) {
     using Kind = Setting::Kind;
     bool persists = false;
     for (const Made& made : settings) {
@@ -55,7 +63,8 @@ void join_expiry(Header& header, std::span<const Made> settings) {
         const bool replaced = std::ranges::any_of(settings, [&](const Made& other) {
             return other.by != made.by && other.setting.seen.covers(dot);
         });
-        if (replaced || made.setting.kind == Kind::kLifted || header.cleared.covers(dot)) {
+        if (replaced || made.setting.kind == Kind::kLifted || header.cleared.covers(dot) ||
+            is_older_than_string(dot, state, header)) {
             continue;
         }
         header.any_setting_lives = true;
@@ -88,7 +97,7 @@ Header header_of(const KeyState& state) {
             base::Decoder in(cells[0].cell.value);
             const Made only{cells[0].field.owner,
                             checked(base::read_fields<Setting>(in, {}, kOwnFields))};
-            join_expiry(header, {&only, 1});
+            join_expiry(header, {&only, 1}, state);
         }
         return header;
     }
@@ -99,7 +108,7 @@ Header header_of(const KeyState& state) {
             settings.push_back({effect.field.owner, checked(decode_setting(effect.cell.value))});
         }
     }
-    join_expiry(header, settings);
+    join_expiry(header, settings, state);
     return header;
 }
 

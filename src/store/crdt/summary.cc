@@ -10,13 +10,15 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 constexpr std::uint8_t kUncounted = 1;
 constexpr std::uint8_t kHasBytes = 2;
+constexpr std::uint8_t kHasMerged = 4;
 }  // namespace
 
 base::Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
     out.fixed(kVersion);
     out.fixed(static_cast<std::uint8_t>((summary.uncounted ? kUncounted : 0) |
-                                        (summary.bytes > 0 ? kHasBytes : 0)));
+                                        (summary.bytes > 0 ? kHasBytes : 0) |
+                                        (summary.merged.word > 0 ? kHasMerged : 0)));
     out.varint(kTypes - static_cast<std::size_t>(std::ranges::count(summary.live, 0U)));
     for (std::uint8_t type = 0; type < kTypes; ++type) {
         if (summary.live[type] > 0) {
@@ -28,6 +30,9 @@ base::Bytes encode_summary(const Summary& summary) {
     if (summary.bytes > 0) {
         out.varint(summary.bytes);
     }
+    if (summary.merged.word > 0) {
+        out.varint(summary.merged.word);
+    }
     return std::move(out).take();
 }
 
@@ -36,7 +41,7 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
     Summary summary;
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
-    if (flags > (kUncounted | kHasBytes)) {
+    if (flags > (kUncounted | kHasBytes | kHasMerged)) {
         return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");
     }
     summary.uncounted = (flags & kUncounted) != 0;
@@ -56,6 +61,12 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
         summary.bytes = TRY(in.varint());
         if (summary.bytes == 0) {
             return base::fail(base::Errc::kCorrupt, "a summary that ends with 0 bytes");
+        }
+    }
+    if ((flags & kHasMerged) != 0) {
+        summary.merged.word = TRY(in.varint());
+        if (summary.merged.word == 0) {
+            return base::fail(base::Errc::kCorrupt, "a summary that was merged at 0");
         }
     }
     TRY(in.finish());

@@ -3,10 +3,11 @@
 // key that has none is a plain register, or nothing.
 //
 //     byte    version, 1
-//     byte    1: there are cells that are not counted; + 2: it ends with bytes
+//     byte    1: there are cells that are not counted; + 2: it has bytes; + 4: it has `merged`
 //     varint  how many types follow, then of each, types ascending: byte type, varint live elements
 //     version vector of what was written
 //     varint  bytes, unless they are 0
+//     varint  merged, unless it is 0
 #pragma once
 
 #include <array>
@@ -24,6 +25,8 @@ struct Summary {
     model::VersionVector written;              // Covers the dot of every cell that is counted.
     bool uncounted = false;   // There are cells of a header, or amounts of a string.
     std::uint64_t bytes = 0;  // Of the elements that show, as commands::Collection counts them.
+    // The local stamp of the last merge that changed the key, but brought no newer dot.
+    time::Hlc merged = {};
 
     [[nodiscard]] std::uint64_t of(Type type) const { return live[static_cast<std::size_t>(type)]; }
     [[nodiscard]] bool nothing_lives() const { return live == decltype(live){}; }

@@ -76,7 +76,7 @@ Effect remove_value(const KeyState& state, Tag tag, ByteView element, const Writ
 void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects) {
     const Group group = state.group(tag, element);
-    if (group.empty() || !sum_of(group, header_of(state)).any) {
+    if (group.empty() || !sum_of(group, writer.header_for(state)).any) {
         return;
     }
     Effect own{field_of(tag, element, writer),
@@ -126,13 +126,19 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
     // The cumulative sum may wrap, as its differences do (liveness.cc). The unabsorbed part may
     // not.
     const Group group = state.group(tag, element);
-    const Header header = header_of(state);
-    std::int64_t left = 0;
+    const Header header = writer.header_for(state);
+    std::optional<Amount> shown;
     for (const Effect& cell : group) {
         if (cell.field.owner == writer.dot.origin) {
-            left = unabsorbed(cell, group, header).value_or(Amount{}).whole;
+            shown = unabsorbed(cell, group, header);
         }
     }
+    // Otherwise a count that only a header clears would return, or an old 1e17 swallow each 1.
+    if (!shown && writer.is_active()) {
+        own.cell.amount = {};
+        own.cell.began = writer.dot.hlc;
+    }
+    std::int64_t left = shown.value_or(Amount{}).whole;
     if (__builtin_add_overflow(left, by.whole, &left)) {
         return base::fail(base::Errc::kInvalid, "increment or decrement would overflow");
     }
@@ -160,11 +166,12 @@ Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Ki
 Effects clear_key(const KeyState& state, const Writer& writer) {
     Effects effects;
     const Header header = header_of(state);
-    if (!state.summary.nothing_lives() || header.any_setting_lives) {
+    if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active()) {
         effects.push_back(clear_up_to_now(state, writer));
     }
+    // The removal of a register would also beat an earlier SET that its writer has not seen.
     for (const Tag tag : {Tag::kSketch, Tag::kRegister}) {
-        if (shows(state.group(tag), header)) {
+        if (!writer.is_active() && shows(state.group(tag), header)) {
             effects.push_back(remove_value(state, tag, {}, writer));
         }
     }

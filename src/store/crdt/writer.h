@@ -19,6 +19,13 @@ struct Writer {
     // The time by which keys expire. Like stamps it never goes back, but it need not run ahead of
     // the wall where they do.
     time::Hlc now = dot.hlc;
+    // Set if the state has only the cells of an element, and the key's header may clear some.
+    const Header* header = nullptr;
+
+    [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
+    [[nodiscard]] Header header_for(const KeyState& state) const {
+        return header != nullptr ? *header : header_of(state);
+    }
 };
 
 // The reply of a command and its effects, which are empty if it changes nothing.

@@ -261,6 +261,21 @@ async function changes() {
   }
 }
 
+async function conflicts() {
+  const key = {keyspace: 'carts', key: 'colour'};
+  await call('createKeyspace', {body: {name: 'carts', mode: 'active', partitions: 1}});
+  await call('getKey', {...key, 'X-Region': 'asia-pac'}, 404);
+  await call('injectFault', {body: {fault: 'cut', regions: ['asia-pac']}});
+  for (const region of ['us-east', 'asia-pac']) {
+    await call('putKey', {...key, 'X-Region': region, body: region}, 201);
+  }
+  await call('injectFault', {body: {fault: 'heal'}});
+  let found;
+  await until('the loser is logged', async () =>
+    found = (await call('listConflicts', key)).body.conflicts[0]);
+  await call('restoreConflict', {body: {keyspace: 'carts', id: found.id}});
+}
+
 // Answers have other members when a region is dead. Only consent lets a failover lose writes.
 async function disaster() {
   const scope = {region: 'asia-pac', keyspace: 'risky'};
@@ -280,7 +295,8 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, commands, transactions, coordination, users, reads, changes, disaster]) {
+  for (const part of [keys, commands, transactions, coordination, users, reads, changes, conflicts,
+                      disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

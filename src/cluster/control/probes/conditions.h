@@ -14,6 +14,7 @@ enum class Condition : std::uint8_t {
     kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
     kHomeWaits = 4,  // A home that it leads has no permission. A new leader would not help.
     kCutOff = 5,  // It cannot read the directory, so its homes are about to lose their permission.
+    kOutdated = 6,  // An active branch that it leads has lost committed entries.
 };
 
 class Conditions {
@@ -22,7 +23,9 @@ public:
     explicit Conditions(std::uint64_t bits) : bits_(bits) {}
 
     // Also counts conditions that this version does not know.
-    [[nodiscard]] bool bar_leading() const { return (bits_ & ~bit(Condition::kHomeWaits)) != 0; }
+    [[nodiscard]] bool bar_leading() const {
+        return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated)) != 0;
+    }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }
 

@@ -30,6 +30,15 @@ bool reaches_more(const Probes& probes, NodeId other) {
            last->news.hears.size() > probes.hears().size();
 }
 
+std::vector<model::Origin> origins_of_peers(const directory::State& state, GroupId group) {
+    std::vector<model::Origin> peers;
+    for (const GroupId peer : state.peers_of(group)) {
+        peers.push_back(directory::origin_of(peer, *state.find(peer)));
+    }
+    std::ranges::sort(peers);
+    return peers;
+}
+
 }  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
@@ -156,7 +165,11 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     const directory::Keyspace& keyspace = *client_.state().find(branch->keyspace);
     const partition::GroupState& now = machine->now().state;
     const bool is_known = now.is_decided() && now.epoch >= branch->epoch;
-    if (is_known && now.policy_version >= keyspace.policy_version &&
+    // A keyspace that is being dropped names no peers any more.
+    const bool has_peers =
+        keyspace.is_active && keyspace.state == directory::KeyspaceState::kActive;
+    const auto peers = has_peers ? origins_of_peers(client_.state(), group) : now.peers;
+    if (is_known && now.peers == peers && now.policy_version >= keyspace.policy_version &&
         now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
@@ -176,6 +189,12 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     next.limit = keyspace.limit;
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
+    }
+    if (keyspace.is_active) {
+        next.origin = directory::origin_of(group, *branch);
+        next.peers = peers;
+        next.is_founder = now.is_founder || (branch->is_home() && branch->epoch == 1);
+        co_return co_await partitions_.writes.configure(group, next);
     }
     next.commit_wait = keyspace.commit_wait;
     next.follows = branch->follows;

@@ -93,7 +93,7 @@ Result<void> StoreMachine::stage_followed(Entry entry, Staged& staged) const {
             return Result<void>();
         },
         // These concern only the branch that committed them.
-        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed> auto&) {
+        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed, Merged> auto&) {
             return Result<void>();
         }};
     return std::visit(by_kind, entry.what);

@@ -98,6 +98,16 @@ Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& stage
         [&](const Followed& followed) { return stage(followed, staged); },
         [&](Copied& copied) { return stage(std::move(copied), staged); },
         [&](const TakenBack& back) { return stage(back, index, staged); },
+        [&](Merged& merged) {
+            staged.seen.raise(merged.write);
+            staged.seen.join(merged.adds_to_seen);
+            if (merged.peering) {
+                staged.peering = std::move(merged.peering);
+            }
+            Changes changes;
+            changes.outcomes.push_back(std::move(merged.outcome));
+            return stage(std::move(changes), entry, staged);
+        },
         [&](const Closed& closed) {
             staged.cuts.firm = staged.cuts.firm_at(closed.until);
             staged.cuts.last_closed = closed.is_last ? closed.until : time::Hlc{};
@@ -216,6 +226,9 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     }
     record.seen = staged.seen;
     record.cuts = staged.cuts;
+    if (staged.peering) {
+        record.peering = *staged.peering;
+    }
     if (staged.reigns) {
         record.reigns = *staged.reigns;
     }

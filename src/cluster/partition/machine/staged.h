@@ -34,6 +34,7 @@ struct StoreMachine::Staged {
     Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the memory tier has is outdated.
     std::optional<Reigns> reigns;
+    std::optional<Peering> peering;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;

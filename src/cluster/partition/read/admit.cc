@@ -112,6 +112,12 @@ Result<void> Reads::admit(GroupId id, const LocalReplica& here, std::uint64_t ep
     return {};
 }
 
+Result<void> Reads::admit_active(const Record& record, const Basis& basis,
+                                 const model::Context& context) {
+    return check_serves(record, basis.leading != nullptr ? &basis.leading->active : nullptr,
+                        context, world_.mono_now());
+}
+
 // A home without permission counts as a following branch of unknown age.
 Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
                                 Basis& basis) {
@@ -140,7 +146,10 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
 std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
                                               const Basis& basis) {
     time::Duration age = basis.fresh.age;
-    if (basis.need.is_snapshot) {
+    if (here.machine.now().state.is_active()) {
+        age = (host_.lease_index(id) ? replicas_.age_of(id) : std::nullopt)
+                  .value_or(consistency::kAnyAge);
+    } else if (basis.need.is_snapshot) {
         age = basis.fresh.safe_age;
     } else if (basis.way == Way::kLease) {
         age = basis.need.who == Answerer::kHomeLeader ? age : time::Duration::zero();

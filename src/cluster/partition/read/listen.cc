@@ -31,7 +31,9 @@ Task<Result<void>> wait_for_event(RecentEvents& events, time::Hlc after) {
 // A home had its lease and permission after the query arrived.
 std::optional<model::Coverage> coverage_of(const Record& record, const Leading& leading,
                                            time::MonoTime arrived) {
-    const auto current_at = record.state.is_home() ? arrived : leading.following.current_at();
+    const auto current_at = record.state.is_home()
+                                ? leading.active.news.current_at(record.state, arrived)
+                                : leading.following.current_at();
     if (!current_at) {
         return std::nullopt;
     }

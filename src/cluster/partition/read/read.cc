@@ -89,7 +89,8 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     if ((basis.way == Way::kLease && !host_.lease_index(id) &&
          !MUTANT(partition_gets_without_lease)) ||
-        !admit(id, *replica, epoch, basis)) {
+        !admit(id, *replica, epoch, basis) ||
+        (state.is_active() && !admit_active(record, basis, context))) {
         return std::nullopt;
     }
     if (CommitWait::holds_back(state, basis.need) &&
@@ -221,6 +222,9 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     }
     Basis basis{consistency::need_of(request.context), way};
     TRY(admit(id, here, request.epoch, basis));
+    if (here.machine.now().state.is_active()) {
+        TRY(admit_active(here.machine.now(), basis, request.context));
+    }
     if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
         return base::fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }

@@ -24,7 +24,7 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
 // Whether the entry brought another branch's data into the log that it is from.
 bool is_second_hand(const Entry& entry) {
     const base::Overloaded by_kind{
-        [](const base::OneOf<Followed, Copied> auto&) { return true; },
+        [](const base::OneOf<Followed, Copied, Merged> auto&) { return true; },
         [](const base::OneOf<Changes, Clear, Configure, Audit, Joined, Closed, TakenBack> auto&) {
             return false;
         }};

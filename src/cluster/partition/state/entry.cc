@@ -31,6 +31,7 @@ enum class Kind : std::uint8_t {
     kClosed = 9,
     kTakenBack = 10,
     kBundle = 11,
+    kMerged = 12,
 };
 
 constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
@@ -162,12 +163,18 @@ void fields(auto& f, Like<TakenBack> auto& back) {
     f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
 }
 
+void fields(auto& f, Like<Merged> auto& merged, model::SpaceId space) {
+    f(merged.write, merged.adds_to_seen);
+    f.maybe(merged.peering, "changes the peering");
+    whole_outcome_fields(space)(f, merged.outcome);
+}
+
 // All that follows the header.
 void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
     using enum Kind;
     // In the order of the variant.
-    const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,    kFollowed,
-                              kCopied,  kJoined,    kClosed, kTakenBack};
+    const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,     kFollowed,
+                              kCopied,  kJoined,    kClosed, kTakenBack, kMerged};
     static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
     Kind kind = kinds[entry.what.index()];
     f.fixed(kind);
@@ -177,7 +184,7 @@ void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
         f.refuse("no entry is of kind " + std::to_string(static_cast<int>(kind)));
     }
     f.alternative(entry.what, index, [&]<class T>(auto& f, T& what) {
-        if constexpr (Like<T, Changes>) {
+        if constexpr (Like<T, Changes> || Like<T, Merged>) {
             fields(f, what, space);
         } else {
             f(what);
@@ -211,8 +218,8 @@ bool Entry::is_firm() const {
     const auto is_strong = [](const Outcome& one) { return one.hints.is_strong; };
     const base::Overloaded by_kind{
         [&](const Changes& changes) { return std::ranges::any_of(changes.outcomes, is_strong); },
-        [](const base::OneOf<Clear, Configure, Audit, Followed, Copied, Joined, Closed,
-                             TakenBack> auto&) { return true; }};
+        [](const base::OneOf<Clear, Configure, Audit, Followed, Copied, Joined, Closed, TakenBack,
+                             Merged> auto&) { return true; }};
     return std::visit(by_kind, what);
 }
 
@@ -260,6 +267,16 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
     return entry;
 }
 
+Result<model::Dot> write_in(base::ByteView bytes) {
+    base::Decoder in(bytes);
+    const model::EntryHeader header = TRY(model::EntryHeader::decode(in));
+    const auto kind = static_cast<Kind>(TRY(in.fixed<std::uint8_t>()));
+    if (kind == Kind::kMerged) {
+        return model::Dot::decode(in);
+    }
+    return kind == Kind::kChanges ? model::Dot{header.hlc, header.origin} : model::Dot{};
+}
+
 bool is_steering(base::ByteView bytes) {
     base::Decoder in(bytes);
     if (!model::EntryHeader::decode(in)) {
@@ -278,6 +295,7 @@ bool is_steering(base::ByteView bytes) {
         case kCopied:
         case kClosed:
         case kTakenBack:
+        case kMerged:
             break;
     }
     return false;

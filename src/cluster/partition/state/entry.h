@@ -15,6 +15,8 @@
 //     kind 10, taken back: bytes of each entry
 //     kind 11, bundle:   bytes of each entry in it. They take effect one after the other, as if
 //                        each stood in the log by itself. It has the writes of one pass.
+//     kind 12, merged:   dot; version vector; byte 1 and the peering, or byte 0; one request as in
+//                        kind 5
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -41,6 +43,7 @@
 #include "model/event.h"
 #include "model/feature_level.h"
 #include "model/request.h"
+#include "partition/active/peering.h"
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
 #include "partition/state/reigns.h"
@@ -192,9 +195,21 @@ struct TakenBack {
     bool operator==(const TakenBack&) const = default;
 };
 
+// What the leader of an active branch has done for no client: it has merged a peer's write or a
+// part of its backlog, or collected dead cells. The header has a stamp of model::kLocalOrigin.
+struct Merged {
+    model::Dot write = {};  // If not zero, it travels on. The header has its dependencies.
+    model::VersionVector adds_to_seen = {};
+    std::optional<Peering> peering = {};  // Set if that changes.
+    Outcome outcome = {};
+
+    bool operator==(const Merged&) const = default;
+};
+
 struct Entry {
     model::EntryHeader header;
-    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack>
+    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack,
+                 Merged>
         what;
 
     // Whether it cannot be taken back, or must not be.
@@ -219,6 +234,9 @@ base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
 // group will do.
 base::Result<std::optional<Followed>> followed_in(
     const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
+
+// For an entry of an active branch: returns the write that it has for peers; zero if it has none.
+base::Result<model::Dot> write_in(base::ByteView bytes);
 
 // Whether the bytes are a Configure or Joined entry. These are small, and a failover needs them.
 bool is_steering(base::ByteView bytes);

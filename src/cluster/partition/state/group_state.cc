@@ -56,8 +56,9 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     f(state.origin, state.history_ms, state.follows);
     f(state.after.word, state.home_since);
     bool bounds_versions = state.versions_behind > 0;
+    bool has_peers = !state.peers.empty();
     f.bits(state.has_branches, state.has_standbys, state.needs_standby, state.commit_wait,
-           bounds_versions);
+           bounds_versions, has_peers, state.is_founder);
     f(state.standbys_version);
     f.list(state.standbys, base::kUnbounded, "standby");
     f(state.limit.bytes);
@@ -65,6 +66,10 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     if (bounds_versions) {
         f.number(state.versions_behind, UINT32_MAX, "versions behind");
         f.check(state.versions_behind > 0, "a bound by versions is at least 1");
+    }
+    if (has_peers) {
+        f.list(state.peers, model::kRegionIdMax, "peer");
+        f.check(!state.peers.empty(), "peers are announced, and none follow");
     }
 }
 

@@ -10,6 +10,7 @@
 //             branches + 2 has standbys + 4 needs one + 8 commit-wait; varint version of the
 //             standbys, their number, each group
 //     varint  memory limit in bytes; byte its policy; varint versions behind, if the flags have 16
+//     varint  number of peers, each origin, if the flags have 32; a founder has 64
 #pragma once
 
 #include <cstdint>
@@ -52,10 +53,14 @@ struct GroupState {
     model::MemoryLimit limit = {};      // This partition's share.
     bool commit_wait = false;           // Stamps follow true time (partition/commit_wait.h).
     std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
+    // In an active keyspace each branch is a home. It merges only what these send it; ascending.
+    std::vector<model::Origin> peers = {};
+    bool is_founder = false;  // It began before its peers, so it needs no copy from them.
 
     bool operator==(const GroupState&) const = default;
 
     [[nodiscard]] bool is_home() const { return follows == base::GroupId{}; }
+    [[nodiscard]] bool is_active() const { return origin.is_active(); }
     [[nodiscard]] bool is_decided() const { return keyspace.value != 0; }
     [[nodiscard]] model::SpaceId space() const {
         return own_space.value == 0 ? model::SpaceId{keyspace.value} : own_space;

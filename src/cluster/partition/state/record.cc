@@ -22,6 +22,9 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f(copying.as_of.source, copying.as_of.index, copying.attempt, copying.next_piece);
     f(record.reigns, record.retries, record.cuts);
     f(record.rows_until.index, record.rows_until.term);
+    if (record.state.is_active()) {
+        f(record.peering);
+    }
     const auto has_tail = [&] {
         return record.transactions != Transactions() || record.spans != Spans();
     };

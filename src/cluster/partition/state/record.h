@@ -9,13 +9,14 @@
 //     varint  group that is followed, position in its log
 //     varint  of the copy: group, position, attempt, next piece
 //     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
-//     varint  index, term of rows_until
+//     varint  index, term of rows_until; then, in an active keyspace, its peering
 //     ...     intents and decisions (transactions.h), then the spans, each as two stamps; neither
 //             if there never were any
 #pragma once
 
 #include "model/version_vector.h"
 #include "multiraft/machine.h"
+#include "partition/active/peering.h"
 #include "partition/regions/cut.h"
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
@@ -63,6 +64,7 @@ struct Record {
     raft::Position rows_until;
     Transactions transactions = {};
     Spans spans = {};
+    Peering peering = {};
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

@@ -48,8 +48,11 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     const GroupState state = store_.find(id)->now().state;
     const std::uint64_t term = leading->tenure.term;
     const time::MonoTime began = world_.mono_now();
+    const auto reaped_until = [&] {
+        return std::min(replicas_.expiry_time(*leading), leading->active.news.closed_by_all(state));
+    };
     if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
-        leading->reaping.next_expiry_ms_ > millis_of(replicas_.expiry_time(*leading)) ||
+        leading->reaping.next_expiry_ms_ > millis_of(reaped_until()) ||
         began < leading->reaping.again_) {
         co_return Result<void>();
     }
@@ -59,8 +62,8 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
         leading = CO_TRY(replicas_.lead_now(id));
-        auto found = CO_TRY(storage::scan_keys(
-            store_.engine(), rows, replicas_.expiry_time(*leading), kLookAtOnce, nullptr));
+        auto found =
+            CO_TRY(storage::scan_keys(store_.engine(), rows, reaped_until(), kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
             const bool is_due = key.expired || key.has_debris;

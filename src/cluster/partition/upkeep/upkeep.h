@@ -17,6 +17,9 @@ public:
     // Runs until cancelled. Removes expired keys where this node leads; they are invisible already,
     // so this only frees space. Also evicts where a partition is above its memory limit.
     world::Task<void> reap();
+    // Reaps these keys now, and sweeps all their debris.
+    world::Task<base::Result<void>> remove_keys(base::GroupId id, GroupState state,
+                                                std::vector<base::Bytes> keys);
 
     // Runs until cancelled. Removes superseded versions that are older than the history that the
     // keyspace keeps.
@@ -32,8 +35,6 @@ public:
 private:
     // reap.cc
     world::Task<base::Result<void>> reap(base::GroupId id);
-    world::Task<base::Result<void>> remove_keys(base::GroupId id, GroupState state,
-                                                std::vector<base::Bytes> keys);
     world::Task<base::Result<model::Reply>> write_for_upkeep(base::GroupId id,
                                                              const model::Request& request);
     world::Task<void> shrink(base::GroupId id);

@@ -18,7 +18,11 @@ class Evaluation final : commands::Source {
 public:
     // Reads have no overlay.
     Evaluation(Store& store, const GroupState& state, const Overlay* overlay)
-        : store_(store), state_(state), overlay_(overlay), keys_(*this) {}
+        : store_(store), state_(state), overlay_(overlay), keys_(*this) {
+        if (state.is_active()) {
+            keys_.set_active(state.slots);
+        }
+    }
 
     [[nodiscard]] commands::Workspace& workspace() { return keys_; }
 

@@ -206,6 +206,10 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         }
         return pending(*leading, state, request, 0, TRY(decode_answer(*answer)));
     }
+    if (state.is_active() && request.id.sequence != 0) {
+        TRY(check_serves(replica.machine.now(), &leading->active, request.context,
+                         world_.mono_now()));
+    }
     TRY(check_request_id(*leading, request));
     if (follows_true_time(state, request)) {
         leading->promises.raise_floor(TRY(replicas_.commit_wait().floor()));
@@ -285,7 +289,8 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
             .origin = state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies = state.has_branches ? leading.writes.seen_ : model::VersionVector(),
+            .dependencies = state.has_branches || state.is_active() ? leading.writes.seen_
+                                                                    : model::VersionVector(),
             .trace = {},
             .transaction = {}};
 }
@@ -377,8 +382,12 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return *std::move(first);
     }
     evaluation.workspace().set_seed(request.id.sequence);
-    evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},
-                                 leading.writes.seen_);
+    if (state.is_active()) {
+        begin_active(evaluation, leading, request, reply.at);
+    } else {
+        evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},
+                                     leading.writes.seen_);
+    }
     evaluation.workspace().set_notified(options_.notified());
     Result<bool> ran = evaluation.run(request, leading.writes.gone_, reply);
     if (ran && !*ran) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "commands/workspace.h"
 #include "partition/regions/standby_gate.h"
 #include "partition/write/long_replies.h"
 #include "partition/write/plain_sets.h"
@@ -64,6 +65,11 @@ public:
                                            const AttemptId& attempt, time::Hlc at,
                                            std::vector<Outcome> outcomes,
                                            const WrittenKeys& written = {});
+    // Appends a Merged entry above that stamp, with what `make` does. It never waits.
+    using MakeMerged = std::function<base::Result<void>(commands::Workspace&, Merged&)>;
+    base::Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+                                     const model::VersionVector& dependencies = {});
+
     LongReplies& long_replies() { return long_replies_; }
 
 private:
@@ -100,6 +106,10 @@ private:
     base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader header,
                                  const model::Request& request, Evaluation& evaluation,
                                  model::Reply reply);
+
+    // merged.cc
+    static void begin_active(Evaluation& evaluation, const Leading& leading,
+                             const model::Request& request, time::Hlc first);
 
     // evict.cc
     base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,

@@ -10,6 +10,7 @@
 #include "commands/collections/sweep.h"
 #include "commands/step.h"
 #include "commands/words.h"
+#include "consistency/need.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "model/scan.h"
@@ -53,14 +54,6 @@ Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
     return {};
 }
 
-std::uint64_t bytes_of(const Part& part, ByteView element) {
-    std::uint64_t bytes = element.size();
-    for (const crdt::Effect& each : part.cells.all()) {
-        bytes += each.cell.value.size();
-    }
-    return bytes;
-}
-
 Result<bool> unless_missing(Result<bool> changed) {
     return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
 }
@@ -93,6 +86,9 @@ Result<Collection> Collection::open(Workspace& keys, ByteView name, Type type) {
     const Type found = crdt::type_at(key.core, key.header, keys.now());
     if (found != type && found != Type::kNone) {
         return refuse(kWrongType);
+    }
+    if (key.is_active && type == Type::kStream) {
+        return consistency::needs_primary("a stream");
     }
     return Collection(keys, key, type);
 }
@@ -152,7 +148,7 @@ Result<std::optional<double>> Collection::score(ByteView member) {
 
 Result<std::uint64_t> Collection::rank(ByteView sort_key) {
     TRY(keys_->count_walked(1));
-    return empty() ? 0 : Index(*keys_, *key_).rank(sort_key);
+    return empty() ? 0 : Index(*keys_, *key_, type_).rank(sort_key);
 }
 
 Result<std::vector<Item>> Collection::elements(std::uint64_t from, std::uint64_t count) {
@@ -162,7 +158,7 @@ Result<std::vector<Item>> Collection::elements(std::uint64_t from, std::uint64_t
     if (count == 0) {
         return found;
     }
-    const std::vector<ByteView> sort_keys = TRY(Index(*keys_, *key_).range(from, count));
+    const std::vector<ByteView> sort_keys = TRY(Index(*keys_, *key_, type_).range(from, count));
     found.reserve(count);
     for (const ByteView sort_key : sort_keys) {
         found.push_back({.element = Bytes(element_of(type_, sort_key)),
@@ -209,41 +205,68 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
         TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
     }
     Part& part = *TRY(keys_->part(*key_, tag_, element));
-    const MaybeBytes before = sort_key_in(part, element);
-    if (!before) {
+    const Counted before = counted(part, element);
+    if (!before.sort_key) {
         TRY(sweep_element(*keys_, *key_, part));
     }
-    const crdt::Writer writer = keys_->writer();
+    crdt::Writer writer = keys_->writer();
+    writer.header = key_->is_active ? &key_->header : nullptr;
     Effects effects;
     TRY(make(part.cells, writer, effects));
     if (effects.empty()) {
         return false;
     }
-    const std::uint64_t bytes_before = before ? bytes_of(part, element) : 0;
     for (crdt::Effect& effect : effects) {
         TRY(keys_->write(*key_, part, std::move(effect)));
     }
-    const MaybeBytes after = sort_key_in(part, element);
+    key_->core.summary.written.raise(writer.dot);
+    key_->written = writer.dot.hlc;
+    const bool is_resized = TRY(recount(part, element, before));
+    if (key_->is_active && empty() && !key_->is_gone()) {  // A lesser type would show now.
+        TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
+    }
+    return is_resized;
+}
+
+Collection::Counted Collection::counted(const Part& part, ByteView element) const {
+    Counted now{sort_key_in(part, element)};
+    if (now.sort_key) {
+        const crdt::Effect* const set = crdt::winner(part.cells.group(tag_, element), key_->header);
+        now.bytes = element.size() + (set == nullptr ? 0 : set->cell.value.size());
+    }
+    return now;
+}
+
+Result<bool> Collection::recount(const Part& part, ByteView element, const Counted& before) {
+    const Counted after = counted(part, element);
+    const int growth = (after.sort_key ? 1 : 0) - (before.sort_key ? 1 : 0);
     const FieldOrder::Size size_before{.fields = size(), .is_small = is_small()};
     crdt::Summary& summary = key_->core.summary;
-    summary.live[static_cast<std::size_t>(type_)] += (after ? 1 : 0) - (before ? 1 : 0);
+    summary.live[static_cast<std::size_t>(type_)] += growth;
     summary.bytes -=
-        summary.nothing_lives() ? summary.bytes : std::min(summary.bytes, bytes_before);
-    summary.bytes += after ? bytes_of(part, element) : 0;
-    summary.written.raise(writer.dot);
-    key_->written = writer.dot.hlc;
-    Index index(*keys_, *key_, !is_hashed(type_));
-    if (type_ == Type::kMap) {
+        summary.nothing_lives() ? summary.bytes : std::min(summary.bytes, before.bytes);
+    summary.bytes += after.bytes;
+    Index index(*keys_, *key_, type_);
+    if (type_ == Type::kMap && !key_->is_active) {  // Regions create fields in different orders.
         TRY(FieldOrder(index).change(element, size_before, {size(), is_small()}));
-        return before.has_value() != after.has_value();
+    } else if (after.sort_key != before.sort_key) {
+        if (after.sort_key) {
+            static_cast<void>(TRY(index.insert(*after.sort_key)));
+        }
+        if (before.sort_key) {
+            TRY(index.erase(*before.sort_key));
+        }
     }
-    if (after && after != before) {
-        static_cast<void>(TRY(index.insert(*after)));
+    return growth != 0;
+}
+
+Result<void> Collection::keep(ByteView element) {
+    const Counted now = counted(*TRY(keys_->part(*key_, tag_, element)), element);
+    if (now.sort_key && TRY(Index(*keys_, *key_, type_).insert(*now.sort_key))) {
+        ++key_->core.summary.live[static_cast<std::size_t>(type_)];
+        key_->core.summary.bytes += now.bytes;
     }
-    if (before && after != before) {
-        TRY(index.erase(*before));
-    }
-    return before.has_value() != after.has_value();
+    return {};
 }
 
 Result<bool> Collection::put(ByteView element, ByteView value) {
@@ -310,6 +333,19 @@ Result<void> Collection::add_score(ByteView member, double by) {
     };
     static_cast<void>(TRY(change(member, make)));
     return {};
+}
+
+Result<Bytes> Collection::add_fraction(ByteView field, double by) {
+    Bytes sum;
+    const auto make = [&](const KeyState& cells, const crdt::Writer& writer,
+                          Effects& effects) -> Result<void> {
+        crdt::Outcome<Bytes> added = TRY(crdt::add_fraction(cells, tag_, field, by, writer));
+        sum = std::move(added.reply);
+        effects = std::move(added.effects);
+        return {};
+    };
+    static_cast<void>(TRY(change(field, make)));
+    return sum;
 }
 
 }  // namespace distkv::commands

@@ -77,10 +77,24 @@ public:
     // score is not NaN.
     base::Result<void> add(base::ByteView field, std::int64_t by);
     base::Result<void> add_score(base::ByteView member, double by);
+    base::Result<base::Bytes> add_fraction(base::ByteView field, double by);  // Returns the sum.
 
-private:
+    // ---- For merges and sweeps, which also reach a type that a greater one hides
+
     Collection(Workspace& keys, OpenKey& key, crdt::Type type);
 
+    // How the index and the summary count an element.
+    struct Counted {
+        model::MaybeBytes sort_key;  // nullopt: not at all.
+        std::uint64_t bytes = 0;
+    };
+    [[nodiscard]] Counted counted(const Part& part, base::ByteView element) const;
+    // Makes both agree with the element's cells. Returns whether the size has changed.
+    base::Result<bool> recount(const Part& part, base::ByteView element, const Counted& before);
+    // Counts an element that shows, unless the index has it.
+    base::Result<void> keep(base::ByteView element);
+
+private:
     [[nodiscard]] model::MaybeBytes value_in(const Part& part, base::ByteView element) const;
     [[nodiscard]] model::MaybeBytes sort_key_in(const Part& part, base::ByteView element) const;
     template <class MakeEffects>

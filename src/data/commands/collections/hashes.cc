@@ -98,8 +98,12 @@ Result<void> hincrbyfloat(Invocation& call) {
     if (!std::isfinite(*present + *by)) {
         return refuse("ERR increment would produce NaN or Infinity");
     }
-    const Bytes sum = print_real(*present + *by);
-    static_cast<void>(TRY(hash.put(call.words[2], sum)));
+    Bytes sum = print_real(*present + *by);
+    if (call.keys.is_active()) {
+        sum = TRY(hash.add_fraction(call.words[2], static_cast<double>(*by)));
+    } else {
+        static_cast<void>(TRY(hash.put(call.words[2], sum)));
+    }
     call.keys.notify('h', "hincrbyfloat", call.words[1]);
     call.out.bulk(sum);
     return {};

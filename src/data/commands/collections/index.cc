@@ -23,12 +23,6 @@ constexpr std::size_t kSplitFrom = 6;  // Entries.
 constexpr std::size_t kFewSortKeys = 8;
 constexpr std::size_t kLeafOfFewBytes = 2048;
 
-Bytes node_name(std::uint64_t number) {
-    base::Encoder out;
-    out.varint(number);
-    return std::move(out).take();
-}
-
 bool is_large(const Index::Node& node, std::size_t few) {
     std::size_t bytes = 0;
     for (const Index::Entry& entry : node.entries) {
@@ -90,6 +84,15 @@ void fields(auto& f, base::Like<Index::Node> auto& node) {
     });
 }
 
+Bytes Index::node_name(std::uint64_t number) const {
+    base::Encoder out;
+    out.varint(number);
+    if (key_.is_active) {
+        out.fixed(static_cast<std::uint8_t>(type_));
+    }
+    return std::move(out).take();
+}
+
 // The header hides no node: a sweep reads those of deleted collections.
 Result<Index::Node> Index::read(std::uint64_t number) {
     const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(number)));
@@ -102,14 +105,15 @@ Result<void> Index::write(std::uint64_t number, const Node& node) {
     const Bytes name = node_name(number);
     Part& part = *TRY(keys_.part(key_, Tag::kIndex, name, true));
     if (node.entries.empty()) {
-        return keys_.write(key_, part,
-                           crdt::remove_value(part.cells, Tag::kIndex, name, keys_.writer()));
+        return keys_.write(
+            key_, part,
+            crdt::remove_value(part.cells, Tag::kIndex, name, keys_.derived_writer(key_)));
     }
     base::Encoder out(kNodeBytes + kNodeBytes / 4);
     base::write_fields(out, node);
-    return keys_.write(
-        key_, part,
-        crdt::set_value(part.cells, Tag::kIndex, name, keys_.writer(), std::move(out).take()));
+    return keys_.write(key_, part,
+                       crdt::set_value(part.cells, Tag::kIndex, name, keys_.derived_writer(key_),
+                                       std::move(out).take()));
 }
 
 Result<Index::Node> Index::read_child(const Node& parent, std::size_t at) {
@@ -158,7 +162,8 @@ Result<bool> Index::insert(ByteView sort_key) {
     const bool is_last = std::ranges::all_of(way, [](const Level& level) {
         return level.at + (level.node.height > 0 ? 1 : 0) == level.node.entries.size();
     });
-    const std::size_t few = has_ranges_ ? kFewSortKeys * (is_last ? 2 : 1) : 0;
+    const bool has_ranges = type_ != crdt::Type::kMap && type_ != crdt::Type::kAddWinsSet;
+    const std::size_t few = has_ranges ? kFewSortKeys * (is_last ? 2 : 1) : 0;
     Node& root = way.front().node;
     std::optional<Entry> added = Entry{.sort_key = sort_key};
     for (auto level = way.rbegin(); level != way.rend(); ++level) {

@@ -31,9 +31,10 @@ public:
     };
     static constexpr std::uint64_t kRoot = 0;
 
-    // `has_ranges`: it is read by ranges, so leaves of long sort keys may grow larger.
-    Index(Workspace& keys, OpenKey& key, bool has_ranges = true)
-        : keys_(keys), key_(key), has_ranges_(has_ranges) {}
+    // In an active keyspace a key may have several types at once, and each has its own nodes. The
+    // type's byte then follows a node's number.
+    Index(Workspace& keys, OpenKey& key, crdt::Type type = crdt::Type::kNone)
+        : keys_(keys), key_(key), type_(type) {}
 
     // Returns false if it was there already.
     base::Result<bool> insert(base::ByteView sort_key);
@@ -61,6 +62,7 @@ private:
         Node node;
         std::size_t at = 0;
     };
+    [[nodiscard]] base::Bytes node_name(std::uint64_t number) const;
     base::Result<std::vector<Level>> descend(base::ByteView sort_key);
     base::Result<Node> read_child(const Node& parent, std::size_t at);
     base::Result<Entry> add_node(const Node& node, Node& root);
@@ -69,7 +71,7 @@ private:
 
     Workspace& keys_;
     OpenKey& key_;
-    bool has_ranges_;
+    crdt::Type type_;
 };
 
 }  // namespace distkv::commands

@@ -59,7 +59,7 @@ Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t 
     const auto asked = static_cast<std::uint64_t>(std::abs(count));
     const std::uint64_t wanted = count < 0 ? asked : std::min(asked, collection.size());
     TRY(keys.count_walked(wanted));
-    Index index(keys, *TRY(keys.open(call.words[1])));
+    Index index(keys, *TRY(keys.open(call.words[1])), type);
     std::size_t bytes = 0;
     for (const std::uint64_t rank :
          (count < 0 ? any_ranks : different_ranks)(keys.rng(), collection, wanted)) {

@@ -19,6 +19,8 @@ constexpr std::size_t kSweptBytesOfElement = 100;
 struct Debris {
     std::uint64_t last_number = 0;
     std::vector<std::pair<crdt::Type, std::uint64_t>> nodes;
+    // Not encoded: the elements of an active key that this step has passed.
+    std::vector<std::pair<crdt::Type, base::Bytes>> passed;
 };
 
 constexpr auto kDebrisFields = [](auto& f, auto& debris) {
@@ -41,17 +43,39 @@ Result<void> write_debris(Workspace& keys, OpenKey& key, const Debris& debris) {
         return {};
     }
     Part& part = *TRY(keys.part(key, Tag::kDebris, {}));
-    return keys.write(key, part,
-                      debris.nodes.empty()
-                          ? crdt::remove_value(part.cells, Tag::kDebris, {}, keys.writer())
-                          : crdt::set_value(part.cells, Tag::kDebris, {}, keys.writer(),
-                                            base::to_bytes(debris, kDebrisFields)));
+    return keys.write(
+        key, part,
+        debris.nodes.empty()
+            ? crdt::remove_value(part.cells, Tag::kDebris, {}, keys.derived_writer(key))
+            : crdt::set_value(part.cells, Tag::kDebris, {}, keys.derived_writer(key),
+                              base::to_bytes(debris, kDebrisFields)));
+}
+
+// Without this, another region's next increment would bring its whole count back.
+Result<void> absorb_deleted(Workspace& keys, OpenKey& key, Part& part) {
+    const crdt::Cell* const own = key.core.find(Tag::kHeader, {}, keys.writer().dot.origin);
+    if (own == nullptr || part.cells.empty()) {
+        return {};
+    }
+    const crdt::Field last = part.cells.all().back().field;  // Amounts sort behind values.
+    const auto was_seen = [own](const crdt::Effect& each) {
+        return own->clears.covers(each.cell.dot);
+    };
+    crdt::Effects effects;
+    if (crdt::is_amount(last.tag) && std::ranges::all_of(part.cells.all(last.tag), was_seen)) {
+        crdt::absorb_amounts(part.cells, last.tag, last.element, keys.writer(), effects);
+    }
+    if (effects.empty()) {
+        return {};
+    }
+    key.core.summary.written.raise(keys.writer().dot);
+    return keys.write(key, part, std::move(effects.front()));
 }
 
 Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std::size_t& bytes) {
     const auto [type, number] = debris.nodes.back();
     debris.nodes.pop_back();
-    Index index(keys, key);
+    Index index(keys, key, type);
     const Index::Node node = TRY(index.read(number));
     debris.last_number = std::max(debris.last_number, node.last_number);
     for (const Index::Entry& entry : node.entries) {
@@ -60,6 +84,9 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
             continue;
         }
         bytes += kSweptBytesOfElement + key.name.key.size() + entry.sort_key.size();
+        if (key.is_active) {
+            debris.passed.emplace_back(type, element_of(type, entry.sort_key));
+        }
         // A missing one spoils the workspace. Continue, so that the others are brought in with it.
         if (const auto part =
                 keys.part(key, crdt::tag_of(type), element_of(type, entry.sort_key))) {
@@ -76,6 +103,9 @@ Result<std::uint64_t> last_number_of_debris(const OpenKey& key) {
 }
 
 Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
+    if (key.is_active) {
+        return absorb_deleted(keys, key, part);
+    }
     crdt::Effects effects;
     for (const auto& [field, cell] : part.cells.all()) {
         if (!key.header.cleared.covers(cell.dot) && !MUTANT(commands_sweep_takes_the_living)) {
@@ -105,7 +135,11 @@ Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_
     while (!debris.nodes.empty() && bytes < kSweptBytesMax) {
         TRY(sweep_last_node(keys, key, debris, bytes));
     }
-    return write_debris(keys, key, debris);
+    TRY(write_debris(keys, key, debris));  // The new index takes its numbers from there.
+    for (const auto& [type, element] : debris.passed) {
+        TRY(Collection(keys, key, type).keep(element));
+    }
+    return {};
 }
 
 }  // namespace distkv::commands

@@ -2,6 +2,9 @@
 // elements. A sweep then removes them along the old index: a small collection at once, a large one
 // in further requests (model::Reap). The key's *debris* cell names the nodes that are left.
 //
+// In an active keyspace a sweep removes no element. It moves those that the deletion has not seen
+// to the new index, and absorbs amounts if the deletion was made here.
+//
 //     byte    version, 1
 //     varint  the last number that was given to a node; a new index goes on from it
 //     of each node: byte type of its collection, varint number

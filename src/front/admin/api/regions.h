@@ -102,7 +102,10 @@ struct KeyspaceLag {
     std::string keyspace;
     std::string home;
     std::vector<RegionLag> regions;
-    Fields fields() { return {{"keyspace", keyspace}, {"home", home}, {"regions", regions}}; }
+    Fields fields() {
+        return {
+            {"keyspace", keyspace}, {"home", home, "`all` if it is active."}, {"regions", regions}};
+    }
 };
 
 struct LagList {

@@ -20,7 +20,7 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
         return fmt::format("{} would have fewer replicas in each region, {} instead of {}", name,
                            command.policy.replication_factor, keyspace.replication_factor);
     }
-    if (keyspace.regions.size() < 2) {
+    if (keyspace.regions.size() < 2 || keyspace.is_active) {
         return "";
     }
     if (after.acknowledge == Acknowledge::kAsync && before.acknowledge != Acknowledge::kAsync) {
@@ -50,6 +50,12 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
     }
     if (left.empty()) {
         return "";
+    }
+    if (keyspace.is_active) {
+        return fmt::format(
+            "'{}' would lose its copy in {}, with every write that has not reached a remaining "
+            "region; stop the clients there, and see `distkv region status`",
+            keyspace.name, left);
     }
     return "'" + keyspace.name + "' would lose its copy in " + left +
            (command.regions.size() == 1 ? ", and would not survive the loss of its home" : "");

@@ -46,14 +46,16 @@ Result<void> require(bool holds, std::string otherwise) {
     return holds ? Result<void>() : fail(Errc::kInvalid, std::move(otherwise));
 }
 
-Result<void> parse_mode(const Json& value, KeyspaceDraft& /*draft*/) {
+Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
     const std::string mode = value.text()->substr(0, 64);
     if (std::ranges::count(kAcknowledge, mode) > 0) {
         return fail(Errc::kInvalid, fmt::format("'{}' is a value of 'acknowledge'", mode));
     }
-    const bool is_planned = mode == "global" || mode == "active" || mode == "pinned";
-    return require(mode == "primary", fmt::format("'{}' is {}; the only mode is 'primary'", mode,
-                                                  is_planned ? "not supported yet" : "unknown"));
+    draft.policy.is_active = mode == "active";
+    const bool is_planned = mode == "global" || mode == "pinned";
+    return require(mode == "primary" || mode == "active",
+                   fmt::format("'{}' is {}; use 'primary' or 'active'", mode,
+                               is_planned ? "not supported yet" : "unknown"));
 }
 
 Result<void> parse_regions(const Json& value, KeyspaceDraft& draft) {
@@ -78,7 +80,7 @@ constexpr Setting kKeyspaceSettings[] = {
          return store(directory::find_region(draft.state, *value.text()), draft.home);
      }},
     {.name = "mode", .example = "primary", .by_default = "`primary`",
-     .help = "How regions share the writes. With primary, only the home takes them.",
+     .help = "Who takes the writes: with primary only the home, with active every region.",
      .is_fixed = true, .parse = parse_mode},
     {.name = "partitions", .type = kNumber, .example = "64", .by_default = "`64`",
      .help = "The number of partitions, a power of two.", .is_fixed = true,

@@ -17,6 +17,7 @@ Routes keyspace_routes(const Parts& parts);
 Routes region_routes(const Parts& parts);
 Routes failover_routes(const Parts& parts);
 Routes orphan_routes(const Parts& parts);
+Routes conflict_routes(const Parts& parts);
 Routes hot_routes(const Parts& parts);
 Routes transaction_routes(const Parts& parts);
 Routes audit_routes(const Parts& parts);

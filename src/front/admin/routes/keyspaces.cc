@@ -44,7 +44,8 @@ std::uint64_t moving_of(const State& state, KeyspaceId id) {
 Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
     const Safety safety = watch.safety();
     for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
-        if (keyspace.regions.size() > 1 && safety.state_of(id) != SafetyState::kProtected) {
+        if (keyspace.regions.size() > 1 && !keyspace.is_active &&
+            safety.state_of(id) != SafetyState::kProtected) {
             co_return co_await watch.ask_for_rpo(budget);
         }
     }
@@ -62,7 +63,9 @@ KeyspaceInfo keyspace_info(const Safety& safety, KeyspaceId id, const RegionRepo
                       .paused = region_names(state, keyspace.paused),
                       .partitions = keyspace.partitions,
                       .policy = SettingValues::of(keyspace.policy(), state)};
-    if (!keyspace.regions.empty()) {
+    if (keyspace.is_active) {
+        info.mode = "active";
+    } else if (!keyspace.regions.empty()) {
         info.mode = "primary";
         info.home = state.cluster().regions.at(actual_home(state, id)).name;
     }
@@ -142,6 +145,13 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     NewKeyspace wanted{.name = request.name};
     KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
     TRY(request.settings.apply_to(draft));
+    if (draft.policy.is_active) {  // It has other defaults.
+        draft.policy.protection.acknowledge = directory::Acknowledge::kAsync;
+        draft.policy.level = model::Level::kSession;
+        draft.policy.level_is_named = true;
+        draft.regions.clear();
+        TRY(request.settings.apply_to(draft));
+    }
     if (!wanted.name.empty() && wanted.name.find_first_not_of("0123456789") == std::string::npos) {
         return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
     }
@@ -174,6 +184,28 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     return Commands{std::move(command)};
 }
 
+// Waits some seconds until all regions serve a new active keyspace. They need each other until
+// then.
+Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
+    using namespace std::chrono_literals;
+    const time::MonoTime now = parts.world.mono_now();
+    const auto patience =
+        time::Budget::starting(now, std::min<time::Duration>(8s, budget.left(now) * 3 / 4));
+    for (; !patience.spent(parts.world.mono_now()); co_await parts.world.sleep_for(100ms)) {
+        std::uint64_t whole = 0;
+        for (const auto& [node, report] : co_await parts.watch.ask_all(patience)) {
+            for (const auto& [group, led] : report.branches) {
+                const directory::Branch* const branch = parts.state().find(group);
+                whole += branch != nullptr && branch->keyspace == id && led.is_whole ? 1 : 0;
+            }
+        }
+        const directory::Keyspace* const keyspace = parts.state().find(id);
+        if (keyspace == nullptr || whole >= keyspace->partitions * keyspace->regions.size()) {
+            break;
+        }
+    }
+}
+
 // Answers when the keyspace is protected.
 Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& request,
                                       Call& call) {
@@ -181,6 +213,10 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
         CO_TRY(co_await submit(parts, call, [&] { return plan_keyspace(parts, request); }));
     co_await await_standbys(parts.world, parts.state(), parts.probes, request.name,
                             call.turn.budget);
+    if (const auto id = parts.state().keyspace_named(request.name);
+        id && parts.state().find(*id)->is_active) {
+        co_await await_peers(parts, *id, call.turn.budget);
+    }
     co_return done;
 }
 
@@ -201,6 +237,13 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
     }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
+    if (keyspace.is_active && draft.home != RegionId{}) {
+        return fail(Errc::kInvalid, "home: an active keyspace has none; set 'regions'");
+    }
+    if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
+        keyspace.is_active && stays != draft.regions.end()) {
+        draft.home = *stays;  // The directory wants such a region first.
+    }
     const bool keeps_regions = draft.regions.empty();
     std::vector<RegionId> regions =
         TRY(home_first(keeps_regions ? keyspace.regions : draft.regions, draft.home));

@@ -16,8 +16,9 @@ using world::Task;
 
 Routes routes(const Parts& parts) {
     Routes all;
-    for (const auto family : {cluster_routes, keyspace_routes, region_routes, failover_routes,
-                              orphan_routes, transaction_routes, hot_routes, audit_routes}) {
+    for (const auto family :
+         {cluster_routes, keyspace_routes, region_routes, failover_routes, orphan_routes,
+          conflict_routes, transaction_routes, hot_routes, audit_routes}) {
         std::ranges::move(family(parts), std::back_inserter(all));
     }
     return all;

@@ -166,8 +166,9 @@ std::string lost_branches(const directory::State& state) {
                     const directory::Branch& branch = *state.find(group);
                     return branch.is_home() && directory::has_lost_majority(branch);
                 })) {
-                first = "its home has moved (distkv failover run " +
-                        state.cluster().regions.at(region).name + ") and ";
+                first = keyspace.is_active ? "another region comes first in `regions`, and "
+                                           : "its home has moved (distkv failover run " +
+                                                 state.cluster().regions.at(region).name + ") and ";
             }
             if (!groups.empty()) {
                 std::string& names = is_lost ? lost : whole;
@@ -245,6 +246,14 @@ std::string stopped_homes(const directory::State& state) {
         }
     }
     return "";
+}
+
+std::string outdated_regions(const ClusterStatus& status) {
+    const auto old = those(status, [&](NodeId node) { return status.nodes.at(node).is_outdated; });
+    return old.empty() ? ""
+                       : "An active keyspace has lost data on " + names_of(old) +
+                             ", as after a start on an old disk, and serves nothing there. Take "
+                             "that region out of the keyspace's `regions`, then add it again.";
 }
 
 std::string waiting_homes(const ClusterStatus& status) {
@@ -330,11 +339,14 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);
+        seen.is_outdated = probes.reports(node, control::Condition::kOutdated);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
         if (probes.leader_of(group) == NodeId{}) {
-            ++(branch.is_home() ? status.leaderless : status.leaderless_branches);
+            ++(branch.is_home() && !directory.find(branch.keyspace)->is_active
+                   ? status.leaderless
+                   : status.leaderless_branches);
         }
     }
     return status;
@@ -375,9 +387,9 @@ Verdict verdict_on(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
-          lost_partitions(overview), replaced_nodes(status), silent_or_short(status),
-          cut_links(status), troubled_nodes(status), stopped_homes(status.directory),
-          stopped_commit_waits(status), waiting_homes(status),
+          lost_partitions(overview), replaced_nodes(status), outdated_regions(status),
+          silent_or_short(status), cut_links(status), troubled_nodes(status),
+          stopped_homes(status.directory), stopped_commit_waits(status), waiting_homes(status),
           missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};

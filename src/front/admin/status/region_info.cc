@@ -40,8 +40,7 @@ RegionInfo region_info(const directory::State& directory, RegionId id,
     }
     info.healthy = info.nodes_up > 0;
     for (const auto& [keyspace, its] : directory.contents().keyspaces) {
-        if (actual_home(directory, keyspace) == id &&
-            its.state == directory::KeyspaceState::kActive) {
+        if (actual_home(directory, keyspace) == id && has_safety(its)) {
             info.home_of.push_back(its.name);
         }
     }
@@ -89,7 +88,8 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
             const auto led = report.branches.find(group);
             const auto sent = report.behind.find(group);
             branch = led != report.branches.end() ? led->second : branch;
-            behind = sent != report.behind.end() ? sent->second : behind;
+            behind =
+                sent != report.behind.end() ? std::max(sent->second, behind.value_or(0)) : behind;
         }
         // A new branch may have no leader yet, and its home counts only entries after the copy.
         const bool begins =
@@ -147,14 +147,16 @@ RegionList region_list(const directory::State& directory, const RegionReports& r
 LagList lag_list(const directory::State& directory, const RegionReports& reports) {
     LagList list;
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
-        if (!has_safety(keyspace)) {
+        if (keyspace.regions.size() < (keyspace.is_active ? 2 : 1) ||
+            keyspace.state != directory::KeyspaceState::kActive) {
             continue;  // Nothing is replicated.
         }
         const RegionId home = actual_home(directory, id);
         list.keyspaces.push_back(
-            {.keyspace = keyspace.name, .home = directory.cluster().regions.at(home).name});
+            {.keyspace = keyspace.name,
+             .home = keyspace.is_active ? "all" : directory.cluster().regions.at(home).name});
         for (const RegionId region : keyspace.regions) {
-            if (region != home) {
+            if (region != home || keyspace.is_active) {
                 list.keyspaces.back().regions.push_back(region_lag(directory, id, region, reports));
             }
         }

@@ -65,9 +65,8 @@ std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId spac
     const base::Overloaded by_kind{
         [](const partition::Changes& changes) { return writes_in(changes); },
         [](const Clear&) { return Count(1); },
-        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack> auto&) {
-            return Count(0);
-        }};
+        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack,
+                             Merged> auto&) { return Count(0); }};
     const auto entry = decode_entry(bytes, space);
     return entry ? std::visit(by_kind, entry->what) : std::nullopt;
 }
@@ -124,10 +123,18 @@ RegionReport RegionWatch::own() const {
         if (branch == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
             continue;
         }
-        if (!branch->is_home()) {
+        for (const base::GroupId peer : directory.peers_of(group)) {
+            if (const auto behind = parts_.replicator.exchange().behind(group, peer)) {
+                report.behind[peer] = *behind;
+            }
+        }
+        if (const bool is_active = directory.find(branch->keyspace)->is_active;
+            is_active || !branch->is_home()) {
+            const partition::Record& record = machine->now();
             const auto age = parts_.partitions.replicas.age_of(group);
-            report.branches[group] = {.is_whole = machine->now().is_whole(),
-                                      .age_us = age ? std::optional(micros(*age)) : std::nullopt};
+            report.branches[group] = {
+                .is_whole = is_active ? record.peering.is_whole(record.state) : record.is_whole(),
+                .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
             report.closed[group] = parts_.replicator.progress_of(*best).value().closed.word;

@@ -25,9 +25,10 @@ struct Rpo {
     bool operator==(const Rpo&) const = default;
 };
 
-// Only an active keyspace with regions has a state and an RPO.
+// Only a primary keyspace with regions has a state and an RPO, until it is dropped.
 inline bool has_safety(const directory::Keyspace& keyspace) {
-    return !keyspace.regions.empty() && keyspace.state == directory::KeyspaceState::kActive;
+    return !keyspace.regions.empty() && !keyspace.is_active &&
+           keyspace.state == directory::KeyspaceState::kActive;
 }
 
 // Returns the region with most homes of the keyspace, which may not be the one that it wants; 0 if

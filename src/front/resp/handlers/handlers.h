@@ -61,6 +61,9 @@ void script_kill(Turn& turn);
 Task<void> saga_run(Turn& turn);
 Task<void> saga_abandon(Turn& turn);
 Task<void> saga_list(Turn& turn);
+
+// conflicts.cc
+Task<void> conflicts_list(Turn& turn);
 base::Result<void> saga_show(const Turn& turn, Plan& plan);
 
 // functions.cc

@@ -28,6 +28,9 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     effects.reserve(2);
     put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
     const bool keeps = options.keeps_ttl && type == Type::kString;
+    if (keeps && writer.is_active()) {  // The value would outdate the setting (header.cc).
+        options.expires_ms = header.expires_ms;
+    }
     if (options.expires_ms) {
         effects.push_back(
             set_expiry(state, writer, ExpirySetting::Kind::kExpires, *options.expires_ms));
@@ -69,6 +72,12 @@ Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer) {
         return Outcome<bool>{};
     }
     return Outcome<bool>{true, clear_key(state, writer)};
+}
+
+Result<Outcome<Bytes>> string_add_fraction(const KeyState& state, double by, const Writer& writer) {
+    return on_typed(state, writer, Type::kString, [&](const KeyState& visible) {
+        return add_fraction(visible, Tag::kRegister, {}, by, writer);
+    });
 }
 
 }  // namespace distkv::crdt

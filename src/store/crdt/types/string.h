@@ -27,4 +27,8 @@ base::Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std:
 // DEL. Reply: whether the key existed.
 base::Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer);
 
+// INCRBYFLOAT among several writers. Reply: the sum.
+base::Result<Outcome<base::Bytes>> string_add_fraction(const KeyState& state, double by,
+                                                       const Writer& writer);
+
 }  // namespace distkv::crdt

@@ -1,0 +1,182 @@
+// `distkv conflicts`: shows the values that have lost in an active keyspace, and brings them back.
+#include "admin/api/conflicts.h"
+
+#include <map>
+#include <ostream>
+#include <set>
+
+#include "base/format.h"
+#include "cli/admin/verbs.h"
+#include "cli/text/number_text.h"
+#include "cli/text/table.h"
+
+namespace distkv::cli {
+
+using admin::ConflictInfo;
+using admin::ConflictList;
+using base::Result;
+using world::Task;
+
+namespace {
+
+struct ConflictOptions {
+    admin::ListConflicts asked;
+    std::uint64_t limit = 10'000;
+    bool force = false;
+};
+
+std::string conflict_text(const admin::TextOrBase64& bytes) {
+    return bytes.text ? shown(bytes.text) : "base64:" + shown(bytes.base64);
+}
+
+std::string conflict_text(const admin::ConflictSide& side) {
+    constexpr std::size_t kWidth = 32;
+    const std::string value = conflict_text(side.value);
+    return fmt::format("{} ({})",
+                       value.empty()           ? "a " + shown(side.type)
+                       : value.size() > kWidth ? grouped(side.bytes) + " bytes"
+                                               : value,
+                       shown(side.region));
+}
+
+void print_conflict_gaps(const ConflictList& list, const Output& output) {
+    const auto warn = [&output](bool applies, const std::string& text) {
+        output.out << (applies ? painted(text, Tone::kWarn, output.out_colours) + "\n" : "");
+    };
+    warn(list.next.has_value(), "There are more: --from " + shown(list.next));
+    warn(list.dropped_until.has_value(),
+         "The log has dropped losers up to " + shown(list.dropped_until));
+    warn(!list.unanswered.empty(), "These regions did not answer: " + shown(list.unanswered));
+}
+
+void print_conflicts(const ConflictList& list, const Output& output) {
+    Table table({{"id"}, {"key"}, {"element"}, {"rule"}, {"lost"}, {"won"}});
+    for (const ConflictInfo& one : list.conflicts) {
+        table.row({shown(one.id), conflict_text(one.key), conflict_text(one.element),
+                   shown(one.rule), conflict_text(one.loser), conflict_text(one.winner)});
+    }
+    if (table.empty()) {
+        output.out << "No value has lost a conflict.\n";
+    } else {
+        table.print(output.out, output.out_colours);
+    }
+    print_conflict_gaps(list, output);
+}
+
+void print_conflict_report(const ConflictList& list, const Output& output) {
+    if (list.conflicts.empty()) {
+        print_conflicts(list, output);
+        return;
+    }
+    std::map<std::pair<std::string, std::string>, std::vector<const ConflictInfo*>> groups;
+    for (const ConflictInfo& one : list.conflicts) {
+        groups[{conflict_text(one.key), shown(one.rule)}].push_back(&one);
+    }
+    Table table({{"key"}, {"rule"}, {"losers", Align::kRight}, {"written in"}, {"last winner"}});
+    for (const auto& [name, rows] : groups) {
+        std::set<std::string> regions;
+        for (const ConflictInfo* const row : rows) {
+            regions.insert(row->loser.region);
+        }
+        table.row({name.first, name.second, grouped(rows.size()),
+                   shown(std::vector(regions.begin(), regions.end())),
+                   conflict_text(rows.back()->winner)});
+    }
+    table.print(output.out, output.out_colours);
+    output.out << "\nThe losers were written from " << shown(list.conflicts.front().loser.time)
+               << " to " << shown(list.conflicts.back().loser.time)
+               << ".\nIncrements and additions lose nothing, and are not listed. Next: distkv "
+                  "conflicts list\n";
+    print_conflict_gaps(list, output);
+}
+
+void print_conflict(const ConflictInfo& one, const Output& output) {
+    output.out << fmt::format("key      {}\nelement  {}\nrule     {}\n", conflict_text(one.key),
+                              conflict_text(one.element), shown(one.rule));
+    for (const auto& [name, side] : {std::pair("lost", one.loser), {"won", one.winner}}) {
+        output.out << fmt::format("{:9}{}\n         {}, {} bytes, written in {}, vector {}\n", name,
+                                  conflict_text(side.value), shown(side.type), side.bytes,
+                                  shown(side.region), shown(side.vector));
+    }
+}
+
+template <auto kPrint>
+Task<Result<void>> show_conflicts(const AdminClient& client, const ConflictOptions& options,
+                                  const Output& output) {
+    admin::ListConflicts asked = options.asked;
+    ConflictList all = CO_TRY(co_await client.ask(admin::kListConflicts, asked));
+    while (all.next && all.conflicts.size() < options.limit) {
+        asked.from = all.next;
+        ConflictList page = CO_TRY(co_await client.ask(admin::kListConflicts, asked));
+        std::ranges::move(page.conflicts, std::back_inserter(all.conflicts));
+        all.next = page.next;
+        all.unanswered = std::max(all.unanswered, page.unanswered);
+    }
+    if (all.conflicts.size() > options.limit) {
+        all.next = all.conflicts[options.limit].id;
+        all.conflicts.resize(options.limit);
+    }
+    co_return show(all, kPrint, output);
+}
+
+Task<Result<void>> show_conflict(const AdminClient& client, const ConflictOptions& options,
+                                 const Output& output) {
+    const ConflictList list = CO_TRY(co_await client.ask(admin::kListConflicts, options.asked));
+    if (list.conflicts.empty()) {
+        co_return base::fail(base::Errc::kNotFound,
+                             "there is no such conflict; see `distkv conflicts list`");
+    }
+    co_return show(list.conflicts.front(), print_conflict, output);
+}
+
+Task<Result<void>> restore_loser(const AdminClient& client, const ConflictOptions& options,
+                                 const Output& output) {
+    const admin::RestoreConflict asked{options.asked.keyspace, options.asked.id.value_or(""),
+                                       options.force};
+    const ConflictInfo one = CO_TRY(co_await client.ask(admin::kRestoreConflict, asked));
+    co_return report(
+        admin::to_json(one),
+        fmt::format("Restored {} in {}.", conflict_text(one.loser), conflict_text(one.key)),
+        output);
+}
+
+}  // namespace
+
+void add_conflicts_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<ConflictOptions>(
+        "conflicts", "Show and restore values that lost to concurrent writes",
+        "In an active keyspace, two regions may write one value at the same time. One write wins, "
+        "and the other is logged.",
+        R"(Try:
+  distkv conflicts report --keyspace carts --since -1h
+  distkv conflicts list cart:1
+  distkv conflicts restore 6639bf9fc164c0003f9a1c0b7d2e)");
+    admin::ListConflicts& asked = options.asked;
+    const char* const which = "The keyspace, if several are active";
+    const auto of_many = [&](Verb verb) {
+        return verb.option({"--keyspace", "NAME"}, asked.keyspace, which)
+            .option({"name", "KEY"}, asked.key, "Only those of this key")
+            .option({"--since", "MOMENT"}, asked.since, "Only losers written since, like -10m")
+            .option({"--from", "ID"}, asked.from, "Begin with this one")
+            .option({"--limit", "N"}, options.limit, "At most this many (default 10,000)");
+    };
+    const auto of_one = [&](Verb verb) {
+        return verb.option({"id", "ID"}, asked.id, "As `conflicts list` shows it")
+            .required()
+            .option({"--keyspace", "NAME"}, asked.keyspace, which);
+    };
+    of_many(verbs.add("report", "Sum up the conflicts by key and rule", options,
+                      show_conflicts<print_conflict_report>))
+        .help("Run it after regions were cut off from each other.", {"--since -1h"});
+    of_many(verbs.add("list", "List the losers and their winners", options,
+                      show_conflicts<print_conflicts>))
+        .help("The oldest loser comes first.", {"cart:1"});
+    of_one(verbs.add("show", "Show both values and their version vectors", options, show_conflict))
+        .help("The log has up to 256 KiB of the loser, and 256 bytes of the winner.",
+              {"6639bf9fc164c0003f9a1c0b7d2e"});
+    of_one(verbs.add("restore", "Write a loser again", options, restore_loser))
+        .flag("--force", options.force, "Even if the winner has changed since")
+        .help("This is a new write, which reaches all regions.", {"6639bf9fc164c0003f9a1c0b7d2e"});
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,221 @@
+// Cells that are too many for one entry: how they are cut into pieces, laid aside, and merged.
+#include <deque>
+
+#include "commands/active/merge.h"
+#include "crdt/liveness.h"
+#include "model/hidden.h"
+#include "model/slot.h"
+#include "partition/active/cell_walk.h"
+#include "partition/active/merger.h"
+#include "storage/version_walk.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using commands::Workspace;
+using model::VersionVector;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kBacklogPieceBytes = std::size_t{256} << 10;  // Unless one cell is larger.
+constexpr std::size_t kCellsOfDrainStep = 512;
+constexpr int kLoadsOfDrainStep = 8;
+constexpr time::Duration kSenderSilentAfter = std::chrono::seconds(5);
+
+class Pieces {
+public:
+    Pieces(BacklogPiece first, Merger::SendPiece send)
+        : next_(std::move(first)), send_(std::move(send)) {}
+
+    void add(const model::KeyName& name, crdt::Effect effect) {
+        const std::size_t more = sizeof(model::Dot) + name.key.size() +
+                                 effect.field.element.size() + effect.cell.value.size();
+        if (bytes_ > 0 && bytes_ + more > kBacklogPieceBytes) {
+            cut_.emplace_back();
+            bytes_ = 0;
+        }
+        bytes_ += more;
+        cut_.back().keys.push_back({.name = name, .effects = {std::move(effect)}});
+    }
+
+    // Sends the full pieces, or all of them.
+    Task<Result<void>> send(bool is_end) {
+        for (; cut_.size() > (is_end ? 0 : 1); cut_.pop_front(), ++next_.number) {
+            next_.cells = storage::encode_change_set(cut_.front());
+            next_.is_last = cut_.size() == 1;
+            CO_TRY(co_await send_(next_));
+        }
+        co_return Result<void>();
+    }
+
+private:
+    BacklogPiece next_;
+    Merger::SendPiece send_;
+    std::deque<storage::ChangeSet> cut_{1};  // Each change has one cell.
+    std::size_t bytes_ = 0;                  // Of the last piece.
+};
+
+// A piece that cannot be merged would keep the branch busy for ever.
+Result<void> check_piece(const BacklogPiece& piece, const GroupState& state) {
+    const storage::ChangeSet cells = TRY(storage::decode_change_set(piece.cells, state.space()));
+    for (const storage::KeyChange& change : cells.keys) {
+        if (change.effects.size() != 1 || !piece.until.covers(change.effects[0].cell.dot) ||
+            !state.holds(model::slot_of(change.name.key))) {
+            return base::fail(Errc::kCorrupt, "a piece has a cell that does not belong to it");
+        }
+    }
+    return {};
+}
+
+base::Bytes key_of_piece(const Workspace& keys, std::uint64_t number) {
+    return model::hidden_key(model::Hidden::kBacklog,
+                             commands::tag_in(keys.active_slots()) + std::to_string(number));
+}
+
+// One entry's worth of a backlog.
+struct DrainStep {
+    const Leading& leading;
+    std::size_t cells_max;
+    std::vector<base::Bytes> unswept = {};  // Must be swept before the next step.
+
+    // Returns whether the piece is done. A deletion is done only when its sweep is.
+    Result<bool> merge_cells(Workspace& keys, Peering::Backlog& backlog) {
+        const crdt::Cell* const stored =
+            TRY(keys.open(key_of_piece(keys, backlog.first)))->core.find(crdt::Field());
+        const auto piece = TRY(
+            storage::decode_change_set(stored != nullptr ? base::ByteView(stored->value) : "", {}));
+        auto cells = std::span(piece.keys).subspan(backlog.cells_done);
+        cells = cells.first(std::min(cells.size(), cells_max));
+        for (const storage::KeyChange& change : cells) {
+            static_cast<void>(commands::open_to_merge(keys, change.name.key, change.effects));
+        }
+        TRY(keys.check_unspoiled());
+        for (const storage::KeyChange& change : cells) {
+            commands::OpenKey& key = *TRY(keys.open(change.name.key));
+            if (!leading.writes.seen().covers(change.effects[0].cell.dot) &&
+                (crdt::has_debris(key.core) ||
+                 !TRY(commands::merge_cell(keys, key, change.effects[0])))) {
+                unswept = {change.name.key};
+                break;
+            }
+            ++backlog.cells_done;
+        }
+        return backlog.cells_done == piece.keys.size();
+    }
+
+    Result<void> operator()(Workspace& keys, Merged& merged) {
+        Peering& peering = merged.peering.emplace(leading.active.proposed);
+        Peering::Backlog& backlog = peering.backlog;
+        if (backlog.kept == backlog.first) {
+            if (!TRY(merge_cells(keys, backlog))) {
+                return {};
+            }
+            backlog.cells_done = 0;
+            if (++backlog.first == backlog.end) {
+                merged.adds_to_seen = std::exchange(backlog.brings, std::nullopt).value();
+                peering.has_copy = true;
+            }
+        }
+        static_cast<void>(TRY(keys.act(key_of_piece(keys, backlog.kept++), model::Remove{})));
+        return {};
+    }
+};
+
+}  // namespace
+
+// Nothing was collected that the peer has not seen, so the newest cells tell it everything.
+Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, SendPiece send) {
+    const VersionVector until = CO_TRY(status(id)).seen;
+    Pieces pieces({.attempt = world_.rng().next(), .since = since, .until = until},
+                  std::move(send));
+    const auto each = [&](const storage::VersionKey& key, base::ByteView bytes) -> Result<void> {
+        if (key.dot.origin.is_active() && !since.covers(key.dot)) {
+            pieces.add(key.name, TRY(storage::decode_effect(key, bytes)));
+        }
+        return {};
+    };
+    CO_TRY(co_await walk_cells(store_, store_.find(id)->now().state, each,
+                               [&] { return pieces.send(false); }));
+    co_return co_await pieces.send(true);
+}
+
+Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, Write write) {
+    BacklogPiece first{.attempt = world_.rng().next(), .since = write.dependencies};
+    first.until.raise(write.dot);
+    Pieces pieces(std::move(first),
+                  [&](BacklogPiece piece) { return lay_aside(id, peer, std::move(piece)); });
+    for (storage::KeyChange& change : write.cells.keys) {
+        for (crdt::Effect& effect : change.effects) {
+            pieces.add(change.name, std::move(effect));
+        }
+    }
+    co_return co_await pieces.send(true);
+}
+
+Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiece piece) {
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Leading& leading = *CO_TRY(lead_for(id, peer));
+        ActiveLead& lead = leading.active;
+        Peering next = lead.proposed;
+        const bool begins = piece.number == 0 && world_.mono_now() >= lead.backlog_held_until;
+        const bool continues = piece.number > 0 && piece.attempt == lead.backlog_attempt &&
+                               piece.number == next.backlog.end - next.backlog.first;
+        if (next.is_busy() || !(begins || continues) ||
+            !leading.writes.seen().covers(piece.since)) {
+            co_return base::fail(Errc::kRetry, "the piece does not continue the branch's backlog");
+        }
+        CO_TRY(check_stamp(leading, piece.until.newest()));
+        CO_TRY(check_piece(piece, store_.find(id)->now().state));
+        next.backlog.first = begins ? next.backlog.end : next.backlog.first;
+        next.backlog.brings = piece.is_last ? std::optional(piece.until) : std::nullopt;
+        const auto make = [&](Workspace& keys, Merged& merged) -> Result<void> {
+            commands::OpenKey& key = *TRY(keys.open(key_of_piece(keys, next.backlog.end++)));
+            merged.peering = next;
+            return keys.merge(key, {crdt::set_value(key.core, crdt::Tag::kRegister, {},
+                                                    keys.writer(), piece.cells)});
+        };
+        Attempt attempt = CO_TRY(writes_.try_merged(id, piece.until.newest(), make));
+        if (std::holds_alternative<PendingWrite>(attempt.result)) {
+            lead.backlog_attempt = piece.attempt;
+            lead.backlog_held_until =
+                piece.is_last ? time::MonoTime{} : world_.mono_now() + kSenderSilentAfter;
+            counts_.backlogs += piece.is_last ? 1 : 0;
+            co_return co_await await_commit(id);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+    }
+    co_return base::fail(Errc::kRetry, "the piece could not be stored after many attempts");
+}
+
+// A limit must never refuse a merge, so a step that fits neither entry nor cache is halved.
+Task<Result<void>> Merger::drain(GroupId id) {
+    std::size_t cells_max = kCellsOfDrainStep;
+    for (int loads = 0; loads < kAttemptsMax;) {
+        DrainStep step{*CO_TRY(replicas_.lead_now(id)), cells_max};
+        if (!step.leading.active.proposed.needs_draining()) {
+            co_return Result<void>();
+        }
+        Result<Attempt> tried = writes_.try_merged(id, {}, std::ref(step));
+        if (!tried && tried.error().code == Errc::kInvalid && cells_max > 1) {
+            cells_max /= 2;
+            continue;
+        }
+        Attempt attempt = CO_TRY(std::move(tried));
+        if (!std::holds_alternative<PendingWrite>(attempt.result)) {
+            cells_max = ++loads % kLoadsOfDrainStep == 0 ? (cells_max + 1) / 2 : cells_max;
+            CO_TRY(co_await replicas_.wait(id, attempt, {}));
+            continue;
+        }
+        loads = 0;
+        cells_max = std::min(2 * cells_max, kCellsOfDrainStep);
+        CO_TRY(co_await upkeep_.remove_keys(id, store_.find(id)->now().state,
+                                            std::move(step.unswept)));
+        CO_TRY(co_await await_commit(id));
+    }
+    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be merged");
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,57 @@
+#include "partition/active/cell_walk.h"
+
+#include "model/hidden.h"
+#include "storage/version_walk.h"
+
+namespace distkv::partition {
+
+using base::Result;
+using WalkPlace = storage::VersionWalk::Place;
+
+namespace {
+
+constexpr std::size_t kCellsOfStep = 250;
+constexpr std::size_t kBytesOfStep = std::size_t{256} << 10;
+
+// Moves `rows.from` to where the next step begins.
+Result<WalkPlace> walk_one_step(storage::Engine& engine, const storage::Snapshot& at,
+                                storage::Range& rows, const EachCell& each) {
+    auto walk = TRY(storage::VersionWalk::over(engine, rows, &at, nullptr));
+    WalkPlace place = TRY(walk.seek(rows.from));
+    for (std::size_t cells = 0, bytes = 0; place != WalkPlace::kEnd; ++cells) {
+        if (place == WalkPlace::kWouldBlock || cells == kCellsOfStep || bytes > kBytesOfStep) {
+            rows.from =
+                place == WalkPlace::kWouldBlock ? walk.missing().from : base::Bytes(walk.raw_key());
+            break;
+        }
+        storage::VersionKey key = TRY(walk.key());
+        if (model::is_hidden(key.name.key) || key.field.tag == crdt::Tag::kIndex) {
+            place = TRY(walk.next_key());
+            continue;
+        }
+        bytes += walk.raw_key().size() + walk.raw_value().size();
+        TRY(each(std::move(key), walk.raw_value()));
+        place = TRY(walk.next());
+    }
+    return place;
+}
+
+}  // namespace
+
+world::Task<Result<void>> walk_cells(Store& store, GroupState state, EachCell each,
+                                     std::function<world::Task<Result<void>>()> between) {
+    const auto at = store.engine().snapshot();
+    for (storage::Range rows = storage::slots(state.space(), state.slots);;) {
+        const WalkPlace place = CO_TRY(walk_one_step(store.engine(), *at, rows, each));
+        CO_TRY(co_await between());
+        if (place == WalkPlace::kEnd) {
+            co_return Result<void>();
+        }
+        co_await store.world().yield();
+        if (place == WalkPlace::kWouldBlock) {
+            CO_TRY(co_await store.engine().prefetch_ranges({rows}, kBytesOfStep, at.get()));
+        }
+    }
+}
+
+}  // namespace distkv::partition

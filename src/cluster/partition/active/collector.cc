@@ -1,0 +1,176 @@
+#include "partition/active/collector.h"
+
+#include "base/mutant.h"
+#include "commands/active/merge.h"
+#include "crdt/liveness.h"
+#include "crdt/merge.h"
+#include "partition/active/cell_walk.h"
+#include "storage/version_walk.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using model::VersionVector;
+using world::Task;
+
+namespace {
+
+// The rows that one walk has dropped are trimmed before the next.
+constexpr time::Duration kCollectEvery = std::chrono::seconds(5);
+// After a step that finds nothing. Steps with work go on at once, to keep up with the writes.
+constexpr time::Duration kRestAfterStep = std::chrono::milliseconds(10);
+constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a second.
+
+}  // namespace
+
+// Takes cells in their order, and notes where there is something to drop.
+struct Collector::Walk {
+    struct Found {
+        base::Bytes key;
+        std::variant<crdt::Field, commands::Remains> what;  // A group of cells, or the core.
+    };
+
+    Result<void> take(storage::VersionKey row, base::ByteView bytes) {
+        if (row.name.key != key) {
+            end_key();
+            key = row.name.key;
+        }
+        if (row.is_summary()) {
+            core.summary = TRY(crdt::decode_summary(bytes));
+            return {};
+        }
+        if (!group.empty() &&
+            (row.field.tag != group[0].field.tag || row.field.element != group[0].field.element)) {
+            end_group();
+        }
+        crdt::Effect cell = TRY(storage::decode_effect(std::move(row), bytes));
+        if (crdt::has_element(cell.field.tag)) {
+            remains.has_elements = true;
+        } else {
+            core.put(cell);
+        }
+        if (cell.field.tag != crdt::Tag::kHeader && cell.cell.dot.origin.is_active()) {
+            group.push_back(std::move(cell));
+        }
+        return {};
+    }
+
+    void end_group() {
+        const crdt::Header header = crdt::header_of(core);
+        if (!crdt::garbage(group, header, settled).empty()) {
+            found.push_back({key, group[0].field});
+        }
+        const bool is_held = !crdt::shows(group, header);
+        for (const auto& [field, cell] : std::exchange(group, {})) {
+            remains.has_covered = remains.has_covered || header.cleared.covers(cell.dot);
+            held_bytes += is_held ? key.size() + field.element.size() + cell.value.size() : 0;
+        }
+    }
+
+    void end_key() {
+        if (!group.empty()) {
+            end_group();
+        }
+        if (core.summary != crdt::Summary() &&
+            commands::bare_core(core, remains, settled) != core) {
+            found.push_back({key, remains});
+        }
+        const crdt::Header header = crdt::header_of(core);
+        if (header.any_setting_lives && crdt::type_at(core, header, {}) == crdt::Type::kNone) {
+            emptied.push_back(key);
+        }
+        is_clean = is_clean && !crdt::has_debris(core) &&
+                   (!remains.has_elements || !core.summary.nothing_lives() || settled != seen);
+        core = {};
+        remains = {};
+    }
+
+    GroupState state;
+    VersionVector seen;
+    VersionVector settled;
+    base::Bytes key = {};
+    crdt::KeyState core = {};
+    crdt::Effects group = {};
+    commands::Remains remains = {};
+    std::vector<Found> found = {};
+    std::vector<base::Bytes> emptied = {};  // Keys of which only an expiry is left.
+    std::uint64_t held_bytes = 0;
+    std::optional<time::MonoTime> rested_at = {};
+    bool is_clean = true;  // Another walk would find nothing, unless something is written.
+};
+
+Task<void> Collector::run() {
+    for (;;) {
+        co_await world_.sleep_for(kCollectEvery);
+        for (const GroupId group : replicas_.host().groups()) {
+            static_cast<void>(co_await collect(group));  // The next walk finds it again.
+        }
+    }
+}
+
+Task<Result<void>> Collector::collect(GroupId id) {
+    const ActiveLead& before = CO_TRY(replicas_.lead_now(id))->active;
+    const Record& record = replicas_.store().find(id)->now();
+    Walk walk{record.state, shared_part(record.seen),
+              before.news.settled(record.state, record.seen)};
+    if (MUTANT(active_collects_too_early)) {
+        walk.settled = walk.seen;
+    }
+    if (!record.state.is_active() || before.clean_at == std::pair(walk.seen, walk.settled)) {
+        co_return Result<void>();
+    }
+    CO_TRY(co_await walk_cells(replicas_.store(), walk.state, std::bind_front(&Walk::take, &walk),
+                               [&] { return drop_found(id, walk); }));
+    walk.end_key();
+    CO_TRY(co_await drop_found(id, walk));
+    ActiveLead& lead = CO_TRY(replicas_.lead_now(id))->active;
+    lead.held_bytes = walk.held_bytes;
+    if (walk.is_clean) {
+        lead.clean_at = {walk.seen, walk.settled};
+    }
+    co_return Result<void>();
+}
+
+// The keys may have changed since the snapshot, so each is judged again.
+Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
+    if (walk.found.empty() && walk.emptied.empty()) {
+        const time::MonoTime now = world_.mono_now();
+        co_await world_.sleep_for(
+            std::clamp<time::Duration>(kRestForSlowStep * (now - walk.rested_at.value_or(now)),
+                                       kRestAfterStep, std::chrono::seconds(1)));
+        walk.rested_at = world_.mono_now();
+        co_return Result<void>();
+    }
+    walk.is_clean = false;
+    walk.rested_at.reset();
+    CO_TRY(co_await upkeep_.remove_keys(id, walk.state, std::exchange(walk.emptied, {})));
+    const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
+        Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
+        if (peering.is_busy() || peering.is_outdated) {
+            return base::fail(base::Errc::kRetry, "the branch is busy or outdated");
+        }
+        peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
+        for (const auto& [name, what] : walk.found) {  // An error spoils the workspace.
+            if (const auto key = keys.open(name)) {
+                static_cast<void>(std::visit(
+                    [&](const auto& one) {
+                        return commands::collect(keys, **key, one, walk.settled);
+                    },
+                    what));
+            }
+        }
+        return {};
+    };
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Attempt attempt = CO_TRY(writes_.try_merged(id, {}, make));
+        if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {
+            walk.found.clear();
+            co_return co_await replicas_.host().outcome(id, pending->at);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+    }
+    co_return base::fail(base::Errc::kRetry, "the keys left the cache before they were collected");
+}
+
+}  // namespace distkv::partition

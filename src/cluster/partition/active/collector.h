@@ -1,0 +1,31 @@
+// Frees the space of dead cells in active keyspaces, once all regions have seen them.
+//
+// The leader walks over a snapshot of each partition that has changed, and drops what it finds by
+// entries that do not travel. A header goes one walk later than the cells that it hides.
+#pragma once
+
+#include "partition/upkeep/upkeep.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+class Collector {
+public:
+    Collector(LocalReplicas& replicas, Writes& writes, Upkeep& upkeep)
+        : replicas_(replicas), writes_(writes), upkeep_(upkeep) {}
+
+    // Runs until it is cancelled.
+    world::Task<void> run();
+
+private:
+    struct Walk;
+    world::Task<base::Result<void>> collect(base::GroupId id);
+    world::Task<base::Result<void>> drop_found(base::GroupId id, Walk& walk);
+
+    LocalReplicas& replicas_;
+    Writes& writes_;
+    Upkeep& upkeep_;
+    world::World& world_ = replicas_.world();
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,221 @@
+#include "partition/active/merger.h"
+
+#include <algorithm>
+
+#include "commands/active/merge.h"
+#include "crdt/liveness.h"
+#include "model/slot.h"
+#include "world/deadline.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using model::Origin;
+using world::Task;
+
+namespace {
+
+// An earlier parcel may still be waiting for the disk.
+constexpr time::Duration kAwaitsDependenciesFor = std::chrono::seconds(2);
+constexpr std::size_t kMergesInOneTurn = 128;
+constexpr int kLoadsOfMergeMax = 32;  // A write that needs more takes the way of the backlog.
+
+Task<Result<void>> next_applied(Store& store) {
+    co_await store.applied().wait();
+    co_return Result<void>();
+}
+
+}  // namespace
+
+// This is the fence: once a branch has proposed to drop a peer, it takes nothing more from it.
+Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
+    Leading* const leading = TRY(replicas_.lead_now(id));
+    const auto& next = leading->proposals.state();
+    if (leading->active.proposed.is_outdated ||
+        !std::ranges::binary_search(store_.find(id)->now().state.peers, peer) ||
+        (next && !std::ranges::binary_search(next->peers, peer))) {
+        return base::fail(Errc::kRetry, "the branch is no peer of origin " + to_string(peer));
+    }
+    return leading;
+}
+
+Result<PeerStatus> Merger::status(GroupId id) {
+    const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
+    const Record& record = store_.find(id)->now();
+    if (record.peering.is_busy() || lead.proposed.is_outdated) {
+        return base::fail(Errc::kRetry, "the branch is busy or outdated");
+    }
+    const bool is_whole = record.peering.is_whole(record.state);
+    PeerStatus status{.policy_version = record.state.policy_version,
+                      .peers = record.state.peers,
+                      .seen = shared_part(record.seen),
+                      .collected = record.peering.collected,
+                      .closed = lead.news.closed(),
+                      .is_whole = is_whole,
+                      .wants_copy = !is_whole && lead.news.has_heard_all(record.state),
+                      .is_current = replicas_.host().is_current(id)};
+    status.closed.raise(record.state.origin.region, recency_.close(id).closed);
+    return status;
+}
+
+Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& status,
+                          std::optional<time::MonoTime> asked_at) {
+    Leading& leading = *TRY(lead_for(id, peer));
+    const GroupState& state = store_.find(id)->now().state;
+    const model::VersionVector& seen = leading.writes.seen();
+    if (status.seen.of(state.origin) > seen.of(state.origin) ||
+        (leading.active.proposed.is_whole(state) && !seen.covers(status.collected))) {
+        declare_outdated(id);
+        return base::fail(Errc::kRetry, "the branch is outdated");
+    }
+    leading.active.news.add(peer, status, asked_at);
+    return {};
+}
+
+// If the entry cannot be written now, the peers will say it again.
+void Merger::declare_outdated(GroupId id) {
+    static_cast<void>(writes_.try_merged(id, {}, [&](commands::Workspace&, Merged& merged) {
+        merged.peering.emplace(replicas_.last_led(id)->active.proposed).is_outdated = true;
+        return Result<void>();
+    }));
+}
+
+// Keeps the cells of the write's own origin. The others belong to the branch that has sent it.
+Result<Merger::Write> Merger::decode_write(base::ByteView bytes, const GroupState& state) {
+    Entry entry = TRY(decode_entry(bytes, state.space()));
+    Write write{TRY(write_in(bytes)), shared_part(std::move(entry.header.dependencies))};
+    if (!write.dot.origin.is_active()) {
+        return base::fail(Errc::kCorrupt, "a peer has sent an entry that is no write");
+    }
+    auto* const merged = std::get_if<Merged>(&entry.what);
+    Outcome& outcome =
+        merged != nullptr ? merged->outcome : std::get<Changes>(entry.what).outcomes.front();
+    write.messages = std::move(outcome.messages);
+    for (storage::KeyChange& change : outcome.set.keys) {
+        std::erase_if(change.effects, [&](const crdt::Effect& each) {
+            return each.cell.dot.origin != write.dot.origin;
+        });
+        if (!state.holds(model::slot_of(change.name.key))) {
+            return base::fail(Errc::kCorrupt, "a peer has sent a key of another partition");
+        }
+        if (!change.effects.empty()) {
+            write.cells.keys.push_back(std::move(change));
+        }
+    }
+    return write;
+}
+
+// One wrong clock must not drag the stamps of all regions along.
+Result<void> Merger::check_stamp(const Leading& leading, time::Hlc stamp) {
+    const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+    if (stamp > std::max(leading.writes.newest(), now.ahead_by(time::SkewLimits{}.refusal))) {
+        ++counts_.from_the_future;
+        return base::fail(Errc::kRetry, "a write is stamped in the future: " + to_string(stamp));
+    }
+    return {};
+}
+
+// Each write names the one before it, and has seen all that was collected. Only a region that has
+// gone back to an old disk breaks that.
+Result<bool> Merger::is_next(const Leading& leading, const Origin& peer, const Write& write) {
+    const model::VersionVector& seen = leading.writes.seen();
+    const Origin& writer = write.dot.origin;
+    if (write.dependencies.of(writer) < seen.of(writer) ||
+        !write.dependencies.covers(leading.active.proposed.collected)) {
+        return base::fail(writer == peer ? Errc::kOrphaned : Errc::kRetry,
+                          "origin " + to_string(writer) + " has lost committed entries");
+    }
+    TRY(check_stamp(leading, write.dot.hlc));
+    return !leading.active.proposed.is_busy() && seen.covers(write.dependencies);
+}
+
+// kInvalid: it takes more than one entry. A sweep must end before the next merge, or it would no
+// longer know which amounts its deletion has seen.
+Result<Attempt> Merger::try_merge(GroupId id, const Write& write,
+                                  std::vector<base::Bytes>& unswept) {
+    const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
+        for (const storage::KeyChange& change : write.cells.keys) {
+            if (const auto key = commands::open_to_merge(keys, change.name.key, change.effects);
+                key && crdt::has_debris((*key)->core)) {
+                unswept.push_back(change.name.key);
+            }
+        }
+        TRY(unswept.empty() ? keys.check_unspoiled() : base::fail(Errc::kRetry, "not swept"));
+        for (const storage::KeyChange& change : write.cells.keys) {
+            for (const crdt::Effect& effect : change.effects) {
+                if (!TRY(commands::merge_cell(keys, *TRY(keys.open(change.name.key)), effect))) {
+                    return base::fail(Errc::kInvalid, "a large collection has survivors");
+                }
+            }
+        }
+        merged.write = write.dot;
+        merged.outcome.messages = write.messages;
+        return {};
+    };
+    return writes_.try_merged(id, write.dot.hlc, make, write.dependencies);
+}
+
+Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
+    const time::MonoTime due = world_.mono_now() + kAwaitsDependenciesFor;
+    for (int loads = 0;;) {
+        const Leading& leading = *CO_TRY(lead_for(id, peer));
+        if (leading.writes.seen().covers(write.dot)) {
+            co_return Result<void>();
+        }
+        if (!CO_TRY(is_next(leading, peer, write))) {
+            if (world_.mono_now() >= due ||
+                !co_await world::with_deadline(world_.scheduler(), due, next_applied(store_))) {
+                co_return base::fail(Errc::kRetry, "the branch lacks what a write depends on");
+            }
+            continue;
+        }
+        std::vector<base::Bytes> unswept;
+        Result<Attempt> attempt = try_merge(id, write, unswept);
+        if (attempt && std::holds_alternative<PendingWrite>(attempt->result)) {
+            ++counts_.writes;
+            co_return Result<void>();
+        }
+        if (++loads > kLoadsOfMergeMax || (!attempt && attempt.error().code == Errc::kInvalid)) {
+            co_return co_await lay_aside(id, peer, std::move(write));
+        }
+        if (!unswept.empty()) {
+            CO_TRY(
+                co_await upkeep_.remove_keys(id, store_.find(id)->now().state, std::move(unswept)));
+        } else {
+            Attempt needs = CO_TRY(std::move(attempt));
+            CO_TRY(co_await replicas_.wait(id, needs, {}));
+        }
+    }
+}
+
+Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<base::Bytes> entries) {
+    for (std::size_t merged = 0; const base::Bytes& entry : entries) {
+        const Leading& leading = *CO_TRY(lead_for(id, peer));
+        const GroupState& state = store_.find(id)->now().state;
+        if (!leading.active.proposed.is_whole(state)) {
+            co_return base::fail(Errc::kRetry, "the branch needs a difference first");
+        }
+        if (leading.writes.seen().covers(CO_TRY(write_in(entry)))) {
+            continue;
+        }
+        Write write = CO_TRY(decode_write(entry, state));
+        CO_TRY(co_await merge_one(id, peer, std::move(write)));
+        if (++merged % kMergesInOneTurn == 0) {
+            co_await world_.yield();
+        }
+    }
+    co_return co_await await_commit(id);
+}
+
+Task<Result<void>> Merger::await_commit(GroupId id) {
+    const Leading& leading = *CO_TRY(replicas_.lead_now(id));
+    const raft::Position last{leading.proposals.last_index(), leading.tenure.term};
+    if (last.index > store_.find(id)->now().mark.at.index) {
+        CO_TRY(co_await replicas_.host().outcome(id, last));
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,93 @@
+// The leader of an active branch takes in what its peers have written.
+//
+//     a write ── its dependencies are here ──► one entry: cells, index, conflicts, `seen`
+//        │ too large
+//        ▼
+//     pieces ── lie aside until the last ──► backlog ── entry by entry, clients wait ──► `seen`
+//        ▲
+//     a difference: the cells of a peer's snapshot that this branch lacks
+//
+// So each log has every write after its dependencies, and a write that `seen` covers is dropped.
+#pragma once
+
+#include "partition/read/recency.h"
+#include "partition/upkeep/upkeep.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+// A part of the cells that bring a branch from `since` to `until`.
+struct BacklogPiece {
+    std::uint64_t attempt = 0;
+    std::uint64_t number = 0;
+    model::VersionVector since;
+    model::VersionVector until;
+    base::Bytes cells = {};  // A storage::ChangeSet.
+    bool is_last = false;
+
+    bool operator==(const BacklogPiece&) const = default;
+};
+
+class Merger {
+public:
+    Merger(LocalReplicas& replicas, Recency& recency, Writes& writes, Upkeep& upkeep)
+        : replicas_(replicas), recency_(recency), writes_(writes), upkeep_(upkeep) {}
+
+    // Fails while the branch is busy: its `seen` does not say what it has agreed to take.
+    base::Result<PeerStatus> status(base::GroupId id);
+    base::Result<void> hear(base::GroupId id, const model::Origin& peer, const PeerStatus& status,
+                            std::optional<time::MonoTime> asked_at);
+    // Stops the branch for good. A deposed leader may err, but cannot commit that.
+    void declare_outdated(base::GroupId id);
+
+    // Merges entries of a peer's log, and waits until that is committed. kOrphaned: the peer is
+    // outdated.
+    world::Task<base::Result<void>> merge(base::GroupId id, model::Origin peer,
+                                          std::vector<base::Bytes> entries);
+
+    // backlog.cc
+    using SendPiece = std::function<world::Task<base::Result<void>>(BacklogPiece)>;
+    // Sends what the applied state has beyond `since`.
+    world::Task<base::Result<void>> send_difference(base::GroupId id, model::VersionVector since,
+                                                    SendPiece send);
+    world::Task<base::Result<void>> lay_aside(base::GroupId id, model::Origin peer,
+                                              BacklogPiece piece);
+    // Merges the backlog if it is complete, and removes the pieces that were given up.
+    world::Task<base::Result<void>> drain(base::GroupId id);
+
+    struct Counts {
+        std::uint64_t writes = 0;
+        std::uint64_t backlogs = 0;
+        std::uint64_t from_the_future = 0;  // Refusals of stamps that are too far ahead.
+    };
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+
+private:
+    struct Write {
+        model::Dot dot;
+        model::VersionVector dependencies;
+        storage::ChangeSet cells = {};
+        std::vector<model::Event> messages = {};
+    };
+    static base::Result<Write> decode_write(base::ByteView bytes, const GroupState& state);
+
+    base::Result<Leading*> lead_for(base::GroupId id, const model::Origin& peer);
+    base::Result<void> check_stamp(const Leading& leading, time::Hlc stamp);
+    base::Result<bool> is_next(const Leading& leading, const model::Origin& peer,
+                               const Write& write);
+    base::Result<Attempt> try_merge(base::GroupId id, const Write& write,
+                                    std::vector<base::Bytes>& unswept);
+    world::Task<base::Result<void>> merge_one(base::GroupId id, model::Origin peer, Write write);
+    world::Task<base::Result<void>> lay_aside(base::GroupId id, model::Origin peer, Write write);
+    world::Task<base::Result<void>> await_commit(base::GroupId id);
+
+    LocalReplicas& replicas_;
+    Recency& recency_;
+    Writes& writes_;
+    Upkeep& upkeep_;
+    world::World& world_ = replicas_.world();
+    Store& store_ = replicas_.store();
+    Counts counts_;
+};
+
+}  // namespace distkv::partition

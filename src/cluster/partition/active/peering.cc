@@ -1,0 +1,157 @@
+#include "partition/active/peering.h"
+
+#include <algorithm>
+
+#include "base/fields.h"
+#include "base/mutant.h"
+#include "consistency/need.h"
+#include "partition/state/record.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+using model::Origin;
+using model::VersionVector;
+
+namespace {
+
+constexpr std::size_t kStatusesWaitingMax = 16;
+
+// A peer that still takes parcels from a dropped region could pass on a write that has seen less.
+bool has_same_members(const GroupState& state, const Origin& peer, const PeerStatus& status) {
+    std::vector<Origin> expected = state.peers;
+    std::ranges::replace(expected, peer, state.origin);
+    std::ranges::sort(expected);
+    return status.policy_version == state.policy_version && status.peers == expected;
+}
+
+}  // namespace
+
+void fields(auto& f, base::Like<Peering> auto& peering) {
+    auto& backlog = peering.backlog;
+    f(backlog.kept, backlog.first, backlog.end, backlog.cells_done);
+    f.check(backlog.kept <= backlog.first && backlog.first <= backlog.end,
+            "the pieces of a backlog are out of order");
+    f.maybe(backlog.brings, "is busy");
+    f(peering.collected);
+    f.bits(peering.has_copy, peering.is_outdated);
+}
+
+void fields(auto& f, base::Like<PeerStatus> auto& status) {
+    f(status.policy_version, status.seen, status.collected, status.closed);
+    f.list(status.peers, model::kRegionIdMax, "peer");
+    f.bits(status.is_whole, status.wants_copy, status.is_current);
+}
+
+void Peering::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<Peering> Peering::decode(base::Decoder& in) {
+    return base::read_fields<Peering>(in);
+}
+
+void PeerStatus::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<PeerStatus> PeerStatus::decode(base::Decoder& in) {
+    return base::read_fields<PeerStatus>(in);
+}
+
+// The oldest stay, or a branch that always lags a little would never count any.
+void PeerNews::add(const Origin& peer, PeerStatus status, std::optional<time::MonoTime> asked_at) {
+    auto& waiting = heard_[peer].waiting;
+    if (waiting.size() == kStatusesWaitingMax) {
+        waiting.pop_back();
+    }
+    asked_at = status.is_current ? asked_at : std::nullopt;
+    waiting.emplace_back(std::move(status), asked_at);
+}
+
+void PeerNews::count(const VersionVector& applied) {
+    for (auto& [peer, heard] : heard_) {
+        for (; !heard.waiting.empty() && applied.covers(heard.waiting.front().first.seen);
+             heard.waiting.pop_front()) {
+            heard.counted = std::move(heard.waiting.front().first);
+            heard.current_at = std::max(heard.current_at, heard.waiting.front().second);
+            closed_.join(heard.counted.closed);
+        }
+    }
+}
+
+bool PeerNews::has_heard_all(const GroupState& state) const {
+    return std::ranges::all_of(state.peers,
+                               [this](const Origin& peer) { return heard_.contains(peer); });
+}
+
+time::Hlc PeerNews::closed_by_all(const GroupState& state) const {
+    time::Hlc least = time::kHlcMax;
+    for (const Origin& peer : state.peers) {
+        least = std::min(least, closed_.of(peer.region));
+    }
+    return least;
+}
+
+std::optional<time::MonoTime> PeerNews::current_at(const GroupState& state,
+                                                   time::MonoTime now) const {
+    std::optional least = now;
+    for (const Origin& peer : state.peers) {
+        least = heard_.contains(peer) ? std::min(least, heard_.at(peer).current_at) : std::nullopt;
+    }
+    return least;
+}
+
+VersionVector PeerNews::settled(const GroupState& state, const VersionVector& applied) const {
+    VersionVector least = shared_part(applied);
+    for (const Origin& peer : state.peers) {
+        if (!heard_.contains(peer) || !has_same_members(state, peer, heard_.at(peer).counted)) {
+            return {};
+        }
+        least.meet(heard_.at(peer).counted.seen);
+    }
+    return least;
+}
+
+Result<void> check_serves(const Record& record, const ActiveLead* lead,
+                          const model::Context& context, time::MonoTime now) {
+    const GroupState& state = record.state;
+    if (record.peering.is_outdated) {
+        return base::fail(Errc::kInvalid,
+                          "ERR this region has lost data of the keyspace; use another region, and "
+                          "see `distkv cluster status`");
+    }
+    if (!record.peering.is_whole(state)) {
+        return base::fail(Errc::kRetry, "this region has not finished its initial sync");
+    }
+    if (record.peering.is_busy() || (lead != nullptr && lead->proposed.is_busy())) {
+        return base::fail(Errc::kRetry, "this region is merging a large batch of writes");
+    }
+    if (lead != nullptr && (lead->proposed.is_outdated ||
+                            (now < lead->compares_until && !lead->news.has_heard_all(state)))) {
+        return base::fail(Errc::kRetry, "this node is comparing its data with the other regions");
+    }
+    for (const Origin& peer : state.peers) {
+        // A write of that region comes after all that its log had before.
+        const time::Hlc has =
+            std::max(record.seen.of(peer),
+                     lead != nullptr ? lead->news.closed().of(peer.region) : time::Hlc{});
+        if (has < context.elsewhere.of(peer.region) && !MUTANT(active_ignores_the_token)) {
+            return base::fail(Errc::kRedirect,
+                              "this region lacks what the session has seen in another one; wait, "
+                              "or begin a new session");
+        }
+    }
+    if (const time::Duration age_max = consistency::need_of(context).age_max;
+        age_max != consistency::kAnyAge) {
+        const auto current_at = lead != nullptr ? lead->news.current_at(state, now) : std::nullopt;
+        if (!current_at || now - *current_at > age_max) {
+            return base::fail(Errc::kRedirect,
+                              "this region has not heard from all others within the bound");
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,114 @@
+// How a branch of an active keyspace stands to its *peers*, the partition's other branches.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "model/context.h"
+#include "model/region_stamps.h"
+#include "partition/state/group_state.h"
+
+namespace distkv::partition {
+
+// Returns what a branch has of each region's writes. Its own `seen` also counts its merges.
+inline model::VersionVector shared_part(model::VersionVector seen) {
+    seen.forget(model::kLocalOrigin);
+    return seen;
+}
+
+// The replicated part.
+struct Peering {
+    // Cells that were too many for one entry, in numbered pieces. Each piece is a hidden key.
+    // Invariant: kept <= first <= end. The pieces before `first` were given up.
+    struct Backlog {
+        std::uint64_t kept = 0;
+        std::uint64_t first = 0;
+        std::uint64_t end = 0;
+        std::uint64_t cells_done = 0;  // Of the piece `first`.
+        // Set once all pieces are here. The branch then serves nothing until it has merged them,
+        // and adds this to its `seen`.
+        std::optional<model::VersionVector> brings;
+
+        bool operator==(const Backlog&) const = default;
+    };
+    Backlog backlog;
+    model::VersionVector collected;  // Dead cells up to here may be gone.
+    bool has_copy = false;           // It has merged its first difference.
+    bool is_outdated = false;        // It has lost committed entries. That is final.
+
+    [[nodiscard]] bool is_busy() const { return backlog.brings.has_value(); }
+    [[nodiscard]] bool needs_draining() const { return is_busy() || backlog.kept < backlog.first; }
+    [[nodiscard]] bool is_whole(const GroupState& state) const {
+        return has_copy || state.is_founder;
+    }
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Peering> decode(base::Decoder& in);
+    bool operator==(const Peering&) const = default;
+};
+
+// What a branch tells its peers. All of it is committed.
+struct PeerStatus {
+    std::uint64_t policy_version = 0;
+    std::vector<model::Origin> peers;
+    model::VersionVector seen;
+    model::VersionVector collected;
+    model::RegionStamps closed;  // `seen` covers all that each region's log has up to its stamp.
+    bool is_whole = false;
+    bool wants_copy = false;  // It is empty, and all its peers wait for it before they collect.
+    bool is_current = false;  // Its leader had the lease.
+
+    void encode(base::Encoder& out) const;
+    static base::Result<PeerStatus> decode(base::Decoder& in);
+    bool operator==(const PeerStatus&) const = default;
+};
+
+// What a leader has heard from its peers. A status *counts* only once this branch has all writes in
+// it. Otherwise a peer's increment could be under way while the deletion that hides it is
+// collected.
+class PeerNews {
+public:
+    // `asked_at`: the peer has made its status after that time.
+    void add(const model::Origin& peer, PeerStatus status, std::optional<time::MonoTime> asked_at);
+    void count(const model::VersionVector& applied);
+
+    [[nodiscard]] bool has_heard_all(const GroupState& state) const;
+    [[nodiscard]] const model::RegionStamps& closed() const { return closed_; }
+    [[nodiscard]] time::Hlc closed_by_all(const GroupState& state) const;
+    // The branch has all that any peer had acknowledged then; nullopt if that is not known.
+    [[nodiscard]] std::optional<time::MonoTime> current_at(const GroupState& state,
+                                                           time::MonoTime now) const;
+    // Returns the writes that all branches have, and that each write still to come has seen.
+    [[nodiscard]] model::VersionVector settled(const GroupState& state,
+                                               const model::VersionVector& applied) const;
+
+private:
+    struct Heard {
+        std::deque<std::pair<PeerStatus, std::optional<time::MonoTime>>> waiting;
+        PeerStatus counted;
+        std::optional<time::MonoTime> current_at;
+    };
+    std::map<model::Origin, Heard> heard_;
+    model::RegionStamps closed_;
+};
+
+// A leader's part of an active branch. Owner: Merger; Collector for the last two.
+struct ActiveLead {
+    Peering proposed;  // As it will be when all entries are applied.
+    PeerNews news = {};
+    // A node that has just started may run on an old disk. It gives its peers time to say so.
+    time::MonoTime compares_until = {};
+    std::uint64_t backlog_attempt = 0;       // Whose pieces are arriving,
+    time::MonoTime backlog_held_until = {};  // and when another sender may begin.
+    // The `seen` and `settled` of the last walk, if that found nothing to collect.
+    std::optional<std::pair<model::VersionVector, model::VersionVector>> clean_at = {};
+    std::uint64_t held_bytes = 0;  // Dead cells that are not settled yet.
+};
+
+struct Record;
+// Checks that the branch may answer that client. `lead` is null at a follower.
+base::Result<void> check_serves(const Record& record, const ActiveLead* lead,
+                                const model::Context& context, time::MonoTime now);
+
+}  // namespace distkv::partition

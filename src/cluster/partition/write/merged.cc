@@ -1,0 +1,58 @@
+// The entries of an active branch. active/merger.h says when each is written.
+#include "partition/write/evaluation.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+// The reaper has no id. It must not undo an EXPIRE that another region has made in time, so it goes
+// by the time that all peers have closed.
+void Writes::begin_active(Evaluation& evaluation, const Leading& leading,
+                          const model::Request& request, time::Hlc first) {
+    const GroupState& state = evaluation.state();
+    time::Hlc now = leading.promises.expired_until();
+    if (request.id.sequence == 0) {
+        now = leading.active.proposed.is_busy()
+                  ? time::Hlc{}
+                  : std::min(now, leading.active.news.closed_by_all(state));
+    }
+    evaluation.workspace().begin(now, {first, state.origin}, shared_part(leading.writes.seen_));
+}
+
+// No key expires here: a merge must do the same whenever it happens.
+base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+                                         const model::VersionVector& dependencies) {
+    const LocalReplica here = TRY(replicas_.here(id));
+    Leading& leading = *TRY(replicas_.lead(id, here));
+    const GroupState& state = here.machine.now().state;
+    CHECK(state.is_active());
+    time::Hlc first;
+    if (auto waits = TRY(stamp_step(leading, here, above, first))) {
+        return *std::move(waits);
+    }
+    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    commands::Workspace& keys = evaluation.workspace();
+    keys.begin({}, {first, model::kLocalOrigin});
+    Entry entry{.header = {.origin = model::kLocalOrigin,
+                           .epoch = state.epoch,
+                           .dependencies = dependencies},
+                .what = Merged()};
+    auto& merged = std::get<Merged>(entry.what);
+    const base::Result<void> made = make(keys, merged);
+    if (!evaluation.is_complete()) {
+        return evaluation.needs();
+    }
+    TRY(made);
+    merged.outcome.set = TRY(keys.finish()).changes;
+    merged.outcome.adds = evaluation.adds();
+    entry.header.hlc = keys.writer().dot.hlc;
+    const std::uint64_t index = TRY(append(id, leading, entry, {}));
+    leading.writes.seen_.raise(merged.write);
+    leading.writes.seen_.join(merged.adds_to_seen);
+    if (merged.peering) {
+        leading.active.proposed = *merged.peering;
+    }
+    note_pending(leading, index, evaluation);
+    return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
+}
+
+}  // namespace distkv::partition

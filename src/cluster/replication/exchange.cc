@@ -1,0 +1,375 @@
+#include "replication/exchange.h"
+
+#include <algorithm>
+
+#include "directory/branch.h"
+#include "world/deadline.h"
+
+namespace distkv::replication {
+
+using base::Bytes;
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using model::VersionVector;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kGatherOffersFor = 5ms;
+constexpr time::Duration kStatusEvery = 100ms;
+constexpr time::Duration kOfferTimeout = 5s;
+constexpr time::Duration kDifferencePieceTimeout = 10s;
+constexpr time::Duration kSilentPeerAfter = 3s;
+constexpr time::Duration kStuckAfter = 6s;
+static_assert(kOfferTimeout < kStuckAfter, "a lost offer is sent again before a difference is");
+constexpr std::size_t kOfferBytes = std::size_t{128} << 10;  // Unless one entry is larger.
+constexpr std::size_t kOffersBytes = std::size_t{1} << 20;
+constexpr std::size_t kWindowBytes = std::size_t{8} << 20;
+constexpr std::size_t kWindowCalls = 256;
+constexpr int kDifferencesMax = 32;
+
+Task<Result<void>> next_commit(partition::Store& store) {
+    co_await store.applied().wait();
+    co_return Result<void>();
+}
+
+}  // namespace
+
+void Exchange::Stream::resume_at(std::uint64_t index) {
+    sent = taken = index;
+    unconfirmed.clear();
+    ++round;
+}
+
+void Exchange::Stream::confirm(const partition::Record& source, time::MonoTime now) {
+    const VersionVector& theirs = status.value().seen;
+    const VersionVector ours = partition::shared_part(source.seen);
+    for (; !unconfirmed.empty() && theirs.covers(unconfirmed.front().second);
+         unconfirmed.pop_front()) {
+        taken = unconfirmed.front().first;
+    }
+    if (theirs.covers(ours)) {
+        sent = taken = source.mark.at.index;
+        unconfirmed.clear();
+    }
+    if (theirs.covers(owed)) {
+        owed = ours;
+        paid_at = now;
+    }
+    VersionVector common = owed;
+    common.meet(theirs);
+    if (!paid.covers(common)) {
+        paid.join(common);
+        paid_at = now;
+    }
+}
+
+Exchange::Exchange(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {
+    parts_.calls.serve(peer::Service::kMerges, [this](world::Address, Bytes offers, time::Budget) {
+        return serve(std::move(offers));
+    });
+    parts_.calls.serve(peer::Service::kDifferences,
+                       [this](world::Address, Bytes piece, time::Budget) {
+                           return serve_piece(std::move(piece));
+                       });
+}
+
+void Exchange::tick() {
+    const auto is_active = [](const auto& at) { return at.second.is_active; };
+    if (!is_running_ && std::ranges::any_of(parts_.directory().contents().keyspaces, is_active)) {
+        is_running_ = true;
+        tasks_.spawn("exchange", run());
+        tasks_.spawn("collector", parts_.partitions.collector.run());
+    }
+}
+
+std::optional<std::uint64_t> Exchange::behind(GroupId source, GroupId peer) const {
+    const partition::StoreMachine* const machine = parts_.store.find(source);
+    for (auto at = streams_.lower_bound({.source = source});
+         machine != nullptr && at != streams_.end() && at->first.source == source; ++at) {
+        if (directory::group_of(at->first.peer) == peer && at->second.status) {
+            return std::max(machine->now().mark.at.index, at->second.taken) - at->second.taken;
+        }
+    }
+    return std::nullopt;
+}
+
+// ---- Sending
+
+Task<void> Exchange::run() {
+    for (;; co_await parts_.world.sleep_for(kGatherOffersFor)) {
+        find_streams();
+        if (!co_await round()) {
+            static_cast<void>(co_await world::with_deadline(parts_.world.scheduler(),
+                                                            parts_.world.mono_now() + kStatusEvery,
+                                                            next_commit(parts_.store)));
+        }
+    }
+}
+
+// Returns null once this node no longer leads the source, or the peer was dropped.
+Exchange::Stream* Exchange::find(const Way& way) {
+    const auto leading = parts_.partitions.replicas.lead_now(way.source);
+    const auto found = streams_.find(way);
+    const bool lasts =
+        leading && found != streams_.end() && (*leading)->tenure.life == way.life &&
+        (*leading)->tenure.term == way.term &&
+        std::ranges::binary_search(parts_.store.find(way.source)->now().state.peers, way.peer);
+    return lasts ? &found->second : nullptr;
+}
+
+void Exchange::find_streams() {
+    std::erase_if(streams_, [this](const auto& at) {
+        if (find(at.first) != nullptr) {
+            return false;
+        }
+        parts_.host.keep_log(at.first.source, UINT64_MAX);
+        return true;
+    });
+    for (const auto& [group, machine] : parts_.store.machines()) {
+        const multiraft::GroupView* const view =
+            machine->now().state.is_active() ? parts_.host.find(group) : nullptr;
+        if (view == nullptr || !view->is_leader() || !parts_.partitions.replicas.lead_now(group)) {
+            continue;
+        }
+        std::uint64_t needed = UINT64_MAX;
+        for (const model::Origin& peer : machine->now().state.peers) {
+            needed = std::min(needed, streams_[{group, peer, view->life, view->core.term()}].taken);
+        }
+        parts_.host.keep_log(group, needed);
+        if (machine->now().peering.needs_draining() && draining_.insert(group).second) {
+            tasks_.spawn("drain", drain(group));
+        }
+    }
+}
+
+// Returns whether there may be more to send. Only find_streams() adds and removes streams.
+Task<bool> Exchange::round() {
+    bool has_more = false;
+    std::map<NodeId, Batch> batches;
+    // A full window must not always stop the same streams.
+    std::vector<std::pair<time::MonoTime, Way>> due;
+    const time::MonoTime now = parts_.world.mono_now();
+    for (const auto& [way, stream] : streams_) {
+        const bool lags = stream.status && stream.status->is_whole && !stream.sends_difference &&
+                          stream.sent < parts_.store.find(way.source)->now().mark.at.index;
+        has_more = has_more || lags;
+        if (lags || now >= stream.said_at + kStatusEvery) {
+            due.emplace_back(stream.said_at, way);
+        }
+    }
+    std::ranges::sort(due);
+    for (const auto& [said_at, way] : due) {
+        const NodeId node = parts_.leader_of(directory::group_of(way.peer));
+        Stream& stream = streams_.at(way);
+        if (node == NodeId{}) {
+            stream.status.reset();
+        }
+        if (node == NodeId{} || windows_[node].calls >= kWindowCalls ||
+            windows_[node].bytes >= kWindowBytes) {
+            continue;
+        }
+        auto entries = co_await next_entries(way);
+        if (entries && entries->empty() && now < said_at + kStatusEvery) {
+            continue;
+        }
+        stream.said_at = now;
+        auto status = entries ? merger_.status(way.source) : std::unexpected(entries.error());
+        if (!status) {
+            stream.status.reset();
+            stream.resume_at(stream.taken);
+            continue;
+        }
+        std::size_t bytes = 0;
+        for (const Bytes& entry : *entries) {
+            bytes += entry.size();
+        }
+        Batch& batch = batches[node];
+        if (batch.bytes + bytes > kOffersBytes) {
+            send(node, std::exchange(batch, {}));
+        }
+        batch.bytes += bytes;
+        batch.rounds.emplace_back(way, stream.round);
+        batch.offers.push_back({parts_.store.find(way.source)->now().state.origin,
+                                directory::group_of(way.peer), *std::move(status),
+                                *std::move(entries)});
+    }
+    for (auto& [node, batch] : batches) {
+        send(node, std::move(batch));
+    }
+    co_return has_more;
+}
+
+Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
+    std::vector<Bytes> entries;
+    Stream* const stream = find(way);
+    if (stream == nullptr) {
+        co_return base::fail(base::Errc::kRedirect, "the leader has changed");
+    }
+    if (!stream->status || !stream->status->is_whole || stream->sends_difference) {
+        co_return entries;
+    }
+    const std::uint64_t sent = stream->sent;
+    const std::uint64_t after =
+        std::max(sent, parts_.host.find(way.source)->core.log().cut().index);
+    if (sent > 0 && sent < after) {  // No need to wait: the log has lost what the peer lacks.
+        stream->paid_at -= kStuckAfter;
+    }
+    const auto read = CO_TRY(co_await parts_.host.committed(way.source, after, kOfferBytes));
+    if (!stream->status || stream->sent != sent || read.empty()) {
+        co_return entries;
+    }
+    VersionVector dots;
+    for (std::size_t bytes = 0; const raft::Entry& entry : read) {
+        bytes += entry.body.size();
+        if (bytes > kOffersBytes && !entries.empty()) {
+            break;  // The last entry read may be very large, and is then sent alone.
+        }
+        const auto bundled = CO_TRY(
+            partition::unbundle(entry.kind == raft::EntryKind::kNormal ? entry.body.view() : ""));
+        for (const base::ByteView one : bundled) {
+            const model::Dot dot = CO_TRY(partition::write_in(one));
+            if (dot.origin != way.peer && !stream->status->seen.covers(dot)) {
+                dots.raise(dot);
+                entries.emplace_back(one);
+            }
+        }
+        stream->sent = entry.index;
+    }
+    stream->unconfirmed.emplace_back(stream->sent, std::move(dots));
+    co_return entries;
+}
+
+void Exchange::send(NodeId node, Batch batch) {
+    if (!batch.offers.empty()) {
+        ++windows_[node].calls;
+        windows_[node].bytes += batch.bytes;
+        tasks_.spawn("offers", deliver(node, std::move(batch)));
+    }
+}
+
+Task<void> Exchange::deliver(NodeId node, Batch batch) {
+    const time::MonoTime asked_at = parts_.world.mono_now();
+    Bytes packed = packer_.pack(encode(std::exchange(batch.offers, {})));
+    const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kMerges,
+                                                  std::move(packed), kOfferTimeout);
+    --windows_[node].calls;
+    windows_[node].bytes -= batch.bytes;
+    auto replies = decode_offer_replies(answer.value_or("")).value_or(std::vector<OfferReply>());
+    replies.resize(batch.rounds.size());
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+        take(batch.rounds[i].first, batch.rounds[i].second, std::move(replies[i]), asked_at);
+    }
+}
+
+void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply,
+                    time::MonoTime asked_at) {
+    Stream* const stream = find(way);
+    if (stream == nullptr) {
+        return;
+    }
+    if (reply.is_outdated) {
+        merger_.declare_outdated(way.source);
+    }
+    const time::MonoTime now = parts_.world.mono_now();
+    const partition::Record& record = parts_.store.find(way.source)->now();
+    if (reply.status && merger_.hear(way.source, way.peer, *reply.status, asked_at)) {
+        if (now > std::exchange(stream->heard_at, now) + kSilentPeerAfter) {
+            stream->paid_at = now;  // It was away, and the log may still have all that it lacks.
+        }
+        stream->status = reply.status;
+        stream->confirm(record, now);
+        const bool is_stuck =
+            reply.status->is_whole ? now > stream->paid_at + kStuckAfter : reply.status->wants_copy;
+        if (is_stuck && record.peering.is_whole(record.state) && differences_ < kDifferencesMax &&
+            !std::exchange(stream->sends_difference, true)) {
+            ++differences_;
+            tasks_.spawn("difference", send_difference(way, reply.status->seen));
+        }
+    }
+    if (!reply.is_taken && round == stream->round) {
+        stream->status.reset();
+        stream->resume_at(stream->taken);
+    }
+}
+
+Task<void> Exchange::send_difference(Way way, VersionVector since) {
+    const GroupId to = directory::group_of(way.peer);
+    const auto send_piece = [&](partition::BacklogPiece piece) -> Task<Result<void>> {
+        const NodeId node = parts_.leader_of(to);
+        if (node == NodeId{} || find(way) == nullptr) {
+            co_return base::fail(base::Errc::kRetry, "a leader has changed");
+        }
+        const DifferencePiece sent{parts_.store.find(way.source)->now().state.origin, to,
+                                   std::move(piece)};
+        static_cast<void>(
+            CO_TRY(co_await parts_.calls.ask(world::data_address(node), peer::Service::kDifferences,
+                                             packer_.pack(encode(sent)), kDifferencePieceTimeout)));
+        co_return Result<void>();
+    };
+    const Result<void> done =
+        co_await merger_.send_difference(way.source, std::move(since), send_piece);
+    parts_.world.log().debug(
+        "difference_ended",
+        {{"group", way.source}, {"to", to}, {"why", done ? "sent" : done.error().detail}});
+    --differences_;
+    co_await parts_.world.sleep_for(5 * kStatusEvery);  // Older replies still ask for it.
+    if (Stream* const stream = find(way)) {
+        stream->sends_difference = false;
+        stream->paid_at = parts_.world.mono_now();
+        stream->resume_at(stream->taken);
+    }
+}
+
+// ---- Receiving
+
+Task<void> Exchange::drain(GroupId group) {
+    if (const Result<void> drained = co_await merger_.drain(group); !drained) {
+        parts_.world.log().info("backlog_delayed", {{"group", group}, {"why", drained.error()}});
+        co_await parts_.world.sleep_for(1s);
+    }
+    draining_.erase(group);
+}
+
+Task<Result<Bytes>> Exchange::serve(Bytes bytes) {
+    std::vector<Offer> offers = CO_TRY(decode_offers(CO_TRY(packer_.unpack(bytes))));
+    std::vector<OfferReply> replies(offers.size());
+    const auto merge = [this](Offer& offer, OfferReply& reply) -> Task<void> {
+        const Result<void> merged =
+            co_await merger_.merge(offer.to, offer.from, std::move(offer.entries));
+        reply.is_taken = merged.has_value();
+        if (!merged) {
+            reply.is_outdated = merged.error().code == base::Errc::kOrphaned;
+            parts_.world.log().debug("offer_refused",
+                                     {{"group", offer.to}, {"why", merged.error()}});
+        }
+    };
+    std::vector<std::size_t> heard;
+    world::Scope all(parts_.world.scheduler());
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+        if (merger_.hear(offers[i].to, offers[i].from, offers[i].status, std::nullopt)) {
+            heard.push_back(i);
+            replies[i].is_taken = true;
+            if (!offers[i].entries.empty()) {
+                all.spawn("offer", merge(offers[i], replies[i]));
+            }
+        }
+    }
+    co_await all.join();
+    for (const std::size_t i : heard) {
+        if (auto status = merger_.status(offers[i].to)) {
+            replies[i].status = *std::move(status);
+        }
+    }
+    co_return encode(replies);
+}
+
+Task<Result<Bytes>> Exchange::serve_piece(Bytes bytes) {
+    DifferencePiece sent = CO_TRY(decode_difference_piece(CO_TRY(packer_.unpack(bytes))));
+    CO_TRY(co_await merger_.lay_aside(sent.to, sent.from, std::move(sent.piece)));
+    co_return Bytes();
+}
+
+}  // namespace distkv::replication

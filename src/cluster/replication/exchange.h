@@ -1,0 +1,94 @@
+// Replication between the branches of active keyspaces. Each leader offers each peer all writes in
+// its log, whoever made them, unless the peer's last status covers them. So a write also gets
+// around a cut link.
+//
+// A peer that answers, and still gets no closer to this branch, lacks something that the log cannot
+// give. It gets a difference (partition/active/merger.h).
+//
+// Nothing is durable here. A new leader asks each peer, and reads its own log from the beginning.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+
+#include "replication/offer.h"
+#include "replication/packer.h"
+#include "replication/parts.h"
+#include "world/scope.h"
+
+namespace distkv::replication {
+
+class Exchange {
+public:
+    explicit Exchange(const Parts& parts);  // `parts` must outlive it.
+
+    // Call it regularly. It starts the work once the cluster has an active keyspace.
+    void tick();
+
+    // Returns how many entries of a branch that is led here a peer lacks at most.
+    [[nodiscard]] std::optional<std::uint64_t> behind(base::GroupId source,
+                                                      base::GroupId peer) const;
+
+private:
+    struct Way {
+        base::GroupId source;
+        model::Origin peer;
+        std::uint64_t life = 0;  // These two are the leader's tenure.
+        std::uint64_t term = 0;
+
+        auto operator<=>(const Way&) const = default;
+    };
+    struct Stream {
+        std::optional<partition::PeerStatus> status;  // nullopt: ask before sending.
+        // Positions in the source's log. Invariant: taken <= sent.
+        std::uint64_t taken = 0;
+        std::uint64_t sent = 0;
+        // `taken` reaches each position when the peer has those writes.
+        std::deque<std::pair<std::uint64_t, model::VersionVector>> unconfirmed;
+        std::uint64_t round = 0;  // Grows when `sent` is reset, which voids the offers in flight.
+        time::MonoTime said_at{};
+        time::MonoTime heard_at{};
+        model::VersionVector owed;  // What the source had some time ago,
+        model::VersionVector paid;  // how much of it the peer has,
+        time::MonoTime paid_at{};   // and when that last grew.
+        bool sends_difference = false;
+
+        void resume_at(std::uint64_t index);
+        void confirm(const partition::Record& source, time::MonoTime now);
+    };
+    struct Batch {
+        std::vector<Offer> offers;
+        std::vector<std::pair<Way, std::uint64_t>> rounds;  // One for each offer.
+        std::size_t bytes = 0;
+    };
+    struct Window {  // What is in flight to one node.
+        std::size_t calls = 0;
+        std::size_t bytes = 0;
+    };
+
+    world::Task<void> run();
+    void find_streams();
+    [[nodiscard]] Stream* find(const Way& way);
+    world::Task<bool> round();
+    world::Task<base::Result<std::vector<base::Bytes>>> next_entries(Way way);
+    void send(base::NodeId node, Batch batch);
+    world::Task<void> deliver(base::NodeId node, Batch batch);
+    void take(const Way& way, std::uint64_t round, OfferReply reply, time::MonoTime asked_at);
+    world::Task<void> send_difference(Way way, model::VersionVector since);
+    world::Task<void> drain(base::GroupId group);
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
+    world::Task<base::Result<base::Bytes>> serve_piece(base::Bytes bytes);
+
+    const Parts& parts_;
+    partition::Merger& merger_ = parts_.partitions.merger;
+    bool is_running_ = false;
+    std::map<Way, Stream> streams_;
+    std::map<base::NodeId, Window> windows_;
+    std::set<base::GroupId> draining_;
+    int differences_ = 0;
+    Packer packer_;
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::replication

@@ -1,0 +1,57 @@
+#include "replication/offer.h"
+
+#include "base/fields.h"
+#include "directory/contents.h"
+
+namespace distkv::replication {
+
+using base::limits::kFrameBytesMax;
+
+void fields(auto& f, base::Like<std::vector<Offer>> auto& offers) {
+    f.version(1);
+    f.list(offers, directory::kPartitionsMax, "offer", [](auto& f, auto& offer) {
+        f(offer.from, offer.to, offer.status);
+        f.list(offer.entries, base::kUnbounded, "entry", base::BytesUpTo{kFrameBytesMax});
+    });
+}
+
+void fields(auto& f, base::Like<std::vector<OfferReply>> auto& replies) {
+    f.version(1);
+    f.list(replies, directory::kPartitionsMax, "reply", [](auto& f, auto& reply) {
+        f.maybe(reply.status, "has a status");
+        f.bits(reply.is_taken, reply.is_outdated);
+    });
+}
+
+void fields(auto& f, base::Like<DifferencePiece> auto& sent) {
+    auto& piece = sent.piece;
+    f.version(1);
+    f(sent.from, sent.to, piece.attempt, piece.number, piece.since, piece.until, piece.is_last);
+    f.bytes(piece.cells, kFrameBytesMax);
+}
+
+base::Bytes encode(const std::vector<Offer>& offers) {
+    return base::to_bytes(offers);
+}
+
+base::Result<std::vector<Offer>> decode_offers(base::ByteView bytes) {
+    return base::from_bytes<std::vector<Offer>>(bytes);
+}
+
+base::Bytes encode(const std::vector<OfferReply>& replies) {
+    return base::to_bytes(replies);
+}
+
+base::Result<std::vector<OfferReply>> decode_offer_replies(base::ByteView bytes) {
+    return base::from_bytes<std::vector<OfferReply>>(bytes);
+}
+
+base::Bytes encode(const DifferencePiece& sent) {
+    return base::to_bytes(sent);
+}
+
+base::Result<DifferencePiece> decode_difference_piece(base::ByteView bytes) {
+    return base::from_bytes<DifferencePiece>(bytes);
+}
+
+}  // namespace distkv::replication

@@ -1,0 +1,42 @@
+// What the leaders of active branches send each other. One call carries the offers of all branches
+// between two nodes, packed (packer.h). offer.cc lists the fields.
+#pragma once
+
+#include "partition/partitions.h"
+
+namespace distkv::replication {
+
+struct Offer {
+    model::Origin from;
+    base::GroupId to;
+    partition::PeerStatus status;
+    std::vector<base::Bytes> entries =
+        {};  // Writes of any origin, in the order of the sender's log.
+
+    bool operator==(const Offer&) const = default;
+};
+
+struct OfferReply {
+    std::optional<partition::PeerStatus> status;  // nullopt: the branch is busy, or not led there.
+    bool is_taken = false;
+    bool is_outdated = false;  // The sender is.
+
+    bool operator==(const OfferReply&) const = default;
+};
+
+struct DifferencePiece {
+    model::Origin from;
+    base::GroupId to;
+    partition::BacklogPiece piece;
+
+    bool operator==(const DifferencePiece&) const = default;
+};
+
+base::Bytes encode(const std::vector<Offer>& offers);
+base::Result<std::vector<Offer>> decode_offers(base::ByteView bytes);
+base::Bytes encode(const std::vector<OfferReply>& replies);
+base::Result<std::vector<OfferReply>> decode_offer_replies(base::ByteView bytes);
+base::Bytes encode(const DifferencePiece& sent);
+base::Result<DifferencePiece> decode_difference_piece(base::ByteView bytes);
+
+}  // namespace distkv::replication

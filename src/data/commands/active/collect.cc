@@ -1,0 +1,90 @@
+// Drops the dead cells of active keys.
+#include <algorithm>
+
+#include "commands/active/merge.h"
+#include "commands/evaluate.h"
+#include "crdt/liveness.h"
+#include "crdt/merge.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using crdt::KeyState;
+using crdt::Tag;
+using model::VersionVector;
+
+namespace {
+
+// A row stays until it is trimmed, and by then nothing may hide it any more. So it is emptied.
+void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& change) {
+    crdt::Cell empty{.dot = cells.find(field)->dot};
+    if (crdt::is_amount(field.tag)) {
+        empty.kind = crdt::Kind::kAmount;
+        empty.absorbed[field.owner].at = empty.dot.hlc;
+    }
+    change.superseded.push_back({field, empty.dot});
+    change.effects.push_back({field, std::move(empty)});
+    cells.erase(field);
+}
+
+}  // namespace
+
+Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
+                     const VersionVector& settled) {
+    if (crdt::has_debris(key.core)) {
+        return {};  // Its sweep has amounts to absorb.
+    }
+    Part* const part = crdt::has_element(group.tag)
+                           ? TRY(keys.part(key, crdt::value_tag(group.tag), group.element))
+                           : nullptr;
+    KeyState& cells = part != nullptr ? part->cells : key.core;
+    if (cells.group(group.tag, group.element).empty()) {
+        return {};
+    }
+    storage::KeyChange change{.name = key.name};
+    for (const crdt::Field& field :
+         crdt::garbage(cells.group(group.tag, group.element), key.header, settled)) {
+        drop_cell(cells, field, change);
+    }
+    if (change.effects.empty()) {
+        return {};
+    }
+    if (part != nullptr) {
+        part->changed = true;
+    }
+    return keys.store(key, std::move(change));
+}
+
+KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled) {
+    if (crdt::has_debris(core)) {
+        return core;
+    }
+    if (!remains.has_covered) {
+        for (const crdt::Field& field : crdt::header_garbage(core, settled)) {
+            core.erase(field);
+        }
+    }
+    crdt::Summary& summary = core.summary;
+    if (!remains.has_elements && summary.nothing_lives() && settled.covers(summary.written)) {
+        summary.written = {};
+    }
+    summary.uncounted = !core.group(Tag::kHeader).empty() || !core.group(Tag::kCount).empty();
+    if (version_of(core, {}).origin != model::kLocalOrigin) {
+        summary.merged = {};
+    }
+    return core;
+}
+
+Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const VersionVector& settled) {
+    const KeyState bare = bare_core(key.core, remains, settled);
+    storage::KeyChange change{.name = key.name};
+    while (key.core.all().size() > bare.all().size()) {  // Headers sort first, and go together.
+        drop_cell(key.core, crdt::Field(key.core.all().front().field), change);
+    }
+    if (std::exchange(key.core.summary, bare.summary) == bare.summary && change.effects.empty()) {
+        return {};
+    }
+    return keys.store(key, std::move(change));
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,249 @@
+#include "commands/active/conflicts.h"
+
+#include <charconv>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/mutant.h"
+#include "commands/active/merge.h"
+#include "commands/collections/collection.h"
+#include "commands/families.h"
+#include "commands/words.h"
+#include "crdt/elements.h"
+#include "crdt/liveness.h"
+#include "crdt/merge.h"
+#include "model/hidden.h"
+#include "model/scan.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using crdt::Type;
+
+void fields(auto& f, base::Like<Conflict::Side> auto& side) {
+    f.choice(side.type, Type::kStream, "type");
+    f(side.dot, side.seen, side.bytes);
+    f.bytes(side.value, base::limits::kValueBytesMax);
+}
+
+void fields(auto& f, base::Like<Conflict> auto& conflict) {
+    f.version(1);
+    f.bytes(conflict.key, base::limits::kKeyBytesMax);
+    f.bytes(conflict.element, base::limits::kElementBytesMax);
+    f(conflict.loser, conflict.winner, conflict.logged);
+}
+
+void fields(auto& f, base::Like<ConflictPage> auto& page) {
+    f.list(page.rows, base::kUnbounded, "conflict");
+    f.bytes(page.next, base::limits::kElementBytesMax);
+    f(page.dropped_until);
+}
+
+namespace {
+
+constexpr time::Duration kConflictsKeptFor = std::chrono::days(7);
+constexpr std::uint64_t kConflictLogBytesMax = std::uint64_t{64} << 20;
+// The row must fit into one entry beside the largest value.
+constexpr std::size_t kLoserBytesMax = std::size_t{256} << 10;
+constexpr std::size_t kShownBytesMax = 256;
+constexpr std::size_t kConflictPageBytes = std::size_t{1} << 20;
+constexpr int kDroppedForOneMax = 16;
+constexpr ByteView kLastDropped = "~";  // Sorts behind all ids, and holds a stamp.
+
+constexpr unsigned kReadsConflicts = flag::kReadonly | flag::kHidden | flag::kNoScript;
+constexpr unsigned kRestoresConflict = flag::kWrite | flag::kDenyOom | flag::kHidden;
+
+Result<OpenKey*> open_conflict_log(Workspace& keys) {
+    if (!keys.is_active()) {
+        return refuse(
+            "ERR only an active keyspace has conflicts; see `distkv orphans` for this one");
+    }
+    return keys.open(model::hidden_key(model::Hidden::kConflicts, tag_in(keys.active_slots())));
+}
+
+void cut_short(Conflict::Side& side, std::size_t bytes_max) {
+    side.bytes = std::max<std::uint64_t>(side.bytes, side.value.size());
+    side.value.resize(std::min(side.value.size(), bytes_max));
+}
+
+Result<time::Hlc> last_dropped(Collection& log) {
+    const model::MaybeBytes stamp = TRY(log.get(kLastDropped));
+    return stamp ? time::parse_hlc(*stamp) : time::Hlc{};
+}
+
+Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc now) {
+    for (int n = 0; n < kDroppedForOneMax && log.size() > 1; ++n) {
+        const Item first = TRY(log.items(0, 1)).front();
+        const auto oldest = TRY(base::from_bytes<Conflict>(first.value));
+        if (key.core.summary.bytes <= kConflictLogBytesMax &&
+            now < oldest.logged.ahead_by(kConflictsKeptFor)) {
+            break;
+        }
+        static_cast<void>(TRY(log.put(
+            kLastDropped, to_string(std::max(TRY(last_dropped(log)), oldest.loser.dot.hlc)))));
+        static_cast<void>(TRY(log.remove(first.element)));
+    }
+    return {};
+}
+
+// CONFLICTS LIST tag from count. Only nodes send these words.
+Result<void> read_conflict_page(Invocation& call) {
+    Collection log(call.keys, *TRY(open_conflict_log(call.keys)), Type::kStream);
+    const auto count = static_cast<std::uint64_t>(TRY(integer_in(call.words[4])));
+    ConflictPage page{.dropped_until = TRY(last_dropped(log))};
+    std::size_t bytes = 0;
+    for (const Item& item : TRY(log.items(TRY(log.rank(call.words[3])), count + 1))) {
+        if (item.element == kLastDropped) {
+            break;
+        }
+        if (page.rows.size() == count || bytes > kConflictPageBytes) {
+            page.next = item.element;
+            break;
+        }
+        Conflict& row = page.rows.emplace_back(TRY(base::from_bytes<Conflict>(item.value)));
+        cut_short(row.loser, count == 1 ? kLoserBytesMax : kShownBytesMax);
+        bytes += row.key.size() + row.element.size();
+    }
+    call.out.bulk(base::to_bytes(page));
+    return {};
+}
+
+// Whether the winner still shows, and nothing was added to it since.
+Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
+    if (TRY(keys.type_of(row.key)) != row.loser.type) {
+        return false;
+    }
+    OpenKey& key = *TRY(keys.open(row.key));
+    const crdt::Tag tag = crdt::tag_of(row.loser.type);
+    const crdt::KeyState& cells =
+        crdt::has_element(tag) ? TRY(keys.part(key, tag, row.element))->cells : key.core;
+    const crdt::Effect* const shown = crdt::winner(cells.group(tag, row.element), key.header);
+    const auto amounts = crdt::amount_tag(tag);
+    return shown != nullptr && shown->cell.dot == row.winner.dot &&
+           !(amounts && crdt::shows(cells.group(*amounts, row.element), key.header));
+}
+
+// CONFLICTS RESTORE key id [FORCE]. It is a new write, which travels like any other.
+Result<void> restore_loser(Invocation& call) {
+    Workspace& keys = call.keys;
+    const bool is_forced = call.words.size() == 5 && says(call.words[4], "FORCE");
+    if (call.words.size() > 4 && !is_forced) {
+        return refuse("ERR syntax error; use CONFLICTS RESTORE key id [FORCE]");
+    }
+    Collection log(keys, *TRY(open_conflict_log(keys)), Type::kStream);
+    const auto row = base::from_bytes<Conflict>(TRY(log.get(call.words[3])).value_or(""));
+    if (!row || row->key != call.words[2]) {
+        return refuse("NOTFOUND this region has no such conflict of that key; see CONFLICTS LIST");
+    }
+    const Conflict::Side& loser = row->loser;
+    if (loser.bytes > loser.value.size() ||
+        (loser.type != row->winner.type && loser.type != Type::kString)) {
+        return refuse(
+            "ERR the log does not have the whole value: it keeps up to 256 KiB, and no whole "
+            "collections");
+    }
+    if (!is_forced && !TRY(winner_stands(keys, *row))) {
+        return refuse(
+            "CONFLICT the winner has changed since, or has another type; FORCE overwrites it");
+    }
+    if (loser.type == Type::kString) {
+        static_cast<void>(TRY(
+            keys.act(row->key, model::Set{.value = loser.value,
+                                          .lifetime = {.kind = model::Lifetime::Kind::kKeeps}})));
+    } else {
+        Collection all = TRY(Collection::open(keys, row->key, loser.type));
+        double score = 0;
+        std::from_chars(loser.value.data(), loser.value.data() + loser.value.size(), score);
+        static_cast<void>(
+            TRY(all.put(row->element,
+                        loser.type == Type::kSortedSet ? crdt::encode_score(score) : loser.value)));
+    }
+    keys.notify('g', "restore", row->key);
+    call.out.simple("OK");
+    return {};
+}
+
+// For clients, a row of resp/command_table.cc replaces the second.
+// clang-format off: a table is read by its columns.
+constexpr Command kConflictCommands[] = {
+    {"conflicts", -2, 0, kNoKeys, "coordination", "-",
+     "A container for commands about the conflicts of an active keyspace.", Container{}},
+    {"conflicts|list", 5, kReadsConflicts, kKeyOfSubcommand, "coordination", "-",
+     "Reads a page of one partition's conflict log.", read_conflict_page},
+    {"conflicts|restore", -4, kRestoresConflict, kKeyOfSubcommand, "coordination", "-",
+     "Writes a value again that has lost a conflict.", restore_loser},
+};
+// clang-format on
+
+}  // namespace
+
+model::VersionVector Conflict::Side::vector() const {
+    model::VersionVector all = seen;
+    all.raise(dot);
+    return all;
+}
+
+std::string first_conflict_id(time::Hlc since) {
+    return fmt::format("{:016x}", since.word);
+}
+
+std::string Conflict::id() const {
+    const Bytes place =
+        fmt::format("{} {} {}{}", to_string(loser.dot.origin), key.size(), key, element);
+    return fmt::format("{}{:012x}", first_conflict_id(loser.dot.hlc),
+                       model::scan_hash(place) & 0xffff'ffff'ffffU);
+}
+
+std::string_view Conflict::rule() const {
+    return name_of(loser.type == winner.type ? crdt::Rule::kLastWriter : crdt::Rule::kGreaterType);
+}
+
+Result<void> log_conflict(Workspace& keys, Conflict conflict) {
+    if (MUTANT(active_logs_no_loser)) {
+        return {};
+    }
+    for (Conflict::Side* const side : {&conflict.loser, &conflict.winner}) {
+        if (side->type == Type::kSortedSet && !side->value.empty()) {
+            side->value = fmt::format("{}", crdt::decode_score(side->value));
+        }
+    }
+    cut_short(conflict.loser, kLoserBytesMax);
+    cut_short(conflict.winner, kShownBytesMax);
+    conflict.logged = keys.writer().dot.hlc;
+    OpenKey& key = *TRY(open_conflict_log(keys));
+    Collection log(keys, key, Type::kStream);
+    TRY(drop_old_conflicts(log, key, conflict.logged));
+    static_cast<void>(TRY(log.put(conflict.id(), base::to_bytes(conflict))));
+    return {};
+}
+
+model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count) {
+    const Bytes tag = tag_in(slots);
+    const Bytes digits = std::to_string(count);
+    const ByteView words[] = {"conflicts", "list", tag, from, digits};
+    return call_of(words, kReadsConflicts, kKeyOfSubcommand, wire::RespVersion::k2);
+}
+
+Result<ConflictPage> conflicts_in(const model::OpReply& reply) {
+    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*error);
+    }
+    const auto* const bulk = std::get_if<model::MaybeBytes>(&reply.answer);
+    ByteView bytes = bulk != nullptr && *bulk ? **bulk : ByteView();
+    bytes.remove_prefix(bytes.find('\n') + 1);
+    return base::from_bytes<ConflictPage>(bytes.substr(0, bytes.size() - 2), "a page of conflicts");
+}
+
+model::Op restore_conflict(ByteView key, ByteView id, bool is_forced) {
+    const ByteView words[] = {"conflicts", "restore", key, id, "FORCE"};
+    return call_of(std::span(words).first(is_forced ? 5 : 4), kRestoresConflict, kKeyOfSubcommand,
+                   wire::RespVersion::k2);
+}
+
+std::span<const Command> conflict_commands() {
+    return kConflictCommands;
+}
+
+}  // namespace distkv::commands

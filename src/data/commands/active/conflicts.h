@@ -1,0 +1,54 @@
+// The conflict log of one branch: each value that a concurrent write has hidden. It is a hidden
+// collection, in the order of the losers' stamps. A row is written in the entry of its merge.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "crdt/field.h"
+#include "model/key_name.h"
+#include "model/op.h"
+#include "model/version_vector.h"
+
+namespace distkv::commands {
+
+class Workspace;
+
+struct Conflict {
+    struct Side {
+        crdt::Type type = crdt::Type::kNone;
+        model::Dot dot;
+        model::VersionVector seen = {};  // The writes to this value that its writer knew.
+        base::Bytes value = {};          // A score is a text. A hidden collection has none.
+        std::uint64_t bytes = 0;         // More than `value` has, if only its beginning is kept.
+
+        [[nodiscard]] model::VersionVector vector() const;  // `seen` and `dot`.
+    };
+    base::Bytes key;
+    base::Bytes element = {};
+    Side loser;
+    Side winner;
+    time::Hlc logged = {};
+
+    // The same in all regions. Ids sort by the loser's stamp.
+    [[nodiscard]] std::string id() const;
+    [[nodiscard]] std::string_view rule() const;
+};
+
+base::Result<void> log_conflict(Workspace& keys, Conflict conflict);
+
+struct ConflictPage {
+    std::vector<Conflict> rows;
+    std::string next;         // Where the next page begins; empty at the end.
+    time::Hlc dropped_until;  // Rows of losers up to this stamp may have been dropped; 0: none.
+};
+// Returns the operation that reads a partition's log from that id on. Its values are cut short
+// unless `count` is 1.
+model::Op read_conflicts(model::SlotRange slots, base::ByteView from, std::uint64_t count);
+base::Result<ConflictPage> conflicts_in(const model::OpReply& reply);
+std::string first_conflict_id(time::Hlc since);
+
+model::Op restore_conflict(base::ByteView key, base::ByteView id, bool is_forced);
+
+}  // namespace distkv::commands

@@ -1,0 +1,181 @@
+#include "commands/active/merge.h"
+
+#include "base/format.h"
+#include "commands/active/conflicts.h"
+#include "commands/collections/collection.h"
+#include "commands/evaluate.h"
+#include "commands/words.h"
+#include "consistency/need.h"
+#include "crdt/counted.h"
+#include "crdt/liveness.h"
+#include "model/slot.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using crdt::Cell;
+using crdt::Effect;
+using crdt::KeyState;
+using crdt::Tag;
+using crdt::Type;
+
+namespace {
+
+// The newer version of a cell keeps what the older one knew of third cells (crdt/cell.h).
+void put_newer(KeyState& cells, Effect effect, storage::KeyChange& change) {
+    if (const Cell* const older = cells.find(effect.field)) {
+        effect.cell.clears.join(older->clears);
+        crdt::join(effect.cell.absorbed, older->absorbed);
+        change.superseded.push_back({effect.field, older->dot});
+    }
+    change.effects.push_back(effect);
+    cells.put(std::move(effect));
+}
+
+// Logs the lesser of two values, unless it was knowingly replaced or nothing is lost.
+Result<void> judge_values(Workspace& keys, const OpenKey& key, const Effect& came,
+                          const Cell& there) {
+    const auto [loser, winner] = std::ranges::minmax(came.cell, there, {}, &Cell::dot);
+    if (loser.kind != crdt::Kind::kValue || winner.kind != crdt::Kind::kValue ||
+        loser.dot.origin == winner.dot.origin || winner.clears.covers(loser.dot) ||
+        key.header.cleared.covers(loser.dot) || loser.value == winner.value) {
+        return {};
+    }
+    const Type type = crdt::type_of(came.field.tag);
+    return log_conflict(keys, {.key = key.name.key,
+                               .element = came.field.element,
+                               .loser = {type, loser.dot, loser.clears, loser.value},
+                               .winner = {type, winner.dot, winner.clears, winner.value}});
+}
+
+bool has_type(const OpenKey& key, Type type) {
+    return type == Type::kString ? crdt::string_shows(key.core, key.header)
+                                 : key.core.summary.of(type) > 0;
+}
+
+Result<void> log_types(Workspace& keys, const OpenKey& key, Conflict::Side one,
+                       Conflict::Side other) {
+    if (other.type < one.type) {
+        std::swap(one, other);
+    }
+    if (one.type == Type::kString) {
+        one.value = crdt::counted_text(key.core, Tag::kRegister, {}, key.header).value_or("");
+    }
+    return log_conflict(keys,
+                        {.key = key.name.key, .loser = std::move(one), .winner = std::move(other)});
+}
+
+Result<void> merge_element(Workspace& keys, OpenKey& key, Part& part, const Effect& effect,
+                           storage::KeyChange& change) {
+    const auto& [tag, element, owner] = effect.field;
+    Collection collection(keys, key, crdt::type_of(tag));
+    const Collection::Counted before = collection.counted(part, element);
+    put_newer(part.cells, effect, change);
+    part.changed = true;
+    key.core.summary.written.raise(effect.cell.dot);
+    const KeyState::Group group = part.cells.group(tag, element);
+    const Effect* const best = crdt::winner(group, key.header);
+    for (const Effect& each : group) {
+        if (&each != best && crdt::lives(each, group, key.header) &&
+            (each.field.owner == owner || best->field.owner == owner)) {
+            TRY(judge_values(keys, key, each, best->cell));
+        }
+    }
+    static_cast<void>(TRY(collection.recount(part, element, before)));
+    return {};
+}
+
+// Returns as merge_cell() does.
+Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
+                        storage::KeyChange& change) {
+    const Tag tag = effect.field.tag;
+    const bool deletes = tag == Tag::kHeader && !key.header.cleared.covers(effect.cell.clears);
+    put_newer(key.core, effect, change);
+    key.header = crdt::header_of(key.core);
+    crdt::Summary& summary = key.core.summary;
+    summary.uncounted = summary.uncounted || tag == Tag::kHeader || tag == Tag::kCount;
+    if (tag == Tag::kSketch) {
+        summary.written.raise(effect.cell.dot);
+    }
+    if (deletes) {
+        const crdt::Summary before = summary;
+        summary.live = {};
+        summary.bytes = 0;
+        TRY(keys.sweep_deleted(key, before));
+    }
+    summary.live[static_cast<std::size_t>(Type::kHyperLogLog)] =
+        crdt::shows(key.core.group(Tag::kSketch), key.header) ? 1 : 0;
+    return !deletes || !crdt::has_debris(key.core) || key.header.cleared.covers(summary.written);
+}
+
+}  // namespace
+
+Result<void> check_merges(const Command& command) {
+    if ((command.group == "coordination" || command.group == "stream") &&
+        !command.name.starts_with("conflicts")) {
+        return consistency::needs_primary(
+            upper_case(command.name.substr(0, command.name.find('|'))));
+    }
+    return {};
+}
+
+base::Bytes tag_in(model::SlotRange slots) {
+    for (std::uint64_t number = 0;; ++number) {
+        const model::SlotId slot = model::slot_of(std::to_string(number));
+        if (slots.from <= slot && slot < slots.until) {
+            return fmt::format("{{{}}}", number);
+        }
+    }
+}
+
+Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
+                               std::span<const Effect> effects) {
+    OpenKey* const key = TRY(keys.open(name));
+    for (const auto& [field, cell] : effects) {
+        if (crdt::has_element(field.tag)) {
+            static_cast<void>(keys.part(*key, crdt::value_tag(field.tag), field.element));
+        }
+    }
+    return key;
+}
+
+Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
+    const auto& [field, cell] = effect;
+    Part* const part = crdt::has_element(field.tag)
+                           ? TRY(keys.part(key, crdt::value_tag(field.tag), field.element))
+                           : nullptr;
+    const Cell* const there = (part != nullptr ? part->cells : key.core).find(field);
+    storage::KeyChange change{.name = key.name};
+    if (there != nullptr && crdt::is_shared(field.tag)) {
+        TRY(judge_values(keys, key, effect, *there));
+    }
+    if (there != nullptr && there->dot >= cell.dot) {
+        if (there->dot != cell.dot) {  // A third region may get the loser from this log.
+            change.effects = {effect};
+            change.superseded = {{field, cell.dot}};
+            TRY(keys.store(key, std::move(change)));
+        }
+        return true;
+    }
+    const Conflict::Side shown{crdt::type_at(key.core, key.header, {}), version_of(key.core, {})};
+    const Type type = crdt::type_of(field.tag);
+    const bool is_other_type = shown.type != Type::kNone && type != shown.type &&
+                               (type == Type::kString || !has_type(key, type));
+    bool is_counted = true;
+    if (part != nullptr) {
+        TRY(merge_element(keys, key, *part, effect, change));
+    } else {
+        is_counted = TRY(merge_core(keys, key, effect, change));
+    }
+    if (is_other_type && has_type(key, type)) {
+        TRY(log_types(keys, key, shown, {type, cell.dot}));
+    }
+    key.written = keys.writer().dot.hlc;
+    if (version_of(key.core, {}) <= shown.dot) {  // WATCH and If-Match must notice the change.
+        key.core.summary.merged = key.written;
+    }
+    TRY(keys.store(key, std::move(change)));
+    return is_counted;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,44 @@
+// What a branch of an active keyspace does to its keys besides running commands: it merges the
+// cells of other regions, and collects dead ones. See docs/decisions/0039-active-keyspaces.md.
+//
+// The workspace must write as model::kLocalOrigin. It adds only derived cells and conflicts, so a
+// merge decides nothing that another region could decide otherwise.
+#pragma once
+
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+// Refuses a command whose writes could not be merged.
+base::Result<void> check_merges(const Command& command);
+
+// Returns a hash tag, with its braces, for a hidden key that belongs to these slots as a whole.
+base::Bytes tag_in(model::SlotRange slots);
+
+// Opens the key, and asks for the elements of these cells, so that they come from the disk
+// together.
+base::Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
+                                     std::span<const crdt::Effect> effects);
+
+// Joins a cell of another region with the key's own. The key may have debris only from a deletion
+// that left no survivors. Returns false if this cell is a deletion whose survivors are not all
+// counted yet: then nothing may use the key until it is swept.
+base::Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
+
+// All regions have the writes in `settled`, and each write still to come was made after them.
+//
+// Drops the dead cells under one tag and element.
+base::Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
+                           const model::VersionVector& settled);
+
+// What a walk over all cells of a key has found, since `settled` was fixed.
+struct Remains {
+    bool has_covered = false;   // Cells that the header hides.
+    bool has_elements = false;  // Cells of elements, dead or alive.
+};
+// Returns the key's core without the header and summary that it no longer needs.
+crdt::KeyState bare_core(crdt::KeyState core, Remains remains, const model::VersionVector& settled);
+base::Result<void> collect(Workspace& keys, OpenKey& key, Remains remains,
+                           const model::VersionVector& settled);
+
+}  // namespace distkv::commands

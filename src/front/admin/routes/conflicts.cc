@@ -1,0 +1,158 @@
+// Answers the operations of api/conflicts.h.
+#include "admin/api/conflicts.h"
+
+#include "admin/routes/handlers.h"
+#include "http/caller.h"
+#include "service/conflict_search.h"
+#include "time/moment_text.h"
+#include "wire/base64.h"
+#include "wire/json_string.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::Result;
+using commands::Conflict;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kConflictLogTimeout = std::chrono::seconds(2);
+
+TextOrBase64 text_or_base64(const base::Bytes& bytes) {
+    return wire::is_text(bytes) ? TextOrBase64{.text = bytes}
+                                : TextOrBase64{.base64 = wire::to_base64(bytes)};
+}
+
+ConflictInfo conflict_info(const directory::State& state, const Conflict& row) {
+    const auto side = [&regions = state.cluster().regions](const Conflict::Side& one) {
+        const auto region = regions.find(one.dot.origin.region);
+        return ConflictSide{
+            std::string(name_of(one.type)), region == regions.end() ? "" : region->second.name,
+            to_string(one.dot.hlc),         to_string(one.vector()),
+            text_or_base64(one.value),      one.bytes};
+    };
+    return {row.id(),
+            text_or_base64(row.key),
+            text_or_base64(row.element),
+            std::string(row.rule()),
+            side(row.loser),
+            side(row.winner)};
+}
+
+// Returns the named keyspace, or else the only active one; nullopt if it is not active.
+Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State& state,
+                                                         const std::optional<std::string>& name) {
+    if (name) {
+        const model::KeyspaceId id = TRY(find_keyspace(state, *name));
+        return state.find(id)->is_active ? std::optional(id) : std::nullopt;
+    }
+    std::optional<model::KeyspaceId> only;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.is_active && keyspace.state == directory::KeyspaceState::kActive &&
+            std::exchange(only, id)) {
+            return base::fail(Errc::kInvalid, "several keyspaces are active; name one");
+        }
+    }
+    return only;
+}
+
+// Returns the context for a region's own log. The coordinator would go around a silent region.
+Result<model::Context> context_in(const Parts& parts, model::KeyspaceId id,
+                                  model::RegionId region) {
+    const auto has_leader = [&](base::GroupId group) {
+        return parts.probes.leader_of(group) != base::NodeId{};
+    };
+    if (!std::ranges::all_of(parts.state().branches_in(id, region), has_leader)) {
+        return base::fail(Errc::kRetry, "the region is silent");
+    }
+    return model::Context{
+        .keyspace = id,
+        .client = {.region = region},
+        .budget = time::Budget::starting(parts.world.mono_now(), kConflictLogTimeout)};
+}
+
+Task<Result<ConflictList>> list_conflicts(const Parts& parts, const ListConflicts& request,
+                                          Call& call) {
+    CO_TRY(check_ready(parts, call));
+    ConflictList list;
+    const auto id = CO_TRY(active_keyspace(parts.state(), request.keyspace));
+    if (!id) {
+        co_return list;
+    }
+    const directory::Keyspace keyspace = *parts.state().find(*id);
+    const auto is_wanted = [&](const Conflict& row) {
+        return request.key.value_or(row.key) == row.key &&
+               call.turn.caller->may_see(keyspace.name, row.key);
+    };
+    service::ConflictSearch search{is_wanted,
+                                   request.id.value_or(request.from.value_or("")).substr(0, 64),
+                                   request.id.has_value()};
+    if (request.since && !request.id) {
+        const time::Hlc since = CO_TRY(time::parse_past(*request.since, parts.world.wall_now()));
+        search.from = std::max(search.from, commands::first_conflict_id(since));
+    }
+    for (const model::RegionId region : keyspace.regions) {
+        const auto context = context_in(parts, *id, region);
+        if (!context || !co_await search.add_region(parts.service.cluster(), *context)) {
+            list.unanswered.push_back(parts.state().cluster().regions.at(region).name);
+        }
+    }
+    for (const auto& [name, row] : search.found) {
+        list.conflicts.push_back(conflict_info(parts.state(), row));
+    }
+    list.next = search.next.empty() ? std::nullopt : std::optional(search.next);
+    if (search.dropped_until != time::Hlc{}) {
+        list.dropped_until = to_string(search.dropped_until);
+    }
+    co_return list;
+}
+
+// It restores in the region whose row names the latest winner, as the list shows it.
+Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreConflict& request,
+                                            Call& call) {
+    CO_TRY(check_ready(parts, call));
+    const auto id = CO_TRY(active_keyspace(parts.state(), request.keyspace));
+    const directory::Keyspace keyspace = id ? *parts.state().find(*id) : directory::Keyspace();
+    const auto may_see = [&](const Conflict& row) {
+        return call.turn.caller->may_see(keyspace.name, row.key);
+    };
+    service::ConflictSearch search{may_see, request.id.substr(0, 64), true};
+    std::optional<Conflict> row;
+    model::Context there;
+    for (const model::RegionId region : keyspace.regions) {
+        const auto context = context_in(parts, id.value_or(model::KeyspaceId()), region);
+        if (context && co_await search.add_region(parts.service.cluster(), *context) &&
+            !search.found.empty() &&
+            (!row || row->winner.dot < search.found.begin()->second.winner.dot)) {
+            row = search.found.begin()->second;
+            there = *context;
+        }
+    }
+    if (!row) {
+        co_return base::fail(
+            Errc::kInvalid,
+            "no region that answers has such a conflict; see `distkv conflicts list`");
+    }
+    const base::ByteView words[] = {"set", row->key, ""};
+    if (call.turn.caller->check_command(keyspace.name, words)) {
+        co_return call.fail(http::Problem::kForbidden, "this user may not write that key");
+    }
+    there.budget = call.turn.budget;
+    std::vector ops{commands::restore_conflict(row->key, request.id, request.force)};
+    const model::Reply reply =
+        CO_TRY(co_await parts.service.cluster().run(there, std::move(ops), {}));
+    if (const auto* const refusal = std::get_if<base::Error>(&reply.answers.at(0).answer)) {
+        co_return base::fail(Errc::kInvalid, refusal->detail.substr(refusal->detail.find(' ') + 1));
+    }
+    co_return conflict_info(parts.state(), *row);
+}
+
+}  // namespace
+
+Routes conflict_routes(const Parts& parts) {
+    return {route(kListConflicts, parts, list_conflicts),
+            route(kRestoreConflict, parts, restore_conflict)};
+}
+
+}  // namespace distkv::admin

@@ -1,0 +1,35 @@
+// A stamp in the log of each of some regions. Stamps of different regions say nothing of each
+// other.
+#pragma once
+
+#include "model/version_vector.h"
+
+namespace distkv::model {
+
+class RegionStamps {
+public:
+    [[nodiscard]] time::Hlc of(RegionId region) const { return stamps_.of({region, 1}); }
+    [[nodiscard]] bool empty() const { return stamps_.empty(); }
+    [[nodiscard]] RegionStamps without(RegionId region) const {
+        RegionStamps rest = *this;
+        rest.stamps_.forget({region, 1});
+        return rest;
+    }
+
+    void raise(RegionId region, time::Hlc stamp) { stamps_.raise({stamp, {region, 1}}); }
+    void join(const RegionStamps& other) { stamps_.join(other.stamps_); }
+
+    void encode(base::Encoder& out) const { stamps_.encode(out); }
+    static base::Result<RegionStamps> decode(base::Decoder& in) {
+        RegionStamps read;
+        read.stamps_ = TRY(VersionVector::decode(in));
+        return read;
+    }
+
+    bool operator==(const RegionStamps&) const = default;
+
+private:
+    VersionVector stamps_;
+};
+
+}  // namespace distkv::model

@@ -1,0 +1,38 @@
+// Whole nodes with clients who write to an active keyspace.
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "scenario/cluster/run.h"
+#include "scenario/swarm_test.h"
+
+namespace distkv::scenario {
+namespace {
+
+#if DISTKV_MUTANTS
+constexpr std::uint64_t kActiveSeedsMax = 30;
+
+ClusterReport write_everywhere(std::uint64_t seed) {
+    return run_cluster({.seed = seed,
+                        .nodes = 3,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .active = true});
+}
+
+TEST(PlantedBugs, CollectingTooEarlyIsNoticed) {
+    expect_caught("active_collects_too_early", "regions differ", kActiveSeedsMax, write_everywhere);
+}
+
+TEST(PlantedBugs, ALoserThatIsNotLoggedIsNoticed) {
+    expect_caught("active_logs_no_loser", "without a trace", kActiveSeedsMax, write_everywhere);
+}
+
+TEST(PlantedBugs, ARegionThatIgnoresATokenIsNoticed) {
+    expect_caught("active_ignores_the_token", "misses its own write", kActiveSeedsMax,
+                  write_everywhere);
+}
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario

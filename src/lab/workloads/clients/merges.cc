@@ -1,0 +1,324 @@
+// Clients write the same keys of an active keyspace in all regions, while regions are cut off.
+//
+//     converged   after the healing, all servers show the same keys
+//     explained   an acknowledged value shows, was seen and removed, or is in a conflict log; what
+//                 was removed or refused does not show; counters add up
+//     sessions    a client that takes its token to another region finds its last write there
+#include <set>
+
+#include "admin/keyspaces/new_keyspace.h"
+#include "base/format.h"
+#include "workloads/support/transactions.h"
+
+namespace distkv::workloads {
+
+using wire::RespValue;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr const char* kMergedKeyspace = "merged";
+constexpr std::uint64_t kMergedKeys = 6;  // Of each kind.
+
+// K is a key, E one of a few elements, V a new value. Only their convergence is checked.
+constexpr std::string_view kAnyWrites[] = {
+    "SET K V",       "SET K 7 PX 1500", "SET K V KEEPTTL",
+    "APPEND K V",    "INCR K",          "INCRBYFLOAT K 0.1",
+    "DEL K",         "DEL K",           "DEL K",
+    "PEXPIRE K 900", "EXPIRE K 90000",  "PERSIST K",
+    "HSET K E 5",    "HINCRBY K E 2",   "HINCRBYFLOAT K E 0.5",
+    "HDEL K E",      "SADD K E E",      "SREM K E",
+    "SPOP K",        "ZADD K 3 E",      "ZINCRBY K 1.5 E",
+    "ZPOPMIN K",     "LPUSH K V",       "RPUSH K V V",
+    "LPOP K",        "LSET K 0 V",      "PFADD K V",
+    "RENAME K K",    "COPY K K REPLACE"};
+
+// Each region lists all keys in the same order, with all that a client can see of them.
+constexpr std::string_view kAnyReads[] = {"TYPE",       "PEXPIRETIME", "GET",
+                                          "PFCOUNT",    "HLEN",        "HGETALL",
+                                          "SCARD",      "SMEMBERS",    "ZRANGE 0 -1 WITHSCORES",
+                                          "LRANGE 0 -1"};
+
+class Merges final : public Application {
+public:
+    explicit Merges(Testbed& bed) : Application(bed) {
+        base::Rng rng = bed.rng.fork("merges");
+        const time::Duration heals = bed.planet.heals_at().time_since_epoch();
+        for (time::Duration at = 20s; at + 5s < std::min(heals, bed.quiet_from() - 10s);) {
+            const time::Duration length =
+                std::min(1s + up_to(rng, 25s), std::min(heals, bed.quiet_from() - 10s) - at);
+            std::set<base::NodeId> victims;
+            const std::string_view region = run_.regions[rng.below(run_.regions.size())];
+            for (const auto& [node, its] : bed.layout.regions) {
+                if (its == region) {
+                    victims.insert(node);
+                }
+            }
+            const std::uint64_t way = rng.below(4);
+            bed.after(at, [=, &bed] { bed.cut_off(victims, length, {way == 0, way == 1}); });
+            at += length + up_to(rng, 8s);
+        }
+    }
+
+    // With short logs, a region that was cut off needs a difference.
+    void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+        if (run_.seed % 2 == 0) {
+            options.host.flush_bytes = 16 << 10;
+            options.host.laggard_bytes_max = 2 << 10;
+        }
+    }
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("create", create(running));
+    }
+    void start_on_client(world::Scope& tasks, World& world) override {
+        for (std::uint64_t i = 0; i < 3; ++i) {
+            tasks.spawn("merger", write(world, i == 0));
+        }
+        tasks.spawn("reader", read_all(world));
+    }
+
+private:
+    // What clients know of a string, a set or a counter.
+    struct Known {
+        std::map<std::string, Outcome> added;
+        std::set<std::string> removed;
+        std::uint64_t unanswered = 0;  // Removals that may have taken something.
+    };
+
+    // It begins with the regions that have joined, and spreads to the others.
+    Task<void> create(node::Running& running) {
+        for (; !running.directory.state().keyspace_named(kMergedKeyspace) &&
+               bed_.now() < run_.length / 2;
+             co_await running.world.sleep_for(1s)) {
+            auto command = admin::planned(
+                {.name = kMergedKeyspace, .partitions = 2, .replication = bed_.layout.replicas},
+                running.clock, running.directory.state(), running.probes);
+            if (command && running.directory.leads_in_term() != 0) {
+                command->policy.is_active = true;
+                command->policy.protection.acknowledge = directory::Acknowledge::kAsync;
+                static_cast<void>(co_await submit(running, *std::move(command), 2s));
+            }
+        }
+    }
+
+    std::string fresh() { return fmt::format("v{}", ++values_); }
+
+    Words any_write(base::Rng& rng) {
+        Words words = split(kAnyWrites[rng.below(std::size(kAnyWrites))]);
+        for (std::string& word : words) {
+            word = word == "K"   ? fmt::format("{{a}}{}", rng.below(kMergedKeys))
+                   : word == "E" ? std::to_string(rng.below(3))
+                   : word == "V" ? fresh()
+                                 : word;
+        }
+        return words;
+    }
+
+    // The last reply names what the requests have removed, if they remove.
+    Task<Outcome> change(RespClient& client, std::string key, std::vector<Words> requests,
+                         Words adds, bool removes) {
+        Known& known = known_[key];
+        for (const std::string& value : adds) {
+            known.added[value] = Outcome::kUnknown;
+        }
+        known.unanswered += removes ? 1 : 0;
+        const auto reply = (co_await ask(client, std::move(requests))).back();
+        const Outcome outcome = outcome_of(reply);
+        if (!reply && outcome == Outcome::kAnswered) {
+            violate(key + ": " + reply.error().detail);
+        }
+        for (const std::string& value : adds) {
+            known.added[value] = outcome;
+        }
+        known.unanswered -= removes && outcome != Outcome::kUnknown ? 1 : 0;
+        if (removes && reply) {
+            add_values(*reply, known.removed);
+        }
+        co_return outcome;
+    }
+
+    static void add_values(const RespValue& reply, std::set<std::string>& into) {
+        if (reply.text.starts_with('v')) {
+            into.insert(reply.text);
+        }
+        for (const RespValue& item : reply.items) {
+            add_values(item, into);
+        }
+    }
+
+    Task<void> write_once(RespClient& client, base::Rng& rng) {
+        const std::uint64_t kind = rng.below(20);
+        const std::string key = fmt::format("{}{}",
+                                            kind < 4   ? "string"
+                                            : kind < 9 ? "set"
+                                                       : "count",
+                                            rng.below(kMergedKeys));
+        Words adds{fresh()};
+        std::vector<Words> requests{{"INCR", key}};
+        if (kind < 3) {
+            requests = {{"SET", key, adds[0], "GET"}};
+        } else if (kind < 6) {
+            adds.clear();
+            requests = kind == 5 ? in_multi({{"SMEMBERS", key}, {"DEL", key}})
+                                 : std::vector<Words>{{kind == 3 ? "GETDEL" : "SPOP", key}};
+        } else if (kind < 9) {  // A large set takes several steps to sweep.
+            std::generate_n(std::back_inserter(adds), rng.below(40) == 0 ? 400 : 0,
+                            [this] { return fresh(); });
+            requests = {{"SADD", key}};
+            std::ranges::copy(adds, std::back_inserter(requests[0]));
+        } else if (kind > 10) {
+            requests = {any_write(rng), any_write(rng)};
+            static_cast<void>(co_await ask(client, kind > 15 ? in_multi(requests) : requests));
+            co_return;
+        }
+        static_cast<void>(
+            co_await change(client, key, std::move(requests), std::move(adds), kind < 6));
+    }
+
+    Task<bool> enter(RespClient& client, std::uint64_t server, Words greeting) {
+        return connect(client, server, {{"SELECT", kMergedKeyspace}, std::move(greeting)});
+    }
+
+    Task<void> hop(World& world, RespClient& client) {
+        const std::string value = fresh();
+        std::vector<Words> requests{{"SADD", "hops", value}, {"SESSION"}};
+        const Replies left = co_await ask(client, requests);
+        if (!left[0] || !left[1] ||
+            !co_await enter(client, world.rng().next(), split("SESSION " + left[1]->text))) {
+            co_return;
+        }
+        requests = {
+            {world.rng().below(2) == 0 || bed_.is_quiet() ? "SISMEMBER" : "SREM", "hops", value}};
+        if (const auto found = (co_await ask(client, requests)).back()) {
+            count("hops between active regions");
+            if (integer_of(*found) != 1) {
+                violate("a session misses its own write " + value);
+            }
+        }
+    }
+
+    Task<void> write(World& world, bool hops) {
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, 600ms)) {
+            if (!client.is_connected() || world.rng().below(20) == 0) {
+                static_cast<void>(co_await enter(client, world.rng().next(), split("PING")));
+            } else {
+                co_await (hops ? hop(world, client) : write_once(client, world.rng()));
+            }
+        }
+    }
+
+    Task<void> read_server(World& world, std::uint64_t server) {
+        RespClient client(world);
+        if (!co_await enter(client, server, split("PING"))) {
+            co_return;
+        }
+        std::vector<Words> reads{{"CONFLICTS", "LIST"}};
+        for (std::uint64_t i = 0; i < kMergedKeys; ++i) {
+            for (const char* const read : {"GET string", "SMEMBERS set", "GET count"}) {
+                reads.push_back(split(read + std::to_string(i)));
+            }
+            for (const std::string_view read : kAnyReads) {
+                Words& words = reads.emplace_back(split(read));
+                words.insert(words.begin() + 1, fmt::format("{{a}}{}", i));
+            }
+        }
+        const Replies replies = co_await ask(client, reads);
+        for (std::size_t i = 1; i < reads.size() && outcome_of(replies[i]) == Outcome::kAnswered;
+             ++i) {
+            shown_[reads[i]].insert(replies[i] ? to_string(*replies[i])
+                                               : replies[i].error().detail);
+            last_[reads[i][1]] = replies[i].value_or(RespValue());
+        }
+        for (auto page = replies[0]; page;) {
+            for (const RespValue& row : page->items.at(1).items) {
+                losers_.insert(row.items.at(9).text);
+            }
+            if (page->items[0].text == "0") {
+                read_in_.insert(std::string(bed_.layout.regions.at({server + 1})));
+                break;
+            }
+            reads = {{"CONFLICTS", "LIST", "FROM", page->items[0].text}};
+            page = (co_await ask(client, reads)).back();
+        }
+    }
+
+    Task<void> read_all(World& world) {
+        co_await world.sleep_for(bed_.time_until(run_.length - 5s));
+        world::Scope reading(world.scheduler());
+        for (std::uint64_t server = 0; server < bed_.layout.endpoints.size(); ++server) {
+            reading.spawn("read", read_server(world, server));
+        }
+        co_await reading.join();
+    }
+
+    void explain(const std::string& key, const Known& known, const RespValue& last) {
+        std::set<std::string> there;
+        add_values(last, there);
+        std::map<Outcome, std::int64_t> outcomes;
+        Words missing;
+        for (const auto& [value, outcome] : known.added) {
+            ++outcomes[outcome];
+            const bool is_gone = outcome == Outcome::kRefused || known.removed.contains(value);
+            if (there.contains(value) && is_gone) {
+                violate(fmt::format("{} shows {}, which was removed or refused", key, value));
+            } else if (outcome == Outcome::kAnswered && !is_gone && !there.contains(value) &&
+                       !losers_.contains(value)) {
+                missing.push_back(value);
+            }
+        }
+        if (key.starts_with("count")) {
+            const std::int64_t extra = integer_of(last) - outcomes[Outcome::kAnswered];
+            if (extra < 0 || extra > outcomes[Outcome::kUnknown]) {
+                violate(fmt::format("{} is off by {}", key, extra));
+            }
+        } else if (key.starts_with("set") && known.unanswered > 0) {
+            return;  // It may have taken any number.
+        } else if (missing.size() > known.unanswered) {
+            violate(fmt::format("{} has lost {} without a trace", key, missing.front()));
+        }
+        count("active writes explained", known.added.size());
+    }
+
+    [[nodiscard]] bool is_excused() const override { return false; }
+
+    void check_at_end(bool all_healed) override {
+        if (!all_healed || known_.empty()) {
+            return;
+        }
+        if (read_in_.size() < run_.regions.size()) {
+            violate("a region does not serve the active keyspace after the healing");
+            return;
+        }
+        for (const auto& [read, answers] : shown_) {
+            if (answers.size() > 1) {
+                violate(fmt::format("regions differ in {} {}: {:.200} and {:.200}", read[0],
+                                    read[1], *answers.begin(), *answers.rbegin()));
+            }
+        }
+        for (const auto& [key, known] : known_) {
+            explain(key, known, last_[key]);
+        }
+        count("losers of conflicts", losers_.size());
+        for (const auto& [node, running] : bed_.up) {
+            count("backlogs merged", running->partitions.merger.counts().backlogs);
+        }
+    }
+
+    std::uint64_t values_ = 0;
+    std::map<std::string, Known> known_;
+    std::map<Words, std::set<std::string>> shown_;  // The last four are filled at the end.
+    std::map<std::string, RespValue> last_;
+    std::set<std::string> losers_;
+    std::set<std::string> read_in_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_merges(Testbed& bed) {
+    return std::make_unique<Merges>(bed);
+}
+
+}  // namespace distkv::workloads
