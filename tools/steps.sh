@@ -37,6 +37,7 @@ STEPS=(
     "lost_writes   | waits | requests that wait through a loss are told        | release"
     "failover      | waits | docs/operate/failover.md, to the letter           | release"
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
+    "active        | waits | docs/guide/active.md, to the letter               | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -147,6 +148,7 @@ step_swarm() {
     swarm short-raft 20 raft --voters 3 --for "$SIM_FOR"
     swarm short-cluster 5 cluster
     swarm short-disasters 6 cluster --regions 3 --disasters
+    swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -158,6 +160,7 @@ step_raft_swarm() {
 step_cluster_swarm() {
     strict_swarm cluster "$CLUSTER_SEEDS" cluster
     swarm planet "$PLANET_SEEDS" cluster --regions 3
+    swarm active "$PLANET_SEEDS" cluster --active --regions 3
     swarm disasters "$DISASTER_SEEDS" cluster --regions 3 --disasters
 }
 step_txn_swarm() {
@@ -205,6 +208,11 @@ step_torture_judge() {
 }
 
 # The page ends when a region that was paused has what was written meanwhile.
+step_active() {
+    timeout 300 tests/system/try_page.sh docs/guide/active.md
+    echo "1 0 0" >"$COUNTS"
+}
+
 step_regions() {
     timeout 300 tests/system/try_page.sh docs/operate/regions.md
     echo "1 0 0" >"$COUNTS"

@@ -16,6 +16,7 @@ import sys
 import threading
 import time
 
+import active
 import levels
 from bench_cluster import Redis, Servers, Table, options
 from real_nodes import PROGRAM, Redis as Client, free_ports
@@ -184,6 +185,7 @@ def main():
     beside_redis(table)
     beside_one_region(table)
     levels.measure(table)
+    active.measure(table, Dev("--wan", "none"))
     how_late(table)
     return 1 if table.missed else 0
 
