@@ -256,10 +256,6 @@ void slow_disks_down(sim::Planet& planet) {
     planet.stage().events.schedule_in(45s, [&planet] { planet.stage().weather.disk_slow_ppm = 0; });
 }
 
-TEST(PlantedBugs, AHomeThatMovesTooEarlyIsNoticed) {
-    EXPECT_TRUE(is_noticed("control_moves_a_home_too_early", lose_parcels));
-}
-
 TEST(PlantedBugs, ABranchThatMissesSomethingIsNoticed) {
     EXPECT_TRUE(is_noticed("partition_follows_over_gaps", lose_parcels));
 }

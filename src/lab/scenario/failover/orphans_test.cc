@@ -271,5 +271,34 @@ TEST(OrphansLong, ASecondRepairIsCaught) {
 
 #endif
 
+// The next home misses a write just before the move. All this is over before the split.
+std::string read_after_a_move() {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview, 2);
+    shop.act(14s, Split::kOldHome, [&shop](Shopper one) -> Task<void> {
+        shop.planet().fabric().cut({Split::kOldHome}, {Split::kNewHome});
+        EXPECT_EQ(co_await one.add("n", 5), "5");
+        const model::KeyspaceId id = one.context().keyspace;
+        const directory::Keyspace& now = *one.node.directory.state().find(id);
+        const directory::SetRegions move{id, now.policy_version, {now.regions[1], now.regions[0]}};
+        co_await ThreeNodes::submit(one.node, move, 1s);
+    });
+    shop.at(15500ms, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
+    std::string read;
+    shop.act(18s, Split::kThird, [&](Shopper one) -> Task<void> { read = co_await one.get("n"); });
+    shop.play();
+    return read;
+}
+
+TEST(Orphans, AHomeMovesOnlyOnceTheNextHasAllWrites) {
+    EXPECT_EQ(read_after_a_move(), "5");
+}
+
+#if DISTKV_MUTANTS
+TEST(PlantedBugs, AHomeThatMovesTooEarlyIsNoticed) {
+    const base::PlantedBug bug("control_moves_a_home_too_early");
+    EXPECT_EQ(read_after_a_move(), "nil");
+}
+#endif
+
 }  // namespace
 }  // namespace distkv::scenario::test
