@@ -270,6 +270,12 @@ void Host::keep_log(GroupId id, std::uint64_t index) {
     }
 }
 
+void Host::flush_soon(GroupId id) {
+    if (Group* const group = parts_->find(id)) {
+        parts_->retention.flush_soon(*group);
+    }
+}
+
 void Host::pin_log(GroupId id, std::uint64_t index) {
     if (Group* const group = parts_->find(id)) {
         Retention::pin_log(*group, index);

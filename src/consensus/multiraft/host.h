@@ -178,6 +178,8 @@ public:
                                                                   std::size_t bytes_max);
     // Like committed(), but reads any durable entries, committed or not.
     world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
+    // Makes what the group has applied durable in its machine, in the background.
+    void flush_soon(GroupId id);
     // Keeps the entries after `index` for a reader outside the group, as for a member that lags
     // that far. UINT64_MAX: there is no such reader.
     void keep_log(GroupId id, std::uint64_t index);

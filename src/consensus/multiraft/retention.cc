@@ -98,15 +98,23 @@ bool Retention::is_flush_due() const {
         .is_flush_due(host_.options);
 }
 
+void Retention::flush_soon(Group& group) {
+    group.retention.flush_wanted = group.applied.at.index;
+    if (group.retention.flushed < group.retention.flush_wanted) {
+        changed_.wake_all();
+    }
+}
+
 // Returns the group with the most unflushed bytes whose machine is not busy. Returns null if no
-// flush is due, or none would help.
+// flush is due or wanted, or none would help.
 Group* Retention::next_to_flush() const {
     Group* most = nullptr;
-    if (!is_flush_due()) {
-        return most;
-    }
+    const bool is_due = is_flush_due();
     for (auto& [id, group] : host_.groups) {
-        if (group->retention.unflushed_bytes > 0 && !group->machine_busy &&
+        const bool is_wanted = group->retention.flushed <
+                               std::min(group->retention.flush_wanted, group->applied.at.index);
+        if ((is_wanted || (is_due && group->retention.unflushed_bytes > 0)) &&
+            !group->machine_busy &&
             (most == nullptr ||
              group->retention.unflushed_bytes > most->retention.unflushed_bytes)) {
             most = group.get();

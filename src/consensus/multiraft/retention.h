@@ -35,6 +35,7 @@ class Retention {
 public:
     struct PerGroup {
         std::uint64_t flushed = 0;               // How far the machine is durable. It only grows.
+        std::uint64_t flush_wanted = 0;          // See Host::flush_soon().
         std::size_t unflushed_bytes = 0;         // Approximately, of the applied entries after it.
         std::size_t log_bytes = 0;               // Approximately, of the entries after the cut.
         std::uint64_t kept_from = UINT64_MAX;    // See Host::keep_log().
@@ -44,6 +45,7 @@ public:
     Retention(Context& host, Loop& loop);
 
     world::Task<void> run();
+    void flush_soon(Group& group);
 
     // The other parts report here what happens to a group's log and machine.
     static void after_append(Group& group, std::size_t bytes);
