@@ -219,6 +219,12 @@ Interpreter::~Interpreter() {
 
 Result<void> Interpreter::run(const Script& script, Commands& commands, Spent& spent,
                               wire::RespWriter& out) {
+    if (state_->run.script != nullptr) {
+        if (!state_->inner) {
+            state_->inner = std::make_unique<Interpreter>(state_->clock);
+        }
+        return state_->inner->run(script, commands, spent, out);
+    }
     TRY(perform(*state_, run_script, {.script = &script, .commands = &commands, .out = &out},
                 spent));
     return {};

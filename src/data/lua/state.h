@@ -57,6 +57,7 @@ struct Interpreter::State {
     std::size_t heap_bytes = 0;
     bool json_has_settings = false;
     Run run;
+    std::unique_ptr<Interpreter> inner = {};  // For a script that a command of `run` needs.
 };
 using State = Interpreter::State;
 
