@@ -81,6 +81,7 @@ struct AssemblyOptions {
 
     // How often the replicas of each partition are compared.
     time::Duration audit_every = std::chrono::hours(1);
+    time::Duration compare_regions_every = std::chrono::hours(1);
 
     ReadClockBound read_clock_bound;  // Null: the node never has a bound.
 

@@ -48,6 +48,12 @@ struct PermissionWatch {
                                      leads_active(running, [](const partition::Record& its) {
                                          return its.peering.is_outdated;
                                      }));
+        running.probes.set_condition(kRegionsDiffer, running.replicator.anti_entropy().has_alarm());
+        running.probes.set_condition(
+            kFutureStamps, std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+                const partition::Leading* const led = running.partitions.replicas.last_led(group);
+                return led != nullptr && now < led->active.refuses_stamps_until;
+            }));
         const bool merges = leads_active(running, [](const partition::Record& its) {
             return its.peering.is_busy() || !its.peering.is_whole(its.state);
         });

@@ -276,11 +276,26 @@ void write_merges(const Running& node, MetricsText& text) {
     one(text, "distkv_merges_from_the_future_total", Kind::kCounter,
         "Merges that were put off, because their stamp is over a minute ahead.",
         counts.from_the_future);
+    const auto& compared = node.replicator.anti_entropy().counts();
+    one(text, "distkv_regions_equal_total", Kind::kCounter,
+        "Comparisons in which all regions of a partition were equal.", compared.equal);
+    one(text, "distkv_regions_unequal_total", Kind::kCounter, "Comparisons in which they were not.",
+        compared.unequal);
+    one(text, "distkv_repaired_keys_total", Kind::kCounter,
+        "Keys that were written anew from a majority of regions.", compared.repaired);
     std::uint64_t held = 0;
+    std::uint64_t crowded = 0;
+    std::uint64_t counters = 0;
     for (const base::GroupId group : node.host.groups()) {
         const auto leading = node.partitions.replicas.lead_now(group);
         held += leading ? (*leading)->active.held_bytes : 0;
+        crowded += leading ? (*leading)->active.crowded_keys : 0;
+        counters += leading ? (*leading)->active.treasury.open.size() : 0;
     }
+    one(text, "distkv_keys_with_many_siblings", Kind::kGauge,
+        "Keys with 10 or more concurrent values.", crowded);
+    one(text, "distkv_escrow_counters_waiting", Kind::kGauge,
+        "Escrow counters that wait to hear from another region.", counters);
     one(text, "distkv_uncollected_bytes", Kind::kGauge,
         "Deleted data of active keyspaces, kept until all regions have seen the deletion.", held);
 }

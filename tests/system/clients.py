@@ -93,9 +93,9 @@ def regions_die(stack):
 
     wait_for_all()
     host, port = asia["resp"].split(":")
-    expect("default is listed with the region's endpoint", get(asia["http"], "/v1/bdbs")[1] == [
-        {"uid": 1, "name": "default",
-         "endpoints": [{"dns_name": host, "addr": [host], "port": int(port)}]}])
+    expect("keyspaces are listed with the region's endpoint", get(asia["http"], "/v1/bdbs")[1] == [
+        {"uid": uid, "name": name, "endpoints": [{"dns_name": host, "addr": [host], "port": int(port)}]}
+        for uid, name in ((1, "default"), (2, "shared"))])
     strict = "extend_check=lag&availability_lag_tolerance_ms=1"
     expect("only the home lags less than 1 ms",
            (status(america, strict), status(asia, strict)) == (200, 503))

@@ -1,14 +1,13 @@
 // `distkv conflicts`: shows the values that have lost in an active keyspace, and brings them back.
 #include "admin/api/conflicts.h"
 
-#include <map>
 #include <ostream>
-#include <set>
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
+#include "model/region_stamps.h"
 
 namespace distkv::cli {
 
@@ -23,6 +22,8 @@ struct ConflictOptions {
     admin::ListConflicts asked;
     std::uint64_t limit = 10'000;
     bool force = false;
+    std::string vector;
+    std::string other_vector;
 };
 
 std::string conflict_text(const admin::TextOrBase64& bytes) {
@@ -33,19 +34,20 @@ std::string conflict_text(const admin::ConflictSide& side) {
     constexpr std::size_t kWidth = 32;
     const std::string value = conflict_text(side.value);
     return fmt::format("{} ({})",
-                       value.empty()           ? "a " + shown(side.type)
+                       side.type == "none"     ? "nothing"
+                       : value.empty()         ? "a " + shown(side.type)
                        : value.size() > kWidth ? grouped(side.bytes) + " bytes"
                                                : value,
                        shown(side.region));
 }
 
-void print_conflict_gaps(const ConflictList& list, const Output& output) {
+void print_conflict_gaps(const admin::ConflictGaps& list, const Output& output) {
     const auto warn = [&output](bool applies, const std::string& text) {
         output.out << (applies ? painted(text, Tone::kWarn, output.out_colours) + "\n" : "");
     };
     warn(list.next.has_value(), "There are more: --from " + shown(list.next));
     warn(list.dropped_until.has_value(),
-         "The log has dropped losers up to " + shown(list.dropped_until));
+         "The log has dropped rows up to " + shown(list.dropped_until));
     warn(!list.unanswered.empty(), "These regions did not answer: " + shown(list.unanswered));
 }
 
@@ -60,34 +62,31 @@ void print_conflicts(const ConflictList& list, const Output& output) {
     } else {
         table.print(output.out, output.out_colours);
     }
-    print_conflict_gaps(list, output);
+    print_conflict_gaps(list.gaps, output);
 }
 
-void print_conflict_report(const ConflictList& list, const Output& output) {
-    if (list.conflicts.empty()) {
-        print_conflicts(list, output);
-        return;
+void print_conflict_report(const admin::ConflictReport& all, const Output& output) {
+    Table table({{"key"},
+                 {"rule"},
+                 {"written in"},
+                 {"since"},
+                 {"losers", Align::kRight},
+                 {"last lost"},
+                 {"to"}});
+    for (const admin::DivergedKey& one : all.keys) {
+        const bool has_lost = one.last && one.losers > 0;
+        table.row({conflict_text(one.key), shown(one.rule), shown(one.regions),
+                   shown(one.since.substr(0, one.since.find('.')) + "Z"), grouped(one.losers),
+                   has_lost ? conflict_text(one.last->loser) : "",
+                   has_lost ? conflict_text(one.last->winner) : ""});
     }
-    std::map<std::pair<std::string, std::string>, std::vector<const ConflictInfo*>> groups;
-    for (const ConflictInfo& one : list.conflicts) {
-        groups[{conflict_text(one.key), shown(one.rule)}].push_back(&one);
+    if (table.empty()) {
+        output.out << "No key has diverged.\n";
+    } else {
+        table.print(output.out, output.out_colours);
+        output.out << "\nTo bring a loser back: distkv conflicts list KEY, then restore ID\n";
     }
-    Table table({{"key"}, {"rule"}, {"losers", Align::kRight}, {"written in"}, {"last winner"}});
-    for (const auto& [name, rows] : groups) {
-        std::set<std::string> regions;
-        for (const ConflictInfo* const row : rows) {
-            regions.insert(row->loser.region);
-        }
-        table.row({name.first, name.second, grouped(rows.size()),
-                   shown(std::vector(regions.begin(), regions.end())),
-                   conflict_text(rows.back()->winner)});
-    }
-    table.print(output.out, output.out_colours);
-    output.out << "\nThe losers were written from " << shown(list.conflicts.front().loser.time)
-               << " to " << shown(list.conflicts.back().loser.time)
-               << ".\nIncrements and additions lose nothing, and are not listed. Next: distkv "
-                  "conflicts list\n";
-    print_conflict_gaps(list, output);
+    print_conflict_gaps(all.gaps, output);
 }
 
 void print_conflict(const ConflictInfo& one, const Output& output) {
@@ -100,23 +99,37 @@ void print_conflict(const ConflictInfo& one, const Output& output) {
     }
 }
 
-template <auto kPrint>
+Task<Result<void>> show_conflict_report(const AdminClient& client, const ConflictOptions& options,
+                                        const Output& output) {
+    co_return show(CO_TRY(co_await client.ask(admin::kReportConflicts, options.asked)),
+                   print_conflict_report, output);
+}
+
+Task<Result<void>> compare_vectors(const AdminClient& /*client*/, const ConflictOptions& options,
+                                   const Output& output) {
+    constexpr const char* kOrders[] = {"before", "after", "equal", "concurrent"};
+    const auto one = CO_TRY(model::RegionStamps::parse(options.vector));
+    const auto other = CO_TRY(model::RegionStamps::parse(options.other_vector));
+    const std::string order = kOrders[std::to_underlying(one.compared_to(other))];
+    co_return report(wire::Json::Object{{"order", order}}, order, output);
+}
+
 Task<Result<void>> show_conflicts(const AdminClient& client, const ConflictOptions& options,
                                   const Output& output) {
     admin::ListConflicts asked = options.asked;
     ConflictList all = CO_TRY(co_await client.ask(admin::kListConflicts, asked));
-    while (all.next && all.conflicts.size() < options.limit) {
-        asked.from = all.next;
+    while (all.gaps.next && all.conflicts.size() < options.limit) {
+        asked.from = all.gaps.next;
         ConflictList page = CO_TRY(co_await client.ask(admin::kListConflicts, asked));
         std::ranges::move(page.conflicts, std::back_inserter(all.conflicts));
-        all.next = page.next;
-        all.unanswered = std::max(all.unanswered, page.unanswered);
+        all.gaps.next = page.gaps.next;
+        all.gaps.unanswered = std::max(all.gaps.unanswered, page.gaps.unanswered);
     }
     if (all.conflicts.size() > options.limit) {
-        all.next = all.conflicts[options.limit].id;
+        all.gaps.next = all.conflicts[options.limit].id;
         all.conflicts.resize(options.limit);
     }
-    co_return show(all, kPrint, output);
+    co_return show(all, print_conflicts, output);
 }
 
 Task<Result<void>> show_conflict(const AdminClient& client, const ConflictOptions& options,
@@ -157,23 +170,29 @@ void add_conflicts_verbs(AdminVerbs& verbs) {
         return verb.option({"--keyspace", "NAME"}, asked.keyspace, which)
             .option({"name", "KEY"}, asked.key, "Only those of this key")
             .option({"--since", "MOMENT"}, asked.since, "Only losers written since, like -10m")
-            .option({"--from", "ID"}, asked.from, "Begin with this one")
-            .option({"--limit", "N"}, options.limit, "At most this many (default 10,000)");
+            .option({"--from", "ID"}, asked.from, "Begin with this one");
     };
     const auto of_one = [&](Verb verb) {
         return verb.option({"id", "ID"}, asked.id, "As `conflicts list` shows it")
             .required()
             .option({"--keyspace", "NAME"}, asked.keyspace, which);
     };
-    of_many(verbs.add("report", "Sum up the conflicts by key and rule", options,
-                      show_conflicts<print_conflict_report>))
+    of_many(verbs.add("report", "Tell what diverged, how it was merged, and what lost", options,
+                      show_conflict_report))
         .help("Run it after regions were cut off from each other.", {"--since -1h"});
-    of_many(verbs.add("list", "List the losers and their winners", options,
-                      show_conflicts<print_conflicts>))
+    of_many(verbs.add("list", "List the losers and their winners", options, show_conflicts))
+        .option({"--limit", "N"}, options.limit, "At most this many (default 10,000)")
         .help("The oldest loser comes first.", {"cart:1"});
     of_one(verbs.add("show", "Show both values and their version vectors", options, show_conflict))
         .help("The log has up to 256 KiB of the loser, and 256 bytes of the winner.",
               {"6639bf9fc164c0003f9a1c0b7d2e"});
+    verbs.add("compare", "Compare two version vectors", options, compare_vectors)
+        .option({"first", "VECTOR"}, options.vector, "From a certificate, or from `conflicts show`")
+        .required()
+        .option({"second", "VECTOR"}, options.other_vector, "Another")
+        .required()
+        .help("The first is before, after or equal to the second, or they are concurrent.",
+              {"1=2026-11-20T10:15:00.000000Z+0 3=2026-11-20T10:15:02.000000Z+0"});
     of_one(verbs.add("restore", "Write a loser again", options, restore_loser))
         .flag("--force", options.force, "Even if the winner has changed since")
         .help("This is a new write, which reaches all regions.", {"6639bf9fc164c0003f9a1c0b7d2e"});

@@ -6,6 +6,7 @@
 #include "admin/keyspaces/less_protection.h"
 #include "base/format.h"
 #include "cli/admin/verbs.h"
+#include "cli/read_file.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "directory/contents.h"
@@ -26,6 +27,15 @@ struct KeyspaceOptions {
     bool yes = false;                   // Really drop it, or lower its protection.
 };
 
+// The node gets the code, not the name of its file.
+Result<std::string> with_code(const std::string& word) {
+    if (!word.starts_with("merge=lua:") && !word.starts_with("orphans=saga:")) {
+        return word;
+    }
+    const std::size_t file = word.find(':') + 1;
+    return word.substr(0, file) + TRY(read_config_file(word.substr(file)));
+}
+
 Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is_new_keyspace) {
     if (!directory::is_name(options.name)) {
         return base::fail(
@@ -34,7 +44,7 @@ Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is
     }
     admin::SettingValues settings;
     for (const std::string& word : options.settings) {
-        static_cast<void>(TRY(settings.take(word, is_new_keyspace)));
+        static_cast<void>(TRY(settings.take(TRY(with_code(word)), is_new_keyspace)));
     }
     return settings;
 }
@@ -132,7 +142,8 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
                                 const Output& output) {
     for (const std::string& word : options.settings) {
         admin::ChangeSetting request{.name = options.name};
-        request.setting = CO_TRY(request.values.take(word, false))->name;
+        const std::string whole = CO_TRY(with_code(word));
+        request.setting = CO_TRY(request.values.take(whole, false))->name;
         const auto send = [&] {
             return client.send(question_for(admin::kChangeSetting, request, client.at()));
         };
@@ -143,12 +154,13 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
             said = CO_TRY(co_await send());
         }
         const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
-        CO_TRY(report(
-            to_json(done),
-            fmt::format("Keyspace {} {} {} {} {}.", options.name, done.changed ? "has" : "had",
-                        request.setting, request.values.text(request.setting),
-                        done.changed ? "now" : "already"),
-            output));
+        CO_TRY(report(to_json(done),
+                      fmt::format("Keyspace {} {} {} {} {}.", options.name,
+                                  done.changed ? "has" : "had", request.setting,
+                                  whole == word ? request.values.text(request.setting)
+                                                : word.substr(word.find('=') + 1),
+                                  done.changed ? "now" : "already"),
+                      output));
     }
     co_return Result<void>();
 }

@@ -1,10 +1,11 @@
-// `distkv region ...`: shows regions and their lag, adds them, and pauses replication to them.
+// `distkv region ...`: shows regions and their lag, and adds, pauses and drops them.
 #include <ostream>
 #include <utility>
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
+#include "cli/text/progress.h"
 #include "cli/text/table.h"
 #include "geo/geography.h"
 
@@ -19,6 +20,7 @@ namespace {
 struct RegionOptions {
     admin::AddRegion add;
     admin::RegionScope scope;
+    bool yes = false;
 };
 
 struct RegionStatus {
@@ -70,6 +72,30 @@ void print_lag(const admin::LagList& lag, const Output& output) {
     }
 }
 
+void print_active_notes(const admin::LagList& lag, const Output& output) {
+    for (const admin::KeyspaceLag& keyspace : lag.keyspaces) {
+        std::uint64_t held = 0;
+        std::uint64_t crowded = 0;
+        std::vector<std::string> absent;
+        for (const admin::RegionLag& region : keyspace.regions) {
+            held = std::max(held, region.held_bytes.value_or(0));
+            crowded = std::max(crowded, region.crowded_keys.value_or(0));
+            if (!region.held_bytes) {
+                absent.push_back(region.region);
+            }
+        }
+        if (held > 0 && !absent.empty()) {
+            output.out << fmt::format("\n{} keeps {} of deleted data for absent regions: {}.\n",
+                                      shown(keyspace.keyspace), size_text(held), shown(absent));
+        }
+        if (crowded > 0) {
+            output.out << fmt::format(
+                "\n{} has {} with many siblings; write with the context of a new read.\n",
+                shown(keyspace.keyspace), counted(crowded, "key"));
+        }
+    }
+}
+
 void print_regions(const RegionStatus& status, const Output& output) {
     std::vector<Column> columns{{"region"}, {"place"}, {"nodes up", Align::kRight}, {"home of"}};
     for (const admin::RegionInfo& region : status.list.regions) {
@@ -88,6 +114,7 @@ void print_regions(const RegionStatus& status, const Output& output) {
     }
     table.print(output.out, output.out_colours);
     print_lag(status.lag, output);
+    print_active_notes(status.lag, output);
 }
 
 Task<Result<void>> region_status(const AdminClient& client, const Output& output) {
@@ -126,6 +153,63 @@ Task<Result<void>> region_resume(const AdminClient& client, const admin::RegionS
     co_return report(to_json(done),
                      fmt::format("Replication to {} {}; distkv region status shows its lag.",
                                  scope.region, done.changed ? "is resumed" : "was not paused"),
+                     output);
+}
+
+// Returns the keyspace's regions, that one last.
+Task<Result<std::vector<admin::RegionLag>>> active_regions(const AdminClient& client,
+                                                           const admin::RegionScope& scope) {
+    admin::LagList lag = CO_TRY(co_await client.ask(admin::kReplicationLag));
+    for (auto& [keyspace, home, regions] : lag.keyspaces) {
+        const auto found = std::ranges::find(regions, scope.region, &admin::RegionLag::region);
+        if (keyspace == scope.keyspace && home == "all" && found != regions.end()) {
+            std::rotate(found, found + 1, regions.end());
+            co_return std::move(regions);
+        }
+    }
+    co_return base::fail(base::Errc::kInvalid,
+                         "name an active keyspace and one of its several regions, as `distkv "
+                         "region status` shows them");
+}
+
+Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& options,
+                               const Output& output) {
+    using namespace std::chrono_literals;
+    constexpr std::chrono::seconds kDrainWithin = 30s;
+    const admin::RegionScope& scope = options.scope;
+    auto regions = CO_TRY(co_await active_regions(client, scope));
+    const bool is_silent = !regions.back().held_bytes;
+    if (!is_silent) {
+        CO_TRY(co_await client.ask(admin::kPauseRegion, scope));
+        Progress progress(output, "seconds for the drain", kDrainWithin.count());
+        const time::MonoTime began = client.world().mono_now();
+        for (time::Duration waited{};
+             waited < kDrainWithin && regions.back().state != LagState::kDrained;
+             waited = client.world().mono_now() - began) {
+            progress.show(waited / 1s, waited);
+            co_await client.world().sleep_for(200ms);
+            regions = CO_TRY(co_await active_regions(client, scope));
+        }
+    }
+    const bool is_drained = regions.back().state == LagState::kDrained;
+    if (!is_drained && !options.yes) {
+        co_return base::fail(
+            base::Errc::kInvalid,
+            fmt::format("{} is {}, and may have writes that others lack; --yes gives those up",
+                        scope.region, is_silent ? "silent" : "paused now"));
+    }
+    regions.pop_back();
+    wire::Json::Array names;
+    std::ranges::transform(regions, std::back_inserter(names), &admin::RegionLag::region);
+    admin::ChangeSetting request{.name = scope.keyspace.value_or("")};
+    request.setting = "regions";
+    request.values.values["regions"] = std::move(names);
+    request.forced = true;
+    const admin::Changed done = CO_TRY(co_await client.ask(admin::kChangeSetting, request));
+    co_return report(to_json(done),
+                     fmt::format("{} has left {}. {}", scope.region, request.name,
+                                 is_drained ? "The other regions have all its writes."
+                                            : "Writes that had not left it are lost."),
                      output);
 }
 
@@ -171,6 +255,15 @@ void add_region_verbs(AdminVerbs& verbs) {
             "The region's copy goes stale until `region resume`. The home answers the reads that "
             "need fresher data.",
             {"asia-pac", "asia-pac --keyspace shop"});
+    named(verbs.add("drop", "Take a region out of an active keyspace", options, region_drop),
+          options.scope.region)
+        .option({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
+        .required()
+        .flag("--yes", options.yes, "Even if it has writes that the others lack")
+        .help(
+            "A living region is drained first: its clients go elsewhere, and it hands over its "
+            "writes and its escrow rights.",
+            {"asia-pac --keyspace carts"});
     scoped(verbs.add("resume", "Resume replication to a region", options.scope, region_resume))
         .help("The region receives all that it has missed. `region status` shows it catch up.",
               {"asia-pac"});

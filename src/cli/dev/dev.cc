@@ -66,6 +66,8 @@ Result<void> run(const Dev& options, const Output& output) {
     const DataFolder data(options.data);
     const ReadyFile ready(options.ready_file);
     const DevPlan plan = plan_of(options, data.path());
+    std::error_code missing;
+    const bool is_new = std::filesystem::is_empty(data.path(), missing) || missing;
     base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
     os::Together together;
     const auto hearer = TRY(hear_signals(together));
@@ -77,7 +79,7 @@ Result<void> run(const Dev& options, const Output& output) {
         outcome = proxy.start();
     }
     if (outcome) {
-        outcome = wait_until_ready(plan, together);
+        outcome = wait_until_ready(plan, together, is_new);
     }
     if (outcome) {
         proxy.set_ready();

@@ -18,6 +18,7 @@ namespace distkv::cli {
 
 // Names of the gazetteer (geo/geography.h).
 inline constexpr std::array<std::string_view, 3> kDevRegions{"us-east", "eu-west", "asia-pac"};
+inline constexpr const char* kDevActiveKeyspace = "shared";  // A new planet has it.
 
 // Fills in unset options from the data directory. Returns kInvalid if that has other nodes.
 base::Result<Dev> settle(Dev asked);

@@ -103,14 +103,27 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
     co_return outcome;
 }
 
+Task<Result<void>> create_active_keyspace(world::World& world, const DevPlan& plan) {
+    admin::CreateKeyspace request{.name = kDevActiveKeyspace};
+    request.settings.values = {{"mode", wire::Json("active")},
+                               {"partitions", wire::Json(std::uint64_t{2})}};
+    const AdminClient client(world, plan.nodes.front().advertise_http);
+    CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
+    co_return co_await await_nodes(world, plan);
+}
+
 }  // namespace
 
-Result<void> wait_until_ready(const DevPlan& plan, os::Together& together) {
+Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new) {
     const auto client = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
     Result<void> outcome = base::fail(base::Errc::kRetry, "it was stopped");
-    client->start(
-        [&](world::World& world) -> Task<void> { outcome = co_await await_nodes(world, plan); });
+    client->start([&](world::World& world) -> Task<void> {
+        outcome = co_await await_nodes(world, plan);
+        if (outcome && is_new && plan.is_planet()) {
+            outcome = co_await create_active_keyspace(world, plan);
+        }
+    });
     client->join();
     return outcome;
 }

@@ -181,7 +181,9 @@ private:
     static void add_snapshot(const model::Context& context, const model::Reply& reply);
     // For active keyspaces: what the branch must have of other regions, and what it has shown.
     static model::RegionStamps seen_elsewhere(const model::Context& context, const Route& where);
-    static void add_region(const model::Context& context, const Route& where, time::Hlc at);
+    static void add_region(const model::Context& context, const Route& where, time::Hlc at,
+                           const model::RegionStamps& vector = {});
+    void prepare_for_active(model::Context& context, const Route& where) const;
 
     // keep_trying.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);

@@ -169,7 +169,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     }
     asked_now_.context = context;
     if (where->is_active()) {
-        asked_now_.context.elsewhere = seen_elsewhere(context, *where);
+        prepare_for_active(asked_now_.context, *where);
     }
     asked_now_.policy_version = where->policy_version;
     asked_now_.epoch = where->epoch_for(context);
@@ -181,7 +181,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     if (reply) {
         certify(asked_now_, where->group, parts_.world.node(), **reply);
         add_snapshot(context, **reply);
-        add_region(context, *where, (*reply)->at);
+        add_region(asked_now_.context, *where, (*reply)->at, (*reply)->vector);
         count_request(context.keyspace, ops);
         ++counts_.local;
     }
@@ -192,7 +192,8 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
                                                      model::SlotId slot, base::ByteView key) {
     const Result<Route> where = route_read(context, slot);
     if (!where || model::is_hidden(key) ||
-        (where->is_active() && !seen_elsewhere(context, *where).empty())) {
+        (where->is_active() &&
+         (context.level == model::Level::kCausal || !seen_elsewhere(context, *where).empty()))) {
         return std::nullopt;
     }
     const auto value = parts_.partitions.reads.get_now(

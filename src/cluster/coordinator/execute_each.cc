@@ -88,7 +88,7 @@ struct Coordinator::Batch {
             consistency::make_strong(request.context);
         }
         if (part.route().is_active()) {
-            request.context.elsewhere = seen_elsewhere(request.context, part.route());
+            owner.prepare_for_active(request.context, part.route());
         }
         request.epoch = part.route().epoch_for(request.context);
         request.id = part.id;
@@ -202,6 +202,21 @@ struct Coordinator::Batch {
         fail_together();
     }
 
+    // For causal reads of an active keyspace: each waits for the causes of those before it.
+    Task<void> read_in_order() {
+        std::ranges::sort(places, {}, &Place::op);
+        for (auto from = places.begin(); from != places.end();) {
+            const auto until = std::find_if(from, places.end(), [&](const Place& one) {
+                return one.route.group != from->route.group;
+            });
+            Part part{.places = {from, until}};
+            co_await execute_alone(part, false);
+            context.seen =
+                std::max(context.seen, done[from->op] ? done[from->op]->at : time::Hlc{});
+            from = until;
+        }
+    }
+
     Task<void> read_parts(std::function<bool(const Part&)> is_wanted) {
         reply_bytes = 0;
         for (Part& part : parts) {
@@ -258,9 +273,13 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     // keyspace none can.
     batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave) &&
                 !route(batch.context.keyspace, {}).value_or(Route()).is_active());
-    if (batch.parts.size() > 1 && consistency::need_of(batch.context).is_snapshot &&
+    if (!batch.parts.empty() && batch.parts[0].route().is_active()) {
+        prepare_for_active(batch.context, batch.parts[0].route());
+    }
+    if (batch.parts.size() > 1 &&
+        (batch.context.is_causal || consistency::need_of(batch.context).is_snapshot) &&
         std::ranges::none_of(ops, model::writes, &Op::action)) {
-        co_await batch.read_at_one_moment();
+        co_await (batch.context.is_causal ? batch.read_in_order() : batch.read_at_one_moment());
         co_return std::move(batch.done);
     }
     for (Batch::Part& part : batch.parts) {
@@ -280,7 +299,8 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
             retries_.succeeded();
             ++counts_.local;
             add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
-            add_region(batch.context, part.route(), part.pending->reply.at);
+            add_region(batch.context, part.route(), part.pending->reply.at,
+                       part.pending->reply.vector);
             batch.settle(part, std::move(part.pending->reply));
         } else {
             ++counts_.retries;

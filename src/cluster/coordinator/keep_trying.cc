@@ -218,7 +218,7 @@ struct Coordinator::Errand {
         const Route home = TRY(owner.route_write(*context, slot));
         last_home = home.group;
         if (home.is_active()) {
-            context->elsewhere = seen_elsewhere(*context, home);
+            owner.prepare_for_active(*context, home);
         }
         return home;
     }
@@ -259,13 +259,14 @@ struct Coordinator::Errand {
             owner.certify(*request, where.group, node, reply);
             owner.add_answer(*context, admitted, reply.at, request->writes());
             add_snapshot(*context, reply);
-            add_region(*context, where, reply.at);
+            add_region(*context, where, reply.at, reply.vector);
         } else {
             owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
             add_region(*context, where, std::get<model::ScanPage>(answer).at);
         }
         owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
-        owner.counts_.downgrades += context->level != level ? 1 : 0;
+        owner.counts_.downgrades +=
+            context->level != level && context->level == model::Level::kEventual ? 1 : 0;
     }
 
     Coordinator& owner;

@@ -46,8 +46,8 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
     GroupId group = context.branch;
     if (group == GroupId{}) {
         const auto there = directory.branch_of(context.keyspace, slot, region_of(context));
-        const bool is_near =
-            there && (parts_.host.find(*there) != nullptr || !is_out_of_reach(*there));
+        const bool is_near = there && !directory.is_paused(*directory.find(*there)) &&
+                             (parts_.host.find(*there) != nullptr || !is_out_of_reach(*there));
         group = is_near ? *there : nearest_branch(first.group);
     }
     const directory::Branch* const branch = directory.find(group);
@@ -138,6 +138,9 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
         context.certificate->level == model::Level::kStrong) {
         context.certificate->level = model::Level::kSession;
         context.certificate->age_us = reply.age_us;
+    }
+    if (context.is_causal && context.certificate->level == model::Level::kSession) {
+        context.certificate->level = model::Level::kCausal;
     }
 }
 

@@ -84,9 +84,25 @@ model::RegionStamps Coordinator::seen_elsewhere(const model::Context& context, c
     return waits ? context.session->regions.without(where.active_in) : model::RegionStamps();
 }
 
-void Coordinator::add_region(const model::Context& context, const Route& where, time::Hlc at) {
+// A causal read needs no snapshot there. It is a session's read, whose token also learns of causes.
+void Coordinator::prepare_for_active(model::Context& context, const Route& where) const {
+    using enum model::Level;
+    const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
+    const model::Level usual = keyspace != nullptr ? keyspace->level : kSession;
+    context.is_causal = context.is_causal || context.level == kCausal ||
+                        context.named_level.value_or(usual) == kCausal;
+    context.level = context.level == kCausal ? kSession : context.level;
+    context.wants_vector = context.is_causal || context.certificate != nullptr;
+    context.elsewhere = seen_elsewhere(context, where);
+}
+
+void Coordinator::add_region(const model::Context& context, const Route& where, time::Hlc at,
+                             const model::RegionStamps& vector) {
     if (where.is_active() && context.session != nullptr) {
         context.session->regions.raise(where.active_in, at);
+        if (context.is_causal && !MUTANT(active_forgets_causes)) {
+            context.session->regions.join(vector);
+        }
     }
 }
 

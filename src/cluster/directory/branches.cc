@@ -126,9 +126,6 @@ base::Result<Answer> State::run(const AddRegion& command) {
 
 base::Result<Answer> State::run(const PauseRegion& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
-    if (keyspace.is_active && command.paused) {
-        return fail(Errc::kInvalid, "'" + keyspace.name + "' is active, and cannot be paused");
-    }
     const auto place = std::ranges::lower_bound(keyspace.paused, command.region);
     const bool is_paused = place != keyspace.paused.end() && *place == command.region;
     if (is_paused == command.paused) {
@@ -142,8 +139,11 @@ base::Result<Answer> State::run(const PauseRegion& command) {
         return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
                                                 to_string(command.region)));
     }
-    if (keyspace.regions.front() == command.region ||
-        has_home_in(command.keyspace, command.region)) {
+    if (keyspace.is_active && keyspace.paused.size() + 1 == keyspace.regions.size()) {
+        return fail(Errc::kInvalid, "no other region of '" + keyspace.name + "' would take writes");
+    }
+    if (!keyspace.is_active && (keyspace.regions.front() == command.region ||
+                                has_home_in(command.keyspace, command.region))) {
         return fail(Errc::kInvalid, "'" + keyspace.name + "' has its home in " +
                                         cluster().regions.at(command.region).name +
                                         ". The home cannot be paused; pause another region");

@@ -28,9 +28,13 @@ base::Result<void> check_factor(std::uint64_t factor) {
 
 // These settings need one order of all writes.
 base::Result<void> check_active(const Policy& policy) {
+    if (!policy.is_active && !policy.merge.empty()) {
+        return fail(Errc::kInvalid, "only an active keyspace merges; use mode=active");
+    }
     const std::pair<bool, const char*> refused[] = {
-        {policy.level != model::Level::kSession && policy.level != model::Level::kEventual,
-         "level but session or eventual"},
+        {policy.level != model::Level::kSession && policy.level != model::Level::kEventual &&
+             policy.level != model::Level::kCausal,
+         "level but causal, session or eventual"},
         {policy.history_ms > 0, "history"},
         {policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
          "standby, failover or orphans, and is always async"},

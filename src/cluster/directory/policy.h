@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/fields.h"
+#include "base/limits.h"
 #include "directory/protection.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
@@ -27,6 +28,9 @@ struct Policy {
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
     bool is_active = false;  // Every region writes. It is fixed when the keyspace is created.
+    // For its strings. Empty: the last writer wins. Else "siblings", or "lua:" and the code.
+    base::Bytes merge = {};
+    base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.
 
     bool operator==(const Policy&) const = default;
 };
@@ -36,7 +40,7 @@ void fields(auto& f, base::Like<Protection> auto& protection) {
     f(protection.standby);
     f.choice(protection.failover, FailoverRule::kLossless, FailoverRule::kManual);
     f(protection.fails_back);
-    f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kUnion);
+    f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kSaga);
     f(protection.strong_only);
 }
 
@@ -60,6 +64,8 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         });
         part(policy.versions_behind);
         part(policy.is_active);
+        part(policy.merge, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
+        part(policy.compensation, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
     });
     f(policy.replication_factor);
 }

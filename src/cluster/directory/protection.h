@@ -34,6 +34,7 @@ enum class OrphanRule : std::uint8_t {
     kSum = 3,
     kMinimum = 4,
     kUnion = 5,
+    kSaga = 6,  // Runs Policy::compensation for it.
 };
 
 struct Protection {

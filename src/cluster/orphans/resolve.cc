@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "commands/coordination/sagas.h"
+#include "commands/scripts.h"
 #include "model/hidden.h"
 #include "orphans/fates.h"
 #include "orphans/rule.h"
@@ -157,9 +159,10 @@ private:
         auto reply = CO_TRY(
             co_await parts_.coordinator.execute({.context = context(), .ops = std::move(get)}));
         auto* value = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
-        Present present{.value = value != nullptr ? std::move(*value) : std::nullopt,
-                        .version = reply.answers.front().version,
-                        .has_other_type = value == nullptr};
+        Present present{
+            .value = value != nullptr ? std::move(*value) : std::nullopt,
+            .version = reply.answers.front().version,
+            .has_other_type = value == nullptr && rule_ != directory::OrphanRule::kSaga};
         present.has_lost_transaction = std::ranges::any_of(
             key.open, [](const Orphan& one) { return one.part != Part::kNone; });
         if (const auto known = key.restored.find(present.version.hlc);
@@ -169,8 +172,39 @@ private:
         decide(rule_, order_.rule && !order_.id.empty(), present, orphans);
         const model::ProposalId id = CO_TRY(new_id());
         for (Listed& one : some) {
+            if (one.state == State::kResolving && rule_ == directory::OrphanRule::kSaga) {
+                CO_TRY(co_await begin_saga(one));
+            }
             one.repair.id = one.state == State::kResolving ? id : one.repair.id;
         }
+        co_return Result<void>();
+    }
+
+    // The saga has the orphan's name, so it begins once, however often this is tried. The leader of
+    // its partition runs it.
+    Task<Result<void>> begin_saga(Orphan& one) {
+        constexpr base::ByteView kKinds[] = {"set", "delete", "increment", "expire",
+                                             "",    "",       "elements"};
+        const directory::Keyspace* const keyspace = parts_.directory.state().find(list_.keyspace());
+        if (keyspace == nullptr || keyspace->compensation.empty()) {
+            co_return base::fail(Errc::kInvalid,
+                                 "the keyspace has no script; set orphans=saga:FILE");
+        }
+        const std::string name = "orphan:" + one.id();
+        const base::Bytes what = one.kind == Kind::kIncrement ? std::to_string(one.by) : one.value;
+        const base::ByteView keys[] = {one.key};
+        const base::ByteView arguments[] = {kKinds[std::to_underlying(one.kind)], what,
+                                            one.client.name};
+        const lua::Script script{
+            .code = keyspace->compensation, .keys = keys, .arguments = arguments};
+        model::Request request{
+            .context = context(),
+            .ops = {commands::saga_move::begin(
+                name, "orphan", {}, {{commands::call_of(script, 0, wire::RespVersion::k2), {}}})}};
+        const model::Reply reply = CO_TRY(co_await parts_.coordinator.execute(std::move(request)));
+        static_cast<void>(CO_TRY(commands::saga_answer_in(reply.answers.front())));
+        one.state = State::kDiscarded;
+        one.note += ": " + name;
         co_return Result<void>();
     }
 

@@ -107,6 +107,7 @@ void settle_conflict(OrphanRule rule, const Present& present, const Orphans& orp
         case OrphanRule::kUnion:
             return leave_open(orphans, "both homes wrote the key, and strings have no union");
         case OrphanRule::kReview:
+        case OrphanRule::kSaga:
             break;
     }
 }
@@ -133,7 +134,9 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
     if (orphans.empty()) {
         return;
     }
-    if (present.has_other_type || std::ranges::count(orphans, Kind::kElements, &Orphan::kind) > 0) {
+    if (present.has_other_type ||
+        (rule != OrphanRule::kSaga &&
+         std::ranges::count(orphans, Kind::kElements, &Orphan::kind) > 0)) {
         return leave_open(orphans,
                           "rules apply only to strings and counters; repair the key by "
                           "hand, then discard this entry");
@@ -142,6 +145,9 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
         return leave_open(
             orphans,
             "a lost write to this key may have been retried at the new home, or had a fence");
+    }
+    if (rule == OrphanRule::kSaga) {
+        return mark(orphans, State::kResolving, "a saga compensates it");
     }
     const Orphan& first = *orphans.front();
     if (!present.value && first.key_existed && !insists && last_of(orphans).kind != Kind::kDelete) {

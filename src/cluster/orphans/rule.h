@@ -23,7 +23,7 @@ struct Present {
 // Sets state, note and repair (without its id) of open orphans, which come oldest first. All that
 // become kResolving share one repair. `insists`: an operator has chosen the rule for this very
 // orphan, so it is applied even if the write was not acknowledged or may have been retried,
-// or is part of a transaction.
+// or is part of a transaction. Under kSaga they get no repair; the caller begins their sagas.
 void decide(directory::OrphanRule rule, bool insists, const Present& present,
             std::vector<Orphan*> orphans);
 

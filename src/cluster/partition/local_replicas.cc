@@ -68,8 +68,25 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     leading.locks.note_applied(applied);
     if (here.machine.now().state.is_active()) {
         leading.active.news.count(here.machine.now().seen);
+        if (leading.active.writer != here.machine.now().state.origin) {
+            compare_with_peers(id, leading.active, here.machine.now());
+        }
     }
     return &leading;
+}
+
+// If the branch has used its origin since this node started, another leader has compared it.
+void LocalReplicas::compare_with_peers(GroupId id, ActiveLead& lead, const Record& record) {
+    const model::Origin& own = record.state.origin;
+    const time::WallTime started = clock_.stamping_wall() - (world_.mono_now() - started_at_);
+    if (lead.news.has_heard_all(record.state) ||
+        record.seen.of(own) >
+            std::max(time::Hlc::at(started), clock_.floor()).ahead_by(kComparesWithPeersFor)) {
+        compared_.insert(id);
+    }
+    const model::Origin stand_in{own.region,
+                                 kFirstStandIn + (clock_.incarnation() % kFirstStandIn)};
+    lead.writer = compared_.contains(id) && !lead.proposed.is_outdated ? own : stand_in;
 }
 
 void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
@@ -93,9 +110,7 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     if (!MUTANT(partition_forgets_former_promises)) {
         leading.promises.raise_floor(record.state.after);
     }
-    first_led_at_ = first_led_at_.value_or(now);
-    leading.active = {.proposed = record.peering,
-                      .compares_until = *first_led_at_ + kComparesWithPeersFor};
+    leading.active = {.proposed = record.peering, .compares_until = now + kComparesWithPeersFor};
     // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
     leading.clock.base_ =
         std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),

@@ -134,6 +134,7 @@ public:
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
+    void compare_with_peers(base::GroupId id, ActiveLead& lead, const Record& record);
     void begin_tenure(Leading& leading, const LocalReplica& here);
     world::Task<base::Result<void>> load_rows_once(base::GroupId id,
                                                    std::vector<storage::Range> rows);
@@ -144,7 +145,8 @@ private:
     clock::DurableClock& clock_;
     PartitionOptions options_;
     base::IdMap<base::GroupId, Leading> leading_;
-    std::optional<time::MonoTime> first_led_at_;
+    time::MonoTime started_at_ = world_.mono_now();
+    std::set<base::GroupId> compared_;  // The active branches that need no stand-in here.
     Driver driver_;
     LockCounts lock_counts_;
     CommitWait commit_wait_{world_, clock_};

@@ -39,8 +39,9 @@ enum class Service : std::uint8_t {
     kPolls = 13,
     kMerges = 14,
     kDifferences = 15,
+    kComparisons = 16,
 };
-inline constexpr std::size_t kServices = 16;
+inline constexpr std::size_t kServices = 17;
 
 struct Question {
     std::uint64_t number = 0;

@@ -82,6 +82,14 @@ void Exchange::tick() {
         is_running_ = true;
         tasks_.spawn("exchange", run());
         tasks_.spawn("collector", parts_.partitions.collector.run());
+        tasks_.spawn("counters", parts_.partitions.collector.tend_counters());
+    }
+    // A node that starts while it is cut off cannot learn what its log of the directory has
+    // committed. It must still find its active keyspaces.
+    if (const time::MonoTime now = parts_.world.mono_now();
+        is_running_ && now >= saves_directory_at_) {
+        saves_directory_at_ = now + 1s;
+        parts_.host.flush_soon(directory::kDirectoryGroup);
     }
 }
 
@@ -272,6 +280,7 @@ void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply,
     }
     if (reply.is_outdated) {
         merger_.declare_outdated(way.source);
+        stream->paid_at = parts_.world.mono_now();  // A difference would bring the same writes.
     }
     const time::MonoTime now = parts_.world.mono_now();
     const partition::Record& record = parts_.store.find(way.source)->now();
@@ -281,8 +290,9 @@ void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply,
         }
         stream->status = reply.status;
         stream->confirm(record, now);
-        const bool is_stuck =
-            reply.status->is_whole ? now > stream->paid_at + kStuckAfter : reply.status->wants_copy;
+        const bool is_stuck = reply.status->is_whole
+                                  ? now > stream->paid_at + kStuckAfter
+                                  : reply.status->wants_copy && !record.peering.is_outdated;
         if (is_stuck && record.peering.is_whole(record.state) && differences_ < kDifferencesMax &&
             !std::exchange(stream->sends_difference, true)) {
             ++differences_;

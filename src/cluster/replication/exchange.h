@@ -83,6 +83,7 @@ private:
     const Parts& parts_;
     partition::Merger& merger_ = parts_.partitions.merger;
     bool is_running_ = false;
+    time::MonoTime saves_directory_at_{};
     std::map<Way, Stream> streams_;
     std::map<base::NodeId, Window> windows_;
     std::set<base::GroupId> draining_;

@@ -27,6 +27,7 @@ void fields(auto& f, base::Like<DifferencePiece> auto& sent) {
     auto& piece = sent.piece;
     f.version(1);
     f(sent.from, sent.to, piece.attempt, piece.number, piece.since, piece.until, piece.is_last);
+    f(piece.causes);
     f.bytes(piece.cells, kFrameBytesMax);
 }
 

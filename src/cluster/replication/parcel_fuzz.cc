@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "replication/offer.h"
+#include "replication/region_sums.h"
 #include "replication/relay.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -25,6 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     static_cast<void>(replication::decode_offer_replies(bytes));
     static_cast<void>(replication::decode_difference_piece(bytes));
+    static_cast<void>(replication::decode_inquiry(bytes));
+    static_cast<void>(replication::decode_named_sums(bytes));
     replication::Packer packer;
     static_cast<void>(packer.unpack(bytes));
     static_cast<void>(replication::decode_catch_up_requests(bytes));

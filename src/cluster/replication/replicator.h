@@ -19,6 +19,7 @@
 #include <map>
 #include <optional>
 
+#include "replication/anti_entropy.h"
 #include "replication/exchange.h"
 #include "replication/history.h"
 #include "replication/parcel.h"
@@ -42,6 +43,7 @@ public:
                                                                  time::Hlc cut) const;
 
     [[nodiscard]] const Exchange& exchange() const { return exchange_; }
+    [[nodiscard]] AntiEntropy& anti_entropy() { return anti_entropy_; }
 
 private:
     // Replication to one branch, since this node became the leader of its home.
@@ -128,6 +130,7 @@ private:
     Packer packer_;
     Relay relay_;
     Exchange exchange_{parts_};
+    AntiEntropy anti_entropy_{parts_};
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 

@@ -30,8 +30,9 @@ model::OpReply read_reply(const model::Action& action, const KeyView& key_view) 
 }  // namespace
 
 Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
-                           const crdt::Writer& writer) {
-    const KeyView key_view = look_at(state, writer.now);
+                           const crdt::Writer& writer, const base::Bytes* merged) {
+    KeyView key_view = look_at(state, writer.now);
+    key_view.merged = merged;
     Evaluated done;
     if (!model::writes(action)) {
         done.reply = read_reply(action, key_view);

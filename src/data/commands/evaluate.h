@@ -25,9 +25,9 @@ struct Evaluated {
 // what the first has merged. The state needs only the key's core. workspace.h evaluates a Call.
 //
 // An action that reads gives only an answer. A client's mistake is in the reply; an error means
-// that the key cannot be evaluated at all.
+// that the key cannot be evaluated at all. `merged` is the text of a key with several siblings.
 base::Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
-                                 const crdt::Writer& writer);
+                                 const crdt::Writer& writer, const base::Bytes* merged = nullptr);
 
 // Evaluates an action that only reads.
 model::OpReply answer(const model::Action& action, const crdt::KeyState& state, time::Hlc now);

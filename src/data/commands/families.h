@@ -28,5 +28,8 @@ std::span<const Command> saga_commands();
 std::span<const Command> script_commands();
 std::span<const Command> channel_commands();
 std::span<const Command> conflict_commands();
+std::span<const Command> counter_commands();
+std::span<const Command> sibling_commands();
+std::span<const Command> flag_and_rwset_commands();
 
 }  // namespace distkv::commands

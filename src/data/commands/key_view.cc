@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
+#include "crdt/types/sibling_values.h"
 
 namespace distkv::commands {
 
@@ -13,10 +14,22 @@ using crdt::Tag;
 KeyView look_at(const crdt::KeyState& state, time::Hlc now) {
     KeyView key_view{.state = state, .now = now, .header = crdt::header_of(state)};
     key_view.type = crdt::type_at(state, key_view.header, now);
+    if (key_view.type == crdt::Type::kSiblings) {
+        key_view.type = crdt::Type::kString;
+        key_view.has_siblings = true;
+    }
     return key_view;
 }
 
 model::MaybeBytes KeyView::text() const {
+    if (has_siblings) {
+        return merged != nullptr
+                   ? *merged
+                   : base::Bytes(crdt::living_siblings(state.group(Tag::kSiblings), header)
+                                     .value()
+                                     .back()
+                                     .value);
+    }
     return exists() ? crdt::counted_text(state, Tag::kRegister, {}, header) : std::nullopt;
 }
 
@@ -51,8 +64,9 @@ model::Version KeyView::version() const {
     if (!exists()) {
         return {};
     }
-    const model::Dot value = type == crdt::Type::kString ? newest_of_string(state, header)
-                                                         : newest_counted(state.summary);
+    const model::Dot value = type == crdt::Type::kString && !has_siblings
+                                 ? newest_of_string(state, header)
+                                 : newest_counted(state.summary);
     if (MUTANT(commands_version_ignores_expiry)) {
         return value;
     }

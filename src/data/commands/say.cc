@@ -27,10 +27,10 @@ base::ByteView type_name(std::uint8_t type) {
         case Type::kNone:
             return "none";
         case Type::kString:
+        case Type::kSiblings:
         case Type::kHyperLogLog:
             return "string";
         case Type::kAddWinsSet:
-        case Type::kRemoveWinsSet:
             return "set";
         case Type::kSortedSet:
             return "zset";
@@ -168,6 +168,12 @@ void existing(const Answers& answers, RespWriter& out) {
 }
 
 void values(const Answers& answers, RespWriter& out) {
+    for (const OpReply& reply : answers.of) {
+        const auto* const error = std::get_if<base::Error>(&reply.answer);
+        if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
+            return out.error(error->detail);  // A null would say that the string is missing.
+        }
+    }
     out.array(answers.of.size());
     for (const OpReply& reply : answers.of) {
         if (std::holds_alternative<base::Error>(reply.answer)) {

@@ -16,6 +16,9 @@ std::vector<Command> rows_of_all_families() {
         rows.insert(rows.end(), family.begin(), family.end());
     };
     add(conflict_commands());
+    add(counter_commands());
+    add(sibling_commands());
+    add(flag_and_rwset_commands());
     add(channel_commands());
     add(plan_commands());
     add(guard_commands());

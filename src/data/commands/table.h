@@ -50,6 +50,7 @@ inline constexpr unsigned kNoScript = 256;
 inline constexpr unsigned kAnyKeys = 512;  // It may touch keys that its words do not name.
 // Its keys are the names of hidden keys (model/hidden.h). No other command may open those.
 inline constexpr unsigned kHidden = 1024;
+inline constexpr unsigned kActiveOnly = 2048;  // A primary keyspace refuses it.
 }  // namespace flag
 
 // Positions of the words that are keys; the last may be counted from the end (-1). 0: none.

@@ -1,7 +1,9 @@
 #include "commands/workspace.h"
 
 #include "base/limits.h"
+#include "commands/active/counters.h"
 #include "commands/active/merge.h"
+#include "commands/active/siblings.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
@@ -166,13 +168,14 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
     key.had_elements = !key.stored.written.empty();
-    key.is_active = is_active() && !model::is_hidden(name);
+    key.is_active = is_active() && model::travels(name);
     return &key;
 }
 
 Result<crdt::Type> Workspace::type_of(ByteView name) {
     const OpenKey& key = *TRY(open(name));
-    return crdt::type_at(key.core, key.header, now_);
+    const crdt::Type type = crdt::type_at(key.core, key.header, now_);
+    return type == crdt::Type::kSiblings ? crdt::Type::kString : type;
 }
 
 Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_new) {
@@ -360,22 +363,34 @@ Result<OpReply> Workspace::run(const model::Op& op) {
     return reply;
 }
 
+Result<OpReply> Workspace::reap(OpenKey& key) {
+    if (key.is_active && model::is_hidden(key.name.key)) {
+        TRY(tend_counter(*this, key));
+        return OpReply{.answer = std::int64_t{0}};
+    }
+    Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
+    const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
+    TRY(merge(key, std::move(done.effects)));
+    TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
+    key.written = written;
+    if (crdt::has_debris(key.core)) {
+        done.reply.answer = model::Reap::kMore;
+    }
+    return std::move(done.reply);
+}
+
 Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
     OpenKey& key = *TRY(open(name));
+    if (std::holds_alternative<model::Reap>(action)) {
+        return reap(key);
+    }
+    if (key.is_active && !branch().merge.empty()) {
+        return act_on_siblings(*this, key, action);
+    }
     if (!model::writes(action)) {
         return answer(action, key.core, now_);
     }
     Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
-    if (std::holds_alternative<model::Reap>(action)) {
-        const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
-        TRY(merge(key, std::move(done.effects)));
-        TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
-        key.written = written;
-        if (crdt::has_debris(key.core)) {
-            done.reply.answer = model::Reap::kMore;
-        }
-        return std::move(done.reply);
-    }
     const auto* const increment = std::get_if<model::Increment>(&action);
     if (increment != nullptr && !done.effects.empty()) {
         written_.increments.push_back({.place = written_.changes.keys.size(),
@@ -447,8 +462,8 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
 
 // A command that fails half-way cannot be taken back alone, so the whole request fails.
 Result<void> Workspace::run(const Command& command, Invocation& call) {
-    if (is_active()) {
-        TRY(check_merges(command));
+    if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
+        TRY(check_mode(command, is_active()));
     }
     const std::uint64_t steps = steps_;
     static_cast<void>(next_writer());

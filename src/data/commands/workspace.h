@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "commands/active/branch.h"
 #include "commands/source.h"
 #include "commands/table.h"
 #include "crdt/writer.h"
@@ -66,7 +67,7 @@ public:
     // all of `seen`. Without `first` the workspace only reads.
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
     // For a partition of an active keyspace. Call it before any key is opened.
-    void set_active(model::SlotRange slots) { active_slots_ = slots; }
+    void set_active(const ActiveBranch& branch) { branch_ = branch; }
     void set_now(time::Hlc now) { now_ = now; }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
@@ -107,8 +108,8 @@ public:
     crdt::Writer next_writer();
     [[nodiscard]] crdt::Writer writer() const { return {dot_, seen_, now_}; }
 
-    [[nodiscard]] bool is_active() const { return active_slots_.has_value(); }
-    [[nodiscard]] model::SlotRange active_slots() const { return active_slots_.value(); }
+    [[nodiscard]] bool is_active() const { return branch_.has_value(); }
+    [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
     base::Rng& rng();
@@ -143,6 +144,7 @@ public:
 
 private:
     base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
+    base::Result<model::OpReply> reap(OpenKey& key);
     base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);
@@ -162,7 +164,7 @@ private:
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
-    std::optional<model::SlotRange> active_slots_;
+    std::optional<ActiveBranch> branch_;
     lua::Spent spent_by_scripts_;
     bool sees_hidden_ = true;  // False while an action or command of a client runs.
     std::uint64_t steps_ = 0;  // Counts the steps that wrote something.

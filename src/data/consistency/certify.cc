@@ -31,6 +31,7 @@ Certificate certify(const model::Request& request, const model::Reply& reply, Wi
         .at = reply.at,
         .node = witness.node,
         .quorums = {.n = witness.replicas, .r = is_by_majority ? majority : 1, .w = majority}};
+    certificate.vector = reply.vector;
     if (witness.epsilon) {
         certificate.epsilon_us =
             std::chrono::ceil<std::chrono::microseconds>(*witness.epsilon).count();
@@ -57,6 +58,8 @@ void add_part(Certificate& whole, const Certificate& part) {
     std::erase_if(both.regions, [&](const std::string& region) {
         return part.write_level && !std::ranges::binary_search(part.regions, region);
     });
+    both.vector = whole.vector;
+    both.vector.join(part.vector);
     whole = std::move(both);
 }
 

@@ -37,7 +37,7 @@ base::Result<void> check_for_active(const model::Context& context) {
     }
     const Level level = context.named_level.value_or(Level::kSession);
     const Need need = need_of({.level = level, .versions_max = context.versions_max});
-    if (need.needs_home() || need.is_snapshot) {
+    if (need.needs_home() || level == Level::kPrefix) {
         return needs_primary("the level " + std::string(name_of(level)));
     }
     return need.counts_versions() ? needs_primary("a bound by versions") : base::Result<void>();

@@ -177,6 +177,7 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"GET /v1/orphans?keyspace=shop", "", 200},
             {"GET /v1/transactions", "", 403},
             {"GET /v1/conflicts", "", 403},
+            {"GET /v1/conflicts/report", "", 403},
             {"POST /v1/conflicts/restore", R"({"id":"0"})", 403},
             {"GET /v1/hot", "", 403},
             {"GET /v1/transactions?keyspace=shop", "", 200},

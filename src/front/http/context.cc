@@ -201,6 +201,9 @@ Json json_of(const model::Certificate& certificate, Service& service, const Http
                      {"n", certificate.quorums.n},
                      {"r", certificate.quorums.r},
                      {"w", certificate.quorums.w}};
+    if (!certificate.vector.empty()) {
+        all.emplace_back("vector", certificate.vector.text());
+    }
     if (certificate.write_level) {
         all.emplace_back("regions",
                          Json::Array(certificate.regions.begin(), certificate.regions.end()));

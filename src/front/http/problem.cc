@@ -15,6 +15,8 @@ using base::Errc;
 namespace {
 
 constexpr auto kProblemKinds = std::to_array<ProblemKind>({
+    {"siblings", 300, "The key has several concurrent values",
+     "GET /v1/siblings/{keyspace}/{key} returns them, and PUT there replaces them."},
     {"malformed-request", 400, "The request is malformed",
      "The request had no effect. The detail says what is wrong."},
     {"not-logged-in", 401, "The credentials are missing or wrong",

@@ -16,6 +16,7 @@
 namespace distkv::http {
 
 enum class Problem : std::uint8_t {
+    kSiblings,
     kMalformed,
     kNotLoggedIn,
     kForbidden,

@@ -161,6 +161,7 @@ constexpr base::ByteView kBodySchemas = R"json({
     "r": {"type": "integer", "description": "Of these, how many a read has asked."},
     "w": {"type": "integer", "description": "Of these, how many must have a write."},
     "regions": {"type": "array", "items": {"type": "string"}, "description": "They have a write."},
+    "vector": {"type": "string", "description": "The writes of active regions that it rests on."},
     "write_level": {"type": "string"},
     "session": {"type": "string"}}}}},
 

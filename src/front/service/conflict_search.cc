@@ -5,14 +5,21 @@ namespace distkv::service {
 namespace {
 
 constexpr std::uint64_t kConflictsOfPage = 128;
+constexpr std::uint64_t kConflictsOfReport = 8192;  // Shared by all partitions.
 
 }  // namespace
 
 world::Task<base::Result<void>> ConflictSearch::add_region(Cluster& cluster,
                                                            model::Context context) {
     std::vector<model::Op> reads;
-    for (const model::SlotRange slots : cluster.partitions(context.keyspace)) {
-        reads.push_back(commands::read_conflicts(slots, from, is_of_one ? 1 : kConflictsOfPage));
+    const auto partitions = cluster.partitions(context.keyspace);
+    for (const model::SlotRange slots : partitions) {
+        const std::uint64_t rows =
+            std::max(kConflictsOfPage, is_report ? kConflictsOfReport / partitions.size() : 0);
+        reads.push_back(commands::read_conflicts(slots, from, is_of_one ? 1 : rows, false));
+        if (is_report) {
+            reads.push_back(commands::read_conflicts(slots, from, rows, true));
+        }
     }
     for (base::Result<model::Done>& done : co_await cluster.run_each(std::move(context), reads)) {
         commands::ConflictPage page = CO_TRY(commands::conflicts_in(CO_TRY(std::move(done)).reply));
@@ -32,6 +39,23 @@ world::Task<base::Result<void>> ConflictSearch::add_region(Cluster& cluster,
     }
     found.erase(next.empty() ? found.end() : found.lower_bound(next), found.end());
     co_return base::Result<void>();
+}
+
+std::vector<Divergence> ConflictSearch::report() const {
+    std::map<std::pair<base::ByteView, commands::Conflict::Rule>, Divergence> groups;
+    for (const auto& [id, row] : found) {
+        Divergence& group = groups[{row.key, row.rule}];
+        group.last = row;
+        group.first = std::min(group.first, row.loser.dot.hlc);
+        group.losers += row.rule < commands::Conflict::Rule::kDiffers ? 1 : 0;
+        group.regions.insert({row.loser.dot.origin.region, row.winner.dot.origin.region});
+    }
+    std::vector<Divergence> all;
+    all.reserve(groups.size());
+    for (auto& [name, group] : groups) {
+        all.push_back(std::move(group));
+    }
+    return all;
 }
 
 }  // namespace distkv::service

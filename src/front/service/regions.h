@@ -45,7 +45,7 @@ public:
 
     // `replicated_to` is that of the write's model::Reply.
     virtual Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
-                             std::uint64_t replicated_to) = 0;
+                             std::uint64_t replicated_to, model::RegionId writer) = 0;
 
     virtual world::Task<PlanetFacts> facts(time::Budget budget) = 0;
 };

@@ -63,6 +63,7 @@ static_assert(kLogSubmissionBytesMax + (std::size_t{2} << 20) <= kFileChunkBytes
 // Concurrent values of one key; Riak has the same limit. A client that never reads before it writes
 // adds one with each write, and every read then carries all of them.
 inline constexpr std::size_t kSiblingsMax = 100;
+inline constexpr std::size_t kMergeCodeBytesMax = 8192;  // For Lua in the settings of a keyspace.
 
 // The position of a list's element is part of a key, and keys are compared byte by byte. One level
 // of insertion into the middle takes 13 to 35 bytes.

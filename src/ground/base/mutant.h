@@ -22,8 +22,10 @@
     X(clock_never_corrected, "a node goes by its own wall, whatever all others show")              \
     X(receive_skips_merge, "receive() does not move past the sender's stamp")                      \
     X(active_collects_too_early, "dead cells are collected before all regions have seen them")     \
+    X(active_forgets_causes, "a causal read does not tell the session what its value rests on")    \
     X(active_ignores_the_token, "a region answers a session whose writes it lacks")                \
     X(active_logs_no_loser, "a merge hides a value, and leaves no row in the conflict log")        \
+    X(active_sells_anothers_rights, "a region sells all that an escrow counter shows")             \
     X(log_skips_sync, "the shared log acknowledges what was not synced")                           \
     X(log_takes_damage_for_tail, "the shared log cuts at the first damaged block")                 \
     X(history_ignores_real_time, "the linearizability checker forgets who returned before whom")   \

@@ -65,8 +65,10 @@ struct Context {
     SessionToken* session = nullptr;
     std::uint64_t cleared = 0;
 
-    // Only active keyspaces use these three, and only the first is encoded.
-    RegionStamps elsewhere = {};            // What other regions have shown the session.
+    // Only active keyspaces use the rest, and only the first two are encoded.
+    RegionStamps elsewhere = {};  // What other regions have shown the session.
+    bool wants_vector = false;    // See Reply::vector.
+    bool is_causal = false;  // The session takes that vector in. A read's `level` is then session.
     std::optional<Level> named_level = {};  // By the client. A write's `level` is always strong.
     base::GroupId branch = {};              // If not 0, an attempt may have taken effect there.
 
@@ -76,6 +78,7 @@ struct Context {
                moment == other.moment && versions_max == other.versions_max &&
                shows_seen == other.shows_seen && as_of == other.as_of && client == other.client &&
                write_level == other.write_level && elsewhere == other.elsewhere &&
+               wants_vector == other.wants_vector &&
                (explanation == nullptr) == (other.explanation == nullptr);
     }
 };

@@ -18,6 +18,7 @@ void fields(auto& f, base::Like<EntryHeader> auto& header) {
         part(header.dependencies);
         part(header.trace, wide_id);
         part(header.transaction, wide_id);
+        part(header.causes);
     });
 }
 

@@ -13,6 +13,7 @@
 //     bit 5   dependencies: version vector
 //     bit 6   trace id: 16 bytes
 //     bit 7   transaction id: 16 bytes
+//     bit 8   causes: version vector
 #pragma once
 
 #include <array>
@@ -21,6 +22,7 @@
 #include "base/codec.h"
 #include "base/result.h"
 #include "model/origin.h"
+#include "model/region_stamps.h"
 #include "model/version_vector.h"
 
 namespace distkv::model {
@@ -54,6 +56,7 @@ struct EntryHeader {
     VersionVector dependencies;
     TraceId trace;
     TransactionId transaction;
+    RegionStamps causes = {};  // What other active regions had shown the writer's session.
 
     bool operator==(const EntryHeader&) const = default;
 

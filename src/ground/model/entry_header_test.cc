@@ -61,7 +61,7 @@ TEST(EntryHeader, EveryTruncationIsRefused) {
 }
 
 TEST(EntryHeader, UnknownPartsVersionsAndEmptyPartsAreRefused) {
-    EXPECT_NE(decoded(base::Bytes("\x01\x00\x80\x02", 4)).error().detail.find("unknown parts"),
+    EXPECT_NE(decoded(base::Bytes("\x01\x00\x80\x04", 4)).error().detail.find("unknown parts"),
               std::string::npos);
     EXPECT_FALSE(decoded(base::Bytes("\x02\x00\x00", 3)).has_value());
     EXPECT_FALSE(decoded(base::Bytes("\x01\x00\x08\x00", 4)).has_value()) << "an epoch of zero";

@@ -25,8 +25,10 @@ enum class Hidden : std::uint8_t {
     kSequence = 6,
     kSaga = 7,
     kRunningSaga = 8,  // Exists until the saga of the same name has ended.
-    kConflicts = 9,    // These two belong to one branch of an active keyspace, and never travel.
+    kConflicts = 9,    // These three belong to one branch of an active keyspace, and never travel.
     kBacklog = 10,
+    kLateMerges = 11,
+    kCounter = 12,  // An escrow counter.
 };
 
 // No text begins like this, and no digest in practice.
@@ -43,6 +45,11 @@ inline constexpr base::ByteView kHiddenPrefix =
 [[nodiscard]] inline std::optional<Hidden> hidden_kind(base::ByteView key) {
     return is_hidden(key) ? std::optional(static_cast<Hidden>(key[kHiddenPrefix.size()]))
                           : std::nullopt;
+}
+
+// Whether the regions of an active keyspace share the key.
+[[nodiscard]] inline bool travels(base::ByteView key) {
+    return hidden_kind(key).value_or(Hidden::kCounter) == Hidden::kCounter;
 }
 
 // The key must be hidden.

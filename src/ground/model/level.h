@@ -10,6 +10,7 @@
 
 #include "base/id.h"
 #include "base/result.h"
+#include "model/region_stamps.h"
 #include "time/hlc.h"
 
 namespace distkv::model {
@@ -86,6 +87,7 @@ struct Certificate {
         bool operator==(const Quorums&) const = default;
     };
     Quorums quorums = {};
+    RegionStamps vector = {};               // In an active keyspace: see Reply::vector.
     std::vector<std::string> regions = {};  // For a write: at least these had it by then. Sorted.
 
     bool operator==(const Certificate&) const = default;

@@ -18,6 +18,15 @@ public:
 
     void raise(RegionId region, time::Hlc stamp) { stamps_.raise({stamp, {region, 1}}); }
     void join(const RegionStamps& other) { stamps_.join(other.stamps_); }
+    // Adds the writes of active regions, whichever of their origins has made them.
+    void add_writes(const VersionVector& writes);
+
+    [[nodiscard]] Causality compared_to(const RegionStamps& other) const {
+        return stamps_.compared_to(other.stamps_);
+    }
+    // The *vector* that clients see: "1=2026-11-20T10:15:00.123456Z+42,3=...", or "-".
+    [[nodiscard]] std::string text() const;
+    static base::Result<RegionStamps> parse(std::string_view text);
 
     void encode(base::Encoder& out) const { stamps_.encode(out); }
     static base::Result<RegionStamps> decode(base::Decoder& in) {

@@ -62,7 +62,12 @@ void fields(auto& f, Like<Reply> auto& reply) {
     bool has_regions = reply.replicated_to != 0;
     bool is_transacted = reply.transacted != time::Hlc{};
     bool is_snapshot = reply.holds_until != time::Hlc{};
-    f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot);
+    bool has_vector = !reply.vector.empty();
+    f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot, has_vector);
+    if (has_vector) {
+        f(reply.vector);
+        f.check(!reply.vector.empty(), "a vector is announced, and it is empty");
+    }
     if (is_snapshot) {
         f(reply.holds_until);
         f.check(reply.holds_until != time::Hlc{}, "a stamp is announced, and it is zero");

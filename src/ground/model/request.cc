@@ -242,7 +242,7 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     bool has_snapshot = context.snapshot != time::Hlc{};
     bool has_moment = context.moment != time::Hlc{};
     bool has_elsewhere = !context.elsewhere.empty();
-    f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere);
+    f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere, context.wants_vector);
     if (has_elsewhere) {
         f(context.elsewhere);
         f.check(!context.elsewhere.empty(), "stamps of regions are announced, and none follow");

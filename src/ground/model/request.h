@@ -87,6 +87,8 @@ struct Reply {
     time::Hlc transacted = {};
     // For a snapshot: the answers are the same as of any moment from `at` to this one.
     time::Hlc holds_until = {};
+    // Only if an active branch is asked for it: all writes that the reply may rest on.
+    RegionStamps vector = {};
     bool operator==(const Reply&) const = default;
 };
 
@@ -150,6 +152,7 @@ base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanat
 //     byte    version, 1
 //     byte    1 a watched key changed + 2 has an age + 4 names regions + 8 is transacted
 //             + 16 is of a snapshot: 8 bytes stamp until which it holds
+//             + 32 has a vector, which comes first
 //     varint  age in microseconds, if it has one
 //     varint  replicated to, if it names regions
 //     8 bytes transacted, if it is

@@ -19,7 +19,8 @@ public:
 
     std::string here() override { return region; }
     service::Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/,
-                              std::uint64_t /*replicated_to*/) override {
+                              std::uint64_t /*replicated_to*/,
+                              model::RegionId /*writer*/) override {
         return spread;
     }
     world::Task<service::PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }

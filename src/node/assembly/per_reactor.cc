@@ -94,6 +94,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
           std::move(options.watch)),
       auditor(storage.world, *storage.host, storage.calls, *storage.partitions, plane.directory,
               options.audit_every),
+      compare_regions_every(options.compare_regions_every),
       coordinator({.world = storage.world,
                    .calls = storage.calls,
                    .host = *storage.host,
@@ -109,6 +110,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
 void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("replicator", replicator.run());
     actors.spawn("auditor", auditor.run());
+    actors.spawn("anti_entropy", replicator.anti_entropy().run(compare_regions_every));
     actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
     actors.spawn("transactions", driver.recover());
     actors.spawn("sagas", resume_sagas(running));

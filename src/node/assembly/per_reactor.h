@@ -35,6 +35,7 @@ struct ReactorServices {
     replication::Replicator replicator;
     control::Reconciler reconciler;
     control::Auditor auditor;
+    time::Duration compare_regions_every;
     coordinator::Coordinator coordinator;
     txn::Driver driver;
     ServedCluster served;

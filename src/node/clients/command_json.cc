@@ -67,6 +67,7 @@ constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {
     {"SOLDOUT ", Problem::kSoldOut},
     {"EXPIRED ", Problem::kExpired},
     {"NOTFOUND ", Problem::kNoSuchName},
+    {"SIBLINGS ", Problem::kSiblings},
 };
 
 std::optional<Bytes> bytes_in_word(const Json& word) {

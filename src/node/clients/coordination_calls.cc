@@ -89,6 +89,20 @@ constexpr CoordinationCall kCoordinationCalls[] = {
      R"({"steps":[{"command":["DECR","seats"],"undo":["INCR","seats"]}]})"},
     {"abandonSaga", "POST", "/v1/sagas/{keyspace}/{id}/abandon", "SAGA ABANDON {id}", "Saga",
      "Ends a saga where it stands, without further steps or compensations."},
+
+    {"getCounter", "GET", "/v1/counters/{keyspace}/{name}", "BCOUNTER RIGHTS {name}", "Counter",
+     "Tells how many units an escrow counter has, and how many of them are in this region."},
+    {"addToCounter", "POST", "/v1/counters/{keyspace}/{name}/add",
+     "BCOUNTER INCRBY {name} {amount}", "Counter",
+     "Adds units to an escrow counter of an active keyspace.", R"({"amount":100})"},
+    {"sellFromCounter", "POST", "/v1/counters/{keyspace}/{name}/sell",
+     "BCOUNTER DECRBY {name} {amount}", "Counter",
+     "Sells units of an escrow counter, if it has them.", R"({"amount":1})"},
+    {"getSiblings", "GET", "/v1/siblings/{keyspace}/{name}", "SIBLINGS GET {name}", "Siblings",
+     "Returns all concurrent values of a key, and a context."},
+    {"putSibling", "PUT", "/v1/siblings/{keyspace}/{name}", "SIBLINGS SET {name} {value} {context}",
+     "SiblingCount", "Replaces the values that a context names.",
+     R"({"value":"tea, rice","context":"..."})"},
 };
 
 // The descriptions are also the help of the program's options.
@@ -108,6 +122,9 @@ constexpr ByteView kCoordinationArguments = R"json({
 "add": {"type": "integer", "format": "int64",
   "description": "How many units to add; a negative number takes free ones away"},
 "units": {"type": "integer", "format": "int64", "description": "How many units to hold"},
+"amount": {"type": "integer", "format": "int64", "description": "How many units"},
+"value": {"$ref": "#/components/schemas/Name"},
+"context": {"type": "string", "description": "As the read of the siblings has returned it"},
 "ttl": {"type": "integer", "description": "How long they are held (default 300 seconds)"},
 "steps": {"type": "array", "minItems": 1, "description": "The steps, in order",
   "items": {"title": "SagaStep", "type": "object", "required": ["command"], "properties": {
@@ -165,6 +182,20 @@ constexpr ByteView kCoordinationAnswers = R"json({
     "units": {"$ref": "#/components/schemas/Count"},
     "free": {"$ref": "#/components/schemas/Count"},
     "at_ms": {"type": "integer", "format": "int64", "description": "Since 1970."}}}}}},
+
+"Counter": {"title": "Counter", "type": "object", "required": ["value"], "properties": {
+  "value": {"$ref": "#/components/schemas/Count"},
+  "here": {"$ref": "#/components/schemas/Count"},
+  "alone": {"$ref": "#/components/schemas/Count"},
+  "sold": {"$ref": "#/components/schemas/Count"},
+  "frozen": {"$ref": "#/components/schemas/Count"}}},
+"Siblings": {"title": "Siblings", "type": "object", "required": ["values", "context"],
+  "properties": {
+  "values": {"type": "array", "items": {"$ref": "#/components/schemas/Name"}},
+  "context": {"type": "string"},
+  "warning": {"type": "string"}}},
+"SiblingCount": {"title": "SiblingCount", "type": "object", "required": ["siblings"],
+  "properties": {"siblings": {"type": "integer"}}},
 
 "UniqueId": {"title": "UniqueId", "type": "object", "required": ["id"], "properties": {
   "id": {"type": "string"}}},

@@ -42,10 +42,15 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Bra
 // A region has a write for certain if its branch has said so, or if the voters outside of it are
 // no majority.
 Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
-                                std::uint64_t replicated_to) {
-    const auto group = copy_.state().branch_of(keyspace, model::slot_of(key));
+                                std::uint64_t replicated_to, model::RegionId writer) {
+    auto group = copy_.state().branch_of(keyspace, model::slot_of(key));
     if (!group) {
         return {};
+    }
+    for (const base::GroupId peer : copy_.state().peers_of(*group)) {
+        if (copy_.state().find(peer)->region == writer) {
+            group = peer;
+        }
     }
     const directory::Branch& home_branch = *copy_.state().find(*group);
     const auto& regions = copy_.state().cluster().regions;
@@ -58,6 +63,9 @@ Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
         const model::RegionId region = copy_.state().find(branch)->region;
         const bool has_it = (replicated_to >> region.value & 1U) != 0;
         (has_it ? spread.acknowledged : spread.on_the_way).push_back(regions.at(region).name);
+    }
+    for (const base::GroupId peer : copy_.state().peers_of(*group)) {
+        spread.on_the_way.push_back(regions.at(copy_.state().find(peer)->region).name);
     }
     const std::size_t all = directory::wanted_voters(home_branch);
     for (const auto& [region, voters] : voters_of(home_branch)) {

@@ -19,7 +19,7 @@ public:
 
     std::string here() override { return region_of(world_.node()); }
     service::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
-                              std::uint64_t replicated_to) override;
+                              std::uint64_t replicated_to, model::RegionId writer) override;
     world::Task<service::PlanetFacts> facts(time::Budget budget) override;
 
 private:

@@ -153,7 +153,13 @@ Type type_at(const KeyState& state, const Header& header, time::Hlc now) {
 
 std::uint64_t value_bytes(const KeyState& state, const Header& header) {
     if (!state.summary.nothing_lives()) {
-        return state.summary.bytes;
+        std::uint64_t bytes = state.summary.bytes;
+        const Group siblings =
+            state.summary.of(Type::kSiblings) > 0 ? state.group(Tag::kSiblings) : Group();
+        for (const Effect& each : siblings) {
+            bytes += lives(each, siblings, header) ? each.cell.value.size() : 0;
+        }
+        return bytes;
     }
     if (const Effect* const set = winner(state.group(Tag::kRegister), header)) {
         return set->cell.value.size();

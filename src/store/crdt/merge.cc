@@ -9,7 +9,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/position.h"
-#include "crdt/types/escrow_row.h"
+#include "crdt/types/bounded_counter.h"
 #include "crdt/types/sibling_values.h"
 #include "crdt/types/sketch.h"
 

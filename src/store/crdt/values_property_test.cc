@@ -4,7 +4,6 @@
 
 #include "base/slowness.h"
 #include "crdt/subjects_test.h"
-#include "crdt/types/bounded_counter.h"
 #include "crdt/types/hyperloglog.h"
 #include "crdt/types/siblings.h"
 
@@ -31,21 +30,14 @@ TEST(ValuesProperty, RegionsInTurnAreThePlainModel) {
 
 // Draws a command of a type that has its own property tests. Here it only conflicts with others.
 Command next_of_others(base::Rng& rng) {
-    const std::uint64_t dice = rng.below(4);
     const base::Bytes text(1, "abcdef"[rng.below(6)]);
     Sketch sketch;
     sketch.add(text);
-    switch (dice) {
-        case 0:
-            return {.run = texts_of(write_sibling,
-                                    SiblingWrite{.key = "key", .value = text, .context = {}})};
-        case 1:
-            return {.run = texts_of(sketch_merge, sketch)};
-        case 2:
-            return {.run = texts_of(bounded_increment, text[0])};
-        default:
-            return {.run = texts_of(bounded_decrement, 1, Lease{INT64_MAX, time::kHlcMax})};
+    if (rng.below(2) == 0) {
+        return {.run = texts_of(write_sibling,
+                                SiblingWrite{.key = "key", .value = text, .context = {}})};
     }
+    return {.run = texts_of(sketch_merge, sketch)};
 }
 
 // Runs all types on a few keys, so that they conflict.

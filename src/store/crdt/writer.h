@@ -21,6 +21,7 @@ struct Writer {
     time::Hlc now = dot.hlc;
     // Set if the state has only the cells of an element, and the key's header may clear some.
     const Header* header = nullptr;
+    bool keeps_siblings = false;  // It writes strings as types/siblings.h does.
 
     [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
     [[nodiscard]] Header header_for(const KeyState& state) const {

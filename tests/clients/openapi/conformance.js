@@ -212,6 +212,7 @@ async function reads() {
                  'getKey limit': {history: true}};
   for (const [name, {method, path, parameters}] of operations) {
     if (method !== 'GET') continue;
+    if (/counters|siblings/.test(path)) continue; // They need an active keyspace: see conflicts().
     inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';
     const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
                                          .map((each) => [each.name, inPath[each.name]]));
@@ -274,6 +275,14 @@ async function conflicts() {
   await until('the loser is logged', async () =>
     found = (await call('listConflicts', key)).body.conflicts[0]);
   await call('restoreConflict', {body: {keyspace: 'carts', id: found.id}});
+  await call('reportConflicts', {keyspace: 'carts'});
+  const named = {keyspace: 'carts', name: 'seats', 'X-Region': 'us-east'};
+  await call('addToCounter', {...named, body: {amount: 10}});
+  await call('sellFromCounter', {...named, body: {amount: 1}});
+  await call('getCounter', named);
+  await call('setKeyspaceMerge', {name: 'carts', body: {merge: 'siblings'}});
+  const {context} = (await call('getSiblings', named)).body;
+  await call('putSibling', {...named, body: {value: 'tea', context}});
 }
 
 // Answers have other members when a region is dead. Only consent lets a failover lose writes.

@@ -14,7 +14,9 @@ enum class Condition : std::uint8_t {
     kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
     kHomeWaits = 4,  // A home that it leads has no permission. A new leader would not help.
     kCutOff = 5,  // It cannot read the directory, so its homes are about to lose their permission.
-    kOutdated = 6,  // An active branch that it leads has lost committed entries.
+    kOutdated = 6,       // An active branch that it leads has lost committed entries.
+    kRegionsDiffer = 7,  // It has compared regions that have the same writes.
+    kFutureStamps = 8,   // An active branch that it leads refuses writes that are stamped ahead.
 };
 
 class Conditions {
@@ -24,7 +26,8 @@ public:
 
     // Also counts conditions that this version does not know.
     [[nodiscard]] bool bar_leading() const {
-        return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated)) != 0;
+        return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated) &
+                ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

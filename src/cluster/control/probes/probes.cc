@@ -126,6 +126,13 @@ void Probes::judge_clocks(DirectoryClient& client) {
     }
     round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host_.find(id);
+        // An active region must take writes while it is cut off, even if it has only this node.
+        const directory::Branch* const branch = client.state().find(id);
+        if (!round.patient && branch != nullptr &&
+            client.state().find(branch->keyspace)->is_active &&
+            group.core.membership().is_quorum([&](auto one) { return one == group.replica; })) {
+            return true;
+        }
         return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
             const auto at = addresses.address_of(id, replica);
             return at && clocks_.offset_of(at->node);

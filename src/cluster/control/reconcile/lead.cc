@@ -169,7 +169,9 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     const bool has_peers =
         keyspace.is_active && keyspace.state == directory::KeyspaceState::kActive;
     const auto peers = has_peers ? origins_of_peers(client_.state(), group) : now.peers;
-    if (is_known && now.peers == peers && now.policy_version >= keyspace.policy_version &&
+    const bool is_paused = keyspace.is_active && client_.state().is_paused(*branch);
+    if (is_known && now.peers == peers && now.is_paused == is_paused &&
+        now.policy_version >= keyspace.policy_version &&
         now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
@@ -193,6 +195,8 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     if (keyspace.is_active) {
         next.origin = directory::origin_of(group, *branch);
         next.peers = peers;
+        next.is_paused = is_paused;
+        next.merge = keyspace.merge;
         next.is_founder = now.is_founder || (branch->is_home() && branch->epoch == 1);
         co_return co_await partitions_.writes.configure(group, next);
     }

@@ -70,9 +70,9 @@ Result<void> check_piece(const BacklogPiece& piece, const GroupState& state) {
     return {};
 }
 
-base::Bytes key_of_piece(const Workspace& keys, std::uint64_t number) {
+base::Bytes key_of_piece(Workspace& keys, std::uint64_t number) {
     return model::hidden_key(model::Hidden::kBacklog,
-                             commands::tag_in(keys.active_slots()) + std::to_string(number));
+                             commands::tag_in(keys.branch().slots) + std::to_string(number));
 }
 
 // One entry's worth of a backlog.
@@ -95,9 +95,12 @@ struct DrainStep {
         TRY(keys.check_unspoiled());
         for (const storage::KeyChange& change : cells) {
             commands::OpenKey& key = *TRY(keys.open(change.name.key));
-            if (!leading.writes.seen().covers(change.effects[0].cell.dot) &&
-                (crdt::has_debris(key.core) ||
-                 !TRY(commands::merge_cell(keys, key, change.effects[0])))) {
+            const bool is_new = !leading.writes.seen().covers(change.effects[0].cell.dot);
+            if (is_new) {
+                TRY(commands::note_if_late(keys, key, change.effects[0], backlog.brings.value()));
+            }
+            if (is_new && (crdt::has_debris(key.core) ||
+                           !TRY(commands::merge_cell(keys, key, change.effects[0])))) {
                 unswept = {change.name.key};
                 break;
             }
@@ -129,7 +132,10 @@ struct DrainStep {
 // Nothing was collected that the peer has not seen, so the newest cells tell it everything.
 Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, SendPiece send) {
     const VersionVector until = CO_TRY(status(id)).seen;
-    Pieces pieces({.attempt = world_.rng().next(), .since = since, .until = until},
+    Pieces pieces({.attempt = world_.rng().next(),
+                   .since = since,
+                   .until = until,
+                   .causes = store_.find(id)->now().causes},
                   std::move(send));
     const auto each = [&](const storage::VersionKey& key, base::ByteView bytes) -> Result<void> {
         if (key.dot.origin.is_active() && !since.covers(key.dot)) {
@@ -137,13 +143,16 @@ Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, Send
         }
         return {};
     };
-    CO_TRY(co_await walk_cells(store_, store_.find(id)->now().state, each,
+    CO_TRY(co_await walk_cells(store_, CellRange::all_of(store_, id), each,
                                [&] { return pieces.send(false); }));
     co_return co_await pieces.send(true);
 }
 
 Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, Write write) {
-    BacklogPiece first{.attempt = world_.rng().next(), .since = write.dependencies};
+    BacklogPiece first{.attempt = world_.rng().next(),
+                       .since = write.dependencies,
+                       .until = write.dependencies,
+                       .causes = write.causes};
     first.until.raise(write.dot);
     Pieces pieces(std::move(first),
                   [&](BacklogPiece piece) { return lay_aside(id, peer, std::move(piece)); });
@@ -157,7 +166,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, Write write
 
 Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiece piece) {
     for (int n = 0; n < kAttemptsMax; ++n) {
-        Leading& leading = *CO_TRY(lead_for(id, peer));
+        Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         ActiveLead& lead = leading.active;
         Peering next = lead.proposed;
         const bool begins = piece.number == 0 && world_.mono_now() >= lead.backlog_held_until;
@@ -177,7 +186,8 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
             return keys.merge(key, {crdt::set_value(key.core, crdt::Tag::kRegister, {},
                                                     keys.writer(), piece.cells)});
         };
-        Attempt attempt = CO_TRY(writes_.try_merged(id, piece.until.newest(), make));
+        Attempt attempt =
+            CO_TRY(writes_.try_merged(id, piece.until.newest(), make, {}, piece.causes));
         if (std::holds_alternative<PendingWrite>(attempt.result)) {
             lead.backlog_attempt = piece.attempt;
             lead.backlog_held_until =

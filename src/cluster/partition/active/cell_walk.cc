@@ -1,6 +1,7 @@
 #include "partition/active/cell_walk.h"
 
 #include "model/hidden.h"
+#include "partition/machine/machine.h"
 #include "storage/version_walk.h"
 
 namespace distkv::partition {
@@ -14,9 +15,9 @@ constexpr std::size_t kCellsOfStep = 250;
 constexpr std::size_t kBytesOfStep = std::size_t{256} << 10;
 
 // Moves `rows.from` to where the next step begins.
-Result<WalkPlace> walk_one_step(storage::Engine& engine, const storage::Snapshot& at,
-                                storage::Range& rows, const EachCell& each) {
-    auto walk = TRY(storage::VersionWalk::over(engine, rows, &at, nullptr));
+Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const EachCell& each) {
+    auto& [at, rows, as_of] = range;
+    auto walk = TRY(storage::VersionWalk::over(engine, rows, at.get(), as_of ? &*as_of : nullptr));
     WalkPlace place = TRY(walk.seek(rows.from));
     for (std::size_t cells = 0, bytes = 0; place != WalkPlace::kEnd; ++cells) {
         if (place == WalkPlace::kWouldBlock || cells == kCellsOfStep || bytes > kBytesOfStep) {
@@ -25,7 +26,7 @@ Result<WalkPlace> walk_one_step(storage::Engine& engine, const storage::Snapshot
             break;
         }
         storage::VersionKey key = TRY(walk.key());
-        if (model::is_hidden(key.name.key) || key.field.tag == crdt::Tag::kIndex) {
+        if (!model::travels(key.name.key) || key.field.tag == crdt::Tag::kIndex) {
             place = TRY(walk.next_key());
             continue;
         }
@@ -38,18 +39,23 @@ Result<WalkPlace> walk_one_step(storage::Engine& engine, const storage::Snapshot
 
 }  // namespace
 
-world::Task<Result<void>> walk_cells(Store& store, GroupState state, EachCell each,
+CellRange CellRange::all_of(Store& store, base::GroupId id) {
+    const GroupState& state = store.find(id)->now().state;
+    return {store.engine().snapshot(), storage::slots(state.space(), state.slots)};
+}
+
+world::Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell each,
                                      std::function<world::Task<Result<void>>()> between) {
-    const auto at = store.engine().snapshot();
-    for (storage::Range rows = storage::slots(state.space(), state.slots);;) {
-        const WalkPlace place = CO_TRY(walk_one_step(store.engine(), *at, rows, each));
+    for (;;) {
+        const WalkPlace place = CO_TRY(walk_one_step(store.engine(), cells, each));
         CO_TRY(co_await between());
         if (place == WalkPlace::kEnd) {
             co_return Result<void>();
         }
         co_await store.world().yield();
         if (place == WalkPlace::kWouldBlock) {
-            CO_TRY(co_await store.engine().prefetch_ranges({rows}, kBytesOfStep, at.get()));
+            CO_TRY(co_await store.engine().prefetch_ranges({cells.rows}, kBytesOfStep,
+                                                           cells.at.get()));
         }
     }
 }

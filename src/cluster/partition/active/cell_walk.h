@@ -9,12 +9,19 @@
 
 namespace distkv::partition {
 
+struct CellRange {
+    std::shared_ptr<const storage::Snapshot> at;
+    storage::Range rows;
+    std::optional<model::VersionVector> as_of = {};
+
+    static CellRange all_of(Store& store, base::GroupId id);  // Takes the snapshot.
+};
+
 // `each` gets the name and the bytes of every cell and summary, in their order, except those of
-// hidden keys and indexes. `between` runs after each step. The snapshot is taken when the task
-// starts.
+// indexes, and of keys that do not travel. `between` runs after each step.
 using EachCell = std::function<base::Result<void>(storage::VersionKey, base::ByteView)>;
 world::Task<base::Result<void>> walk_cells(
-    Store& store, GroupState state, EachCell each,
+    Store& store, CellRange cells, EachCell each,
     std::function<world::Task<base::Result<void>>()> between);
 
 }  // namespace distkv::partition

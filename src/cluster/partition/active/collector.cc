@@ -2,10 +2,14 @@
 
 #include "base/mutant.h"
 #include "commands/active/merge.h"
+#include "commands/active/siblings.h"
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
+#include "crdt/types/sibling_values.h"
+#include "model/hidden.h"
 #include "partition/active/cell_walk.h"
 #include "storage/version_walk.h"
+#include "world/scope.h"
 
 namespace distkv::partition {
 
@@ -21,6 +25,8 @@ constexpr time::Duration kCollectEvery = std::chrono::seconds(5);
 // After a step that finds nothing. Steps with work go on at once, to keep up with the writes.
 constexpr time::Duration kRestAfterStep = std::chrono::milliseconds(10);
 constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a second.
+constexpr time::Duration kTendEvery = std::chrono::milliseconds(25);
+constexpr std::size_t kTendedAtOnce = 16;
 
 }  // namespace
 
@@ -80,6 +86,11 @@ struct Collector::Walk {
         if (header.any_setting_lives && crdt::type_at(core, header, {}) == crdt::Type::kNone) {
             emptied.push_back(key);
         }
+        const auto siblings = crdt::living_siblings(core.group(crdt::Tag::kSiblings), header);
+        crowded_keys += siblings && siblings->size() >= commands::kManySiblings ? 1 : 0;
+        if (model::is_hidden(key)) {
+            counters.push_back(key);
+        }
         is_clean = is_clean && !crdt::has_debris(core) &&
                    (!remains.has_elements || !core.summary.nothing_lives() || settled != seen);
         core = {};
@@ -96,6 +107,8 @@ struct Collector::Walk {
     std::vector<Found> found = {};
     std::vector<base::Bytes> emptied = {};  // Keys of which only an expiry is left.
     std::uint64_t held_bytes = 0;
+    std::uint64_t crowded_keys = 0;
+    std::vector<base::Bytes> counters = {};
     std::optional<time::MonoTime> rested_at = {};
     bool is_clean = true;  // Another walk would find nothing, unless something is written.
 };
@@ -117,15 +130,24 @@ Task<Result<void>> Collector::collect(GroupId id) {
     if (MUTANT(active_collects_too_early)) {
         walk.settled = walk.seen;
     }
-    if (!record.state.is_active() || before.clean_at == std::pair(walk.seen, walk.settled)) {
+    const std::pair members(record.state.policy_version, record.state.is_paused);
+    if (!record.state.is_active() || (before.clean_at == std::pair(walk.seen, walk.settled) &&
+                                      before.counters_found == members)) {
         co_return Result<void>();
     }
-    CO_TRY(co_await walk_cells(replicas_.store(), walk.state, std::bind_front(&Walk::take, &walk),
+    CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
+                               std::bind_front(&Walk::take, &walk),
                                [&] { return drop_found(id, walk); }));
     walk.end_key();
     CO_TRY(co_await drop_found(id, walk));
     ActiveLead& lead = CO_TRY(replicas_.lead_now(id))->active;
     lead.held_bytes = walk.held_bytes;
+    lead.crowded_keys = walk.crowded_keys;
+    if (std::exchange(lead.counters_found, members) != members) {
+        for (base::Bytes& name : walk.counters) {
+            lead.treasury.open.try_emplace(std::move(name));
+        }
+    }
     if (walk.is_clean) {
         lead.clean_at = {walk.seen, walk.settled};
     }
@@ -147,8 +169,8 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     CO_TRY(co_await upkeep_.remove_keys(id, walk.state, std::exchange(walk.emptied, {})));
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
-        if (peering.is_busy() || peering.is_outdated) {
-            return base::fail(base::Errc::kRetry, "the branch is busy or outdated");
+        if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id)) {
+            return base::fail(base::Errc::kRetry, "the branch is busy, outdated or being compared");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
         for (const auto& [name, what] : walk.found) {  // An error spoils the workspace.
@@ -162,15 +184,41 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
         }
         return {};
     };
-    for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(writes_.try_merged(id, {}, make));
-        if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {
-            walk.found.clear();
-            co_return co_await replicas_.host().outcome(id, pending->at);
+    CO_TRY(co_await writes_.write_merged(id, make));
+    walk.found.clear();
+    co_return Result<void>();
+}
+
+// Each branch takes its counters in turn. One that cannot commit holds up no other.
+Task<void> Collector::tend_counters() {
+    world::Scope tending(world_.scheduler());
+    for (;; co_await world_.sleep_for(kTendEvery)) {
+        for (const auto& [id, machine] : replicas_.store().machines()) {
+            Leading* const leading = replicas_.last_led(id);
+            if (leading != nullptr && !leading->active.treasury.open.empty() &&
+                tending_.insert(id).second) {
+                tending.spawn("tend", tend_some(id));
+            }
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
-    co_return base::fail(base::Errc::kRetry, "the keys left the cache before they were collected");
+}
+
+Task<void> Collector::tend_some(GroupId id) {
+    if (const auto leading = replicas_.lead_now(id);
+        leading && !(*leading)->active.has_stand_in()) {
+        ActiveLead& lead = (*leading)->active;
+        const auto& open = lead.treasury.open;
+        std::vector<base::Bytes> names;
+        auto next = open.upper_bound(lead.tended_last);
+        for (; next != open.end() && names.size() < kTendedAtOnce; ++next) {
+            names.push_back(next->first);
+        }
+        lead.tended_last = next == open.end() ? "" : names.back();
+        // To reap a counter is to tend it.
+        static_cast<void>(co_await upkeep_.remove_keys(id, replicas_.store().find(id)->now().state,
+                                                       std::move(names)));
+    }
+    tending_.erase(id);
 }
 
 }  // namespace distkv::partition

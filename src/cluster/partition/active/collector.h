@@ -16,16 +16,20 @@ public:
 
     // Runs until it is cancelled.
     world::Task<void> run();
+    // Likewise. Moves the rights of the escrow counters that writes and walks have come upon.
+    world::Task<void> tend_counters();
 
 private:
     struct Walk;
     world::Task<base::Result<void>> collect(base::GroupId id);
     world::Task<base::Result<void>> drop_found(base::GroupId id, Walk& walk);
+    world::Task<void> tend_some(base::GroupId id);
 
     LocalReplicas& replicas_;
     Writes& writes_;
     Upkeep& upkeep_;
     world::World& world_ = replicas_.world();
+    std::set<base::GroupId> tending_;
 };
 
 }  // namespace distkv::partition

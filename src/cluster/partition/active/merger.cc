@@ -33,19 +33,42 @@ Task<Result<void>> next_applied(Store& store) {
 Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
     Leading* const leading = TRY(replicas_.lead_now(id));
     const auto& next = leading->proposals.state();
-    if (leading->active.proposed.is_outdated ||
-        !std::ranges::binary_search(store_.find(id)->now().state.peers, peer) ||
+    if (!std::ranges::binary_search(store_.find(id)->now().state.peers, peer) ||
         (next && !std::ranges::binary_search(next->peers, peer))) {
         return base::fail(Errc::kRetry, "the branch is no peer of origin " + to_string(peer));
     }
     return leading;
 }
 
+Result<Leading*> Merger::lead_to_merge(GroupId id, const Origin& peer) {
+    Leading* const leading = TRY(lead_for(id, peer));
+    if (leading->active.proposed.is_outdated) {
+        return base::fail(Errc::kRetry, "the branch is outdated");
+    }
+    return leading;
+}
+
+bool Merger::is_drained(GroupId id) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    if (!leading || !replicas_.host().is_current(id)) {
+        return false;
+    }
+    const ActiveLead& lead = (*leading)->active;
+    const GroupState& state = store_.find(id)->now().state;
+    const bool has_no_rights =
+        lead.counters_found == std::pair(state.policy_version, true) && lead.treasury.open.empty();
+    return state.is_paused && (has_no_rights || lead.proposed.is_outdated) &&
+           lead.news.has_delivered(state, (*leading)->writes.seen());
+}
+
 Result<PeerStatus> Merger::status(GroupId id) {
     const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
     const Record& record = store_.find(id)->now();
-    if (record.peering.is_busy() || lead.proposed.is_outdated) {
-        return base::fail(Errc::kRetry, "the branch is busy or outdated");
+    if (record.peering.is_busy()) {
+        return base::fail(Errc::kRetry, "the branch is busy");
+    }
+    if (lead.proposed.is_outdated) {  // It wants nothing, and promises nothing.
+        return PeerStatus{.seen = shared_part(record.seen)};
     }
     const bool is_whole = record.peering.is_whole(record.state);
     PeerStatus status{.policy_version = record.state.policy_version,
@@ -65,17 +88,22 @@ Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& stat
     Leading& leading = *TRY(lead_for(id, peer));
     const GroupState& state = store_.find(id)->now().state;
     const model::VersionVector& seen = leading.writes.seen();
-    if (status.seen.of(state.origin) > seen.of(state.origin) ||
-        (leading.active.proposed.is_whole(state) && !seen.covers(status.collected))) {
+    const Peering& peering = leading.active.proposed;
+    if (!peering.is_outdated && (status.seen.of(state.origin) > seen.of(state.origin) ||
+                                 (peering.is_whole(state) && !seen.covers(status.collected)))) {
         declare_outdated(id);
         return base::fail(Errc::kRetry, "the branch is outdated");
     }
+    leading.active.treasury.delivered[peer] = status.seen.of(state.origin);
     leading.active.news.add(peer, status, asked_at);
     return {};
 }
 
 // If the entry cannot be written now, the peers will say it again.
 void Merger::declare_outdated(GroupId id) {
+    if (store_.find(id)->now().peering.is_outdated) {
+        return;
+    }
     static_cast<void>(writes_.try_merged(id, {}, [&](commands::Workspace&, Merged& merged) {
         merged.peering.emplace(replicas_.last_led(id)->active.proposed).is_outdated = true;
         return Result<void>();
@@ -85,7 +113,8 @@ void Merger::declare_outdated(GroupId id) {
 // Keeps the cells of the write's own origin. The others belong to the branch that has sent it.
 Result<Merger::Write> Merger::decode_write(base::ByteView bytes, const GroupState& state) {
     Entry entry = TRY(decode_entry(bytes, state.space()));
-    Write write{TRY(write_in(bytes)), shared_part(std::move(entry.header.dependencies))};
+    Write write{TRY(write_in(bytes)), shared_part(std::move(entry.header.dependencies)),
+                std::move(entry.header.causes)};
     if (!write.dot.origin.is_active()) {
         return base::fail(Errc::kCorrupt, "a peer has sent an entry that is no write");
     }
@@ -108,22 +137,25 @@ Result<Merger::Write> Merger::decode_write(base::ByteView bytes, const GroupStat
 }
 
 // One wrong clock must not drag the stamps of all regions along.
-Result<void> Merger::check_stamp(const Leading& leading, time::Hlc stamp) {
+Result<void> Merger::check_stamp(Leading& leading, time::Hlc stamp) {
     const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
     if (stamp > std::max(leading.writes.newest(), now.ahead_by(time::SkewLimits{}.refusal))) {
         ++counts_.from_the_future;
+        leading.active.refuses_stamps_until = world_.mono_now() + kAwaitsDependenciesFor;
         return base::fail(Errc::kRetry, "a write is stamped in the future: " + to_string(stamp));
     }
     return {};
 }
 
 // Each write names the one before it, and has seen all that was collected. Only a region that has
-// gone back to an old disk breaks that.
-Result<bool> Merger::is_next(const Leading& leading, const Origin& peer, const Write& write) {
+// gone back to an old disk breaks that. A stand-in's writes are taken all the same: they replace
+// none.
+Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& write) {
     const model::VersionVector& seen = leading.writes.seen();
     const Origin& writer = write.dot.origin;
     if (write.dependencies.of(writer) < seen.of(writer) ||
-        !write.dependencies.covers(leading.active.proposed.collected)) {
+        (writer.incarnation < kFirstStandIn &&
+         !write.dependencies.covers(leading.active.proposed.collected))) {
         return base::fail(writer == peer ? Errc::kOrphaned : Errc::kRetry,
                           "origin " + to_string(writer) + " has lost committed entries");
     }
@@ -144,8 +176,10 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write,
         }
         TRY(unswept.empty() ? keys.check_unspoiled() : base::fail(Errc::kRetry, "not swept"));
         for (const storage::KeyChange& change : write.cells.keys) {
+            commands::OpenKey& key = *TRY(keys.open(change.name.key));
+            TRY(commands::note_if_late(keys, key, change.effects.back(), write.dependencies));
             for (const crdt::Effect& effect : change.effects) {
-                if (!TRY(commands::merge_cell(keys, *TRY(keys.open(change.name.key)), effect))) {
+                if (!TRY(commands::merge_cell(keys, key, effect))) {
                     return base::fail(Errc::kInvalid, "a large collection has survivors");
                 }
             }
@@ -154,13 +188,13 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write,
         merged.outcome.messages = write.messages;
         return {};
     };
-    return writes_.try_merged(id, write.dot.hlc, make, write.dependencies);
+    return writes_.try_merged(id, write.dot.hlc, make, write.dependencies, write.causes);
 }
 
 Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
     const time::MonoTime due = world_.mono_now() + kAwaitsDependenciesFor;
     for (int loads = 0;;) {
-        const Leading& leading = *CO_TRY(lead_for(id, peer));
+        Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         if (leading.writes.seen().covers(write.dot)) {
             co_return Result<void>();
         }
@@ -192,7 +226,7 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
 
 Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<base::Bytes> entries) {
     for (std::size_t merged = 0; const base::Bytes& entry : entries) {
-        const Leading& leading = *CO_TRY(lead_for(id, peer));
+        Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         const GroupState& state = store_.find(id)->now().state;
         if (!leading.active.proposed.is_whole(state)) {
             co_return base::fail(Errc::kRetry, "the branch needs a difference first");

@@ -24,6 +24,7 @@ struct BacklogPiece {
     model::VersionVector until;
     base::Bytes cells = {};  // A storage::ChangeSet.
     bool is_last = false;
+    model::RegionStamps causes = {};
 
     bool operator==(const BacklogPiece&) const = default;
 };
@@ -37,6 +38,8 @@ public:
     base::Result<PeerStatus> status(base::GroupId id);
     base::Result<void> hear(base::GroupId id, const model::Origin& peer, const PeerStatus& status,
                             std::optional<time::MonoTime> asked_at);
+    // Whether the branch is paused, and dropping it would lose no writes and no rights.
+    bool is_drained(base::GroupId id);
     // Stops the branch for good. A deposed leader may err, but cannot commit that.
     void declare_outdated(base::GroupId id);
 
@@ -66,15 +69,16 @@ private:
     struct Write {
         model::Dot dot;
         model::VersionVector dependencies;
+        model::RegionStamps causes;
         storage::ChangeSet cells = {};
         std::vector<model::Event> messages = {};
     };
     static base::Result<Write> decode_write(base::ByteView bytes, const GroupState& state);
 
     base::Result<Leading*> lead_for(base::GroupId id, const model::Origin& peer);
-    base::Result<void> check_stamp(const Leading& leading, time::Hlc stamp);
-    base::Result<bool> is_next(const Leading& leading, const model::Origin& peer,
-                               const Write& write);
+    base::Result<Leading*> lead_to_merge(base::GroupId id, const model::Origin& peer);
+    base::Result<void> check_stamp(Leading& leading, time::Hlc stamp);
+    base::Result<bool> is_next(Leading& leading, const model::Origin& peer, const Write& write);
     base::Result<Attempt> try_merge(base::GroupId id, const Write& write,
                                     std::vector<base::Bytes>& unswept);
     world::Task<base::Result<void>> merge_one(base::GroupId id, model::Origin peer, Write write);

@@ -103,12 +103,30 @@ std::optional<time::MonoTime> PeerNews::current_at(const GroupState& state,
     return least;
 }
 
+bool PeerNews::is_fenced(const GroupState& state) const {
+    return std::ranges::all_of(state.peers, [&](const Origin& peer) {
+        return heard_.contains(peer) && has_same_members(state, peer, heard_.at(peer).counted);
+    });
+}
+
+bool PeerNews::has_delivered(const GroupState& state, const VersionVector& seen) const {
+    return has_heard_all(state) && std::ranges::all_of(state.peers, [&](const Origin& peer) {
+               const Heard& heard = heard_.at(peer);
+               const PeerStatus& last =
+                   heard.waiting.empty() ? heard.counted : heard.waiting.back().first;
+               return std::ranges::all_of(seen.entries(), [&](const VersionVector::Entry& one) {
+                   return one.origin.region != state.origin.region ||
+                          one.stamp <= last.seen.of(one.origin);
+               });
+           });
+}
+
 VersionVector PeerNews::settled(const GroupState& state, const VersionVector& applied) const {
+    if (!is_fenced(state)) {
+        return {};
+    }
     VersionVector least = shared_part(applied);
     for (const Origin& peer : state.peers) {
-        if (!heard_.contains(peer) || !has_same_members(state, peer, heard_.at(peer).counted)) {
-            return {};
-        }
         least.meet(heard_.at(peer).counted.seen);
     }
     return least;
@@ -117,6 +135,9 @@ VersionVector PeerNews::settled(const GroupState& state, const VersionVector& ap
 Result<void> check_serves(const Record& record, const ActiveLead* lead,
                           const model::Context& context, time::MonoTime now) {
     const GroupState& state = record.state;
+    if (state.is_paused) {
+        return base::fail(Errc::kRetry, "this region is paused");
+    }
     if (record.peering.is_outdated) {
         return base::fail(Errc::kInvalid,
                           "ERR this region has lost data of the keyspace; use another region, and "
@@ -128,8 +149,8 @@ Result<void> check_serves(const Record& record, const ActiveLead* lead,
     if (record.peering.is_busy() || (lead != nullptr && lead->proposed.is_busy())) {
         return base::fail(Errc::kRetry, "this region is merging a large batch of writes");
     }
-    if (lead != nullptr && (lead->proposed.is_outdated ||
-                            (now < lead->compares_until && !lead->news.has_heard_all(state)))) {
+    if (lead != nullptr &&
+        (lead->proposed.is_outdated || (now < lead->compares_until && lead->has_stand_in()))) {
         return base::fail(Errc::kRetry, "this node is comparing its data with the other regions");
     }
     for (const Origin& peer : state.peers) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "commands/active/branch.h"
 #include "model/context.h"
 #include "model/region_stamps.h"
 #include "partition/state/group_state.h"
@@ -16,6 +17,12 @@ inline model::VersionVector shared_part(model::VersionVector seen) {
     seen.forget(model::kLocalOrigin);
     return seen;
 }
+
+// A node may have started on an old disk. If it wrote as the branch's origin, that origin would
+// have two histories, and regions would differ for good. So until it has compared its data with all
+// peers, it writes as a *stand-in*: an origin that only this start of the node uses.
+inline constexpr std::uint64_t kFirstStandIn = std::uint64_t{1} << 31;
+static_assert(model::kGroupIdMax + 1 < kFirstStandIn);
 
 // The replicated part.
 struct Peering {
@@ -35,7 +42,7 @@ struct Peering {
     Backlog backlog;
     model::VersionVector collected;  // Dead cells up to here may be gone.
     bool has_copy = false;           // It has merged its first difference.
-    bool is_outdated = false;        // It has lost committed entries. That is final.
+    bool is_outdated = false;        // It has lost committed entries, and only sends from now on.
 
     [[nodiscard]] bool is_busy() const { return backlog.brings.has_value(); }
     [[nodiscard]] bool needs_draining() const { return is_busy() || backlog.kept < backlog.first; }
@@ -74,6 +81,11 @@ public:
     void count(const model::VersionVector& applied);
 
     [[nodiscard]] bool has_heard_all(const GroupState& state) const;
+    // Whether all peers take writes from the same regions, and have passed on those of others.
+    [[nodiscard]] bool is_fenced(const GroupState& state) const;
+    // Whether all peers have the writes of this region.
+    [[nodiscard]] bool has_delivered(const GroupState& state,
+                                     const model::VersionVector& seen) const;
     [[nodiscard]] const model::RegionStamps& closed() const { return closed_; }
     [[nodiscard]] time::Hlc closed_by_all(const GroupState& state) const;
     // The branch has all that any peer had acknowledged then; nullopt if that is not known.
@@ -93,17 +105,25 @@ private:
     model::RegionStamps closed_;
 };
 
-// A leader's part of an active branch. Owner: Merger; Collector for the last two.
+// A leader's part of an active branch. Owner: Merger; Collector from `clean_at` on.
 struct ActiveLead {
     Peering proposed;  // As it will be when all entries are applied.
     PeerNews news = {};
-    // A node that has just started may run on an old disk. It gives its peers time to say so.
-    time::MonoTime compares_until = {};
+    model::Origin writer = {};                 // The branch's origin, or a stand-in.
+    time::MonoTime compares_until = {};        // Clients wait so long before a stand-in is used.
+    time::MonoTime refuses_stamps_until = {};  // A peer's write was stamped in the future.
+    commands::Treasury treasury = {};
     std::uint64_t backlog_attempt = 0;       // Whose pieces are arriving,
     time::MonoTime backlog_held_until = {};  // and when another sender may begin.
     // The `seen` and `settled` of the last walk, if that found nothing to collect.
     std::optional<std::pair<model::VersionVector, model::VersionVector>> clean_at = {};
-    std::uint64_t held_bytes = 0;  // Dead cells that are not settled yet.
+    std::uint64_t held_bytes = 0;    // Dead cells that are not settled yet.
+    std::uint64_t crowded_keys = 0;  // They have many siblings.
+    // The policy version and pause for which all counters were put into the treasury.
+    std::optional<std::pair<std::uint64_t, bool>> counters_found = {};
+    base::Bytes tended_last = {};
+
+    [[nodiscard]] bool has_stand_in() const { return writer.incarnation >= kFirstStandIn; }
 };
 
 struct Record;

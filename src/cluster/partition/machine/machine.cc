@@ -226,6 +226,7 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     }
     record.seen = staged.seen;
     record.cuts = staged.cuts;
+    record.causes.join(staged.causes);
     if (staged.peering) {
         record.peering = *staged.peering;
     }

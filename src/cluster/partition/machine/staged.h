@@ -35,6 +35,7 @@ struct StoreMachine::Staged {
     bool takes_back = false;    // What the memory tier has is outdated.
     std::optional<Reigns> reigns;
     std::optional<Peering> peering;
+    model::RegionStamps causes;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;
@@ -50,6 +51,9 @@ struct StoreMachine::Staged {
     void note_stamp(const model::EntryHeader& header) {
         if (header.hlc != time::Hlc{}) {
             seen.raise({header.hlc, header.origin});
+        }
+        if (!header.causes.empty()) {
+            causes.join(header.causes);
         }
     }
 };

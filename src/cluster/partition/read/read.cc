@@ -295,6 +295,9 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     if (state.limit.is_set() && leading != nullptr) {
         replicas_.note_read(*leading, record, evaluation);
     }
+    if (request.context.wants_vector) {
+        reply.vector = record.vector();
+    }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
     return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
 }

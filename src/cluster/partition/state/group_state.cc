@@ -71,6 +71,10 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
         f.list(state.peers, model::kRegionIdMax, "peer");
         f.check(!state.peers.empty(), "peers are announced, and none follow");
     }
+    if (state.is_active()) {
+        f(state.is_paused);
+        f.bytes(state.merge, base::limits::kMergeCodeBytesMax);
+    }
 }
 
 void GroupState::encode(base::Encoder& out) const {

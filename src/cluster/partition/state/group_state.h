@@ -11,6 +11,7 @@
 //             standbys, their number, each group
 //     varint  memory limit in bytes; byte its policy; varint versions behind, if the flags have 16
 //     varint  number of peers, each origin, if the flags have 32; a founder has 64
+//     byte    only if it is active: 1 paused, else 0; then bytes merge
 #pragma once
 
 #include <cstdint>
@@ -56,6 +57,8 @@ struct GroupState {
     // In an active keyspace each branch is a home. It merges only what these send it; ascending.
     std::vector<model::Origin> peers = {};
     bool is_founder = false;  // It began before its peers, so it needs no copy from them.
+    bool is_paused = false;   // It serves no clients, but goes on exchanging writes.
+    base::Bytes merge = {};   // As in directory::Policy.
 
     bool operator==(const GroupState&) const = default;
 

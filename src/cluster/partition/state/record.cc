@@ -23,7 +23,7 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f(record.reigns, record.retries, record.cuts);
     f(record.rows_until.index, record.rows_until.term);
     if (record.state.is_active()) {
-        f(record.peering);
+        f(record.peering, record.causes);
     }
     const auto has_tail = [&] {
         return record.transactions != Transactions() || record.spans != Spans();

@@ -9,7 +9,7 @@
 //     varint  group that is followed, position in its log
 //     varint  of the copy: group, position, attempt, next piece
 //     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
-//     varint  index, term of rows_until; then, in an active keyspace, its peering
+//     varint  index, term of rows_until; then, in an active keyspace, its peering and causes
 //     ...     intents and decisions (transactions.h), then the spans, each as two stamps; neither
 //             if there never were any
 #pragma once
@@ -65,6 +65,14 @@ struct Record {
     Transactions transactions = {};
     Spans spans = {};
     Peering peering = {};
+    model::RegionStamps causes = {};  // The greatest of all its entries.
+
+    // For an active branch: all that its writes are, or may rest on.
+    [[nodiscard]] model::RegionStamps vector() const {
+        model::RegionStamps all = causes;
+        all.add_writes(seen);
+        return all;
+    }
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

@@ -152,7 +152,9 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
         if (machine->past_waiting() > options_.past_names_bytes_max) {
             CO_TRY(machine->write_past_down());
         }
-        StoreMachine::Trimmed step = CO_TRY(machine->trim(time::Hlc::at(now - kept)));
+        const time::Hlc until =
+            std::min(time::Hlc::at(now - kept), held.contains(id) ? held.at(id) : time::kHlcMax);
+        StoreMachine::Trimmed step = CO_TRY(machine->trim(until));
         if (step.all) {
             co_return Result<void>();
         }

@@ -32,6 +32,10 @@ public:
     // Returns kRetry if the sum is not ready yet, kNotFound if it is not available any more.
     [[nodiscard]] base::Result<Sum> sum_at(base::GroupId id, std::uint64_t index) const;
 
+    // These partitions will be read as of that stamp, to compare regions. Trimming stops there, and
+    // nothing is collected.
+    std::map<base::GroupId, time::Hlc> held;
+
 private:
     // reap.cc
     world::Task<base::Result<void>> reap(base::GroupId id);

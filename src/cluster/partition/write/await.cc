@@ -1,4 +1,6 @@
-// What a write waits for between its append and its answer.
+// What happens to a write between its append and its answer.
+#include "model/hidden.h"
+#include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
@@ -39,6 +41,8 @@ Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context
     }
     if (const GroupState& state = replica->machine.now().state; state.has_branches) {
         CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
+    } else if (context.wants_vector) {
+        pending.reply.vector = replica->machine.now().vector();
     }
     co_return Result<void>();
 }
@@ -51,6 +55,30 @@ Task<Result<void>> Writes::await_entry_and_time(GroupId id, const model::Context
         co_return base::fail(Errc::kUnknown, passed.error().detail);
     }
     co_return Result<void>();
+}
+
+void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
+    for (auto& [name, key] : evaluation.workspace().keys()) {
+        if (!key.changed) {
+            continue;
+        }
+        leading.reaping.note_expiry(key.reap_at_ms());
+        if (key.is_active && model::is_hidden(name)) {
+            leading.active.treasury.open.try_emplace(name);
+        }
+        if (key.is_gone()) {
+            leading.writes.gone_.add(name, key.written);
+            leading.writes.removed_.add(name, leading.writes.newest());
+        }
+        leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
+        for (auto& [field, part] : key.parts) {
+            if (part.changed && crdt::has_element(field.first)) {
+                leading.writes.overlay_.put(
+                    index, storage::element_prefix(key.name, field.first, field.second),
+                    part.cells);
+            }
+        }
+    }
 }
 
 }  // namespace distkv::partition

@@ -20,7 +20,7 @@ public:
     Evaluation(Store& store, const GroupState& state, const Overlay* overlay)
         : store_(store), state_(state), overlay_(overlay), keys_(*this) {
         if (state.is_active()) {
-            keys_.set_active(state.slots);
+            keys_.set_active({state.slots, state.origin, state.peers, state.merge});
         }
     }
 

@@ -6,21 +6,30 @@ namespace distkv::partition {
 
 // The reaper has no id. It must not undo an EXPIRE that another region has made in time, so it goes
 // by the time that all peers have closed.
-void Writes::begin_active(Evaluation& evaluation, const Leading& leading,
-                          const model::Request& request, time::Hlc first) {
+void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
+                          time::Hlc first) {
     const GroupState& state = evaluation.state();
     time::Hlc now = leading.promises.expired_until();
     if (request.id.sequence == 0) {
-        now = leading.active.proposed.is_busy()
+        now = leading.active.proposed.is_busy() || leading.active.proposed.is_outdated
                   ? time::Hlc{}
                   : std::min(now, leading.active.news.closed_by_all(state));
     }
-    evaluation.workspace().begin(now, {first, state.origin}, shared_part(leading.writes.seen_));
+    // In the middle of a backlog, the rows of a counter do not add up.
+    evaluation.workspace().branch().treasury =
+        leading.active.proposed.is_busy() ? nullptr : &leading.active.treasury;
+    if (request.id.sequence == 0) {
+        leading.active.treasury.is_fenced = leading.active.news.is_fenced(state);
+        leading.active.treasury.leaves = state.is_paused;
+    }
+    evaluation.workspace().begin(now, {first, leading.active.writer},
+                                 shared_part(leading.writes.seen_));
 }
 
 // No key expires here: a merge must do the same whenever it happens.
 base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
-                                         const model::VersionVector& dependencies) {
+                                         const model::VersionVector& dependencies,
+                                         const model::RegionStamps& causes) {
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
@@ -34,7 +43,8 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     keys.begin({}, {first, model::kLocalOrigin});
     Entry entry{.header = {.origin = model::kLocalOrigin,
                            .epoch = state.epoch,
-                           .dependencies = dependencies},
+                           .dependencies = dependencies,
+                           .causes = causes},
                 .what = Merged()};
     auto& merged = std::get<Merged>(entry.what);
     const base::Result<void> made = make(keys, merged);
@@ -53,6 +63,17 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     }
     note_pending(leading, index, evaluation);
     return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
+}
+
+world::Task<base::Result<void>> Writes::write_merged(base::GroupId id, MakeMerged make) {
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Attempt attempt = CO_TRY(try_merged(id, {}, make));
+        if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {
+            co_return co_await host_.outcome(id, pending->at);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+    }
+    co_return base::fail(base::Errc::kRetry, "the keys left the cache before they were written");
 }
 
 }  // namespace distkv::partition

@@ -74,6 +74,9 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.span = span_of(first, entry.header.hlc);
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
+    if (state.is_active()) {
+        entry.header.causes = request.context.elsewhere;
+    }
     if (state.has_branches) {
         Hints& hints = outcome.hints;
         hints.summaries = std::move(written.summaries);
@@ -286,7 +289,7 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
                                      time::Hlc at) const {
     return {.proposal = {},
             .hlc = at,
-            .origin = state.origin,
+            .origin = state.is_active() ? leading.active.writer : state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
             .dependencies = state.has_branches || state.is_active() ? leading.writes.seen_
@@ -367,7 +370,8 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return passes ? std::nullopt : replicas_.holder_of(id, leading, record, key);
     };
     const auto is_locked = [&](const model::Op& op) { return lock_on(op.key).has_value(); };
-    if (!state.limit.is_set() && options_.notified().empty() &&
+    if (!state.limit.is_set() && options_.notified().empty() && state.merge.empty() &&
+        !leading.active.has_stand_in() &&
         (!has_locks || std::ranges::none_of(request.ops, is_locked)) &&
         plain_sets_.take(request, state, leading.writes.overlay_, store_.tier())) {
         return append_plain_sets(id, leading, here, state, request);
@@ -466,27 +470,6 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
     }
     note_pending(leading, index, evaluation);
     return pending(leading, evaluation.state(), request, index, std::move(reply));
-}
-
-void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
-    for (auto& [name, key] : evaluation.workspace().keys()) {
-        if (!key.changed) {
-            continue;
-        }
-        leading.reaping.note_expiry(key.reap_at_ms());
-        if (key.is_gone()) {
-            leading.writes.gone_.add(name, key.written);
-            leading.writes.removed_.add(name, leading.writes.newest());
-        }
-        leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
-        for (auto& [field, part] : key.parts) {
-            if (part.changed && crdt::has_element(field.first)) {
-                leading.writes.overlay_.put(
-                    index, storage::element_prefix(key.name, field.first, field.second),
-                    part.cells);
-            }
-        }
-    }
 }
 
 }  // namespace distkv::partition

@@ -68,7 +68,10 @@ public:
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
     using MakeMerged = std::function<base::Result<void>(commands::Workspace&, Merged&)>;
     base::Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
-                                     const model::VersionVector& dependencies = {});
+                                     const model::VersionVector& dependencies = {},
+                                     const model::RegionStamps& causes = {});
+    // Tries that until it has all rows, and waits until the entry is committed.
+    world::Task<base::Result<void>> write_merged(base::GroupId id, MakeMerged make);
 
     LongReplies& long_replies() { return long_replies_; }
 
@@ -108,7 +111,7 @@ private:
                                  model::Reply reply);
 
     // merged.cc
-    static void begin_active(Evaluation& evaluation, const Leading& leading,
+    static void begin_active(Evaluation& evaluation, Leading& leading,
                              const model::Request& request, time::Hlc first);
 
     // evict.cc

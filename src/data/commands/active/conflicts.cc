@@ -8,11 +8,13 @@
 #include "commands/active/merge.h"
 #include "commands/collections/collection.h"
 #include "commands/families.h"
+#include "commands/key_view.h"
+#include "commands/keys/whole_value.h"
 #include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
-#include "crdt/merge.h"
 #include "model/hidden.h"
+#include "model/region_stamps.h"
 #include "model/scan.h"
 
 namespace distkv::commands {
@@ -33,6 +35,7 @@ void fields(auto& f, base::Like<Conflict> auto& conflict) {
     f.bytes(conflict.key, base::limits::kKeyBytesMax);
     f.bytes(conflict.element, base::limits::kElementBytesMax);
     f(conflict.loser, conflict.winner, conflict.logged);
+    f.choice(conflict.rule, Conflict::Rule::kSiblings, "rule");
 }
 
 void fields(auto& f, base::Like<ConflictPage> auto& page) {
@@ -45,6 +48,7 @@ namespace {
 
 constexpr time::Duration kConflictsKeptFor = std::chrono::days(7);
 constexpr std::uint64_t kConflictLogBytesMax = std::uint64_t{64} << 20;
+constexpr std::uint64_t kLateMergesBytesMax = std::uint64_t{1} << 20;
 // The row must fit into one entry beside the largest value.
 constexpr std::size_t kLoserBytesMax = std::size_t{256} << 10;
 constexpr std::size_t kShownBytesMax = 256;
@@ -55,12 +59,14 @@ constexpr ByteView kLastDropped = "~";  // Sorts behind all ids, and holds a sta
 constexpr unsigned kReadsConflicts = flag::kReadonly | flag::kHidden | flag::kNoScript;
 constexpr unsigned kRestoresConflict = flag::kWrite | flag::kDenyOom | flag::kHidden;
 
-Result<OpenKey*> open_conflict_log(Workspace& keys) {
+Result<OpenKey*> open_conflict_log(Workspace& keys, bool of_late_merges = false) {
     if (!keys.is_active()) {
         return refuse(
             "ERR only an active keyspace has conflicts; see `distkv orphans` for this one");
     }
-    return keys.open(model::hidden_key(model::Hidden::kConflicts, tag_in(keys.active_slots())));
+    return keys.open(
+        model::hidden_key(of_late_merges ? model::Hidden::kLateMerges : model::Hidden::kConflicts,
+                          tag_in(keys.branch().slots)));
 }
 
 void cut_short(Conflict::Side& side, std::size_t bytes_max) {
@@ -77,7 +83,8 @@ Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc n
     for (int n = 0; n < kDroppedForOneMax && log.size() > 1; ++n) {
         const Item first = TRY(log.items(0, 1)).front();
         const auto oldest = TRY(base::from_bytes<Conflict>(first.value));
-        if (key.core.summary.bytes <= kConflictLogBytesMax &&
+        if (key.core.summary.bytes <=
+                (oldest.is_late_merge() ? kLateMergesBytesMax : kConflictLogBytesMax) &&
             now < oldest.logged.ahead_by(kConflictsKeptFor)) {
             break;
         }
@@ -88,9 +95,10 @@ Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc n
     return {};
 }
 
-// CONFLICTS LIST tag from count. Only nodes send these words.
+// CONFLICTS LIST tag from count log. Only nodes send these words.
 Result<void> read_conflict_page(Invocation& call) {
-    Collection log(call.keys, *TRY(open_conflict_log(call.keys)), Type::kStream);
+    Collection log(call.keys, *TRY(open_conflict_log(call.keys, call.words[5] == "late")),
+                   Type::kStream);
     const auto count = static_cast<std::uint64_t>(TRY(integer_in(call.words[4])));
     ConflictPage page{.dropped_until = TRY(last_dropped(log))};
     std::size_t bytes = 0;
@@ -112,10 +120,17 @@ Result<void> read_conflict_page(Invocation& call) {
 
 // Whether the winner still shows, and nothing was added to it since.
 Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
+    OpenKey& key = *TRY(keys.open(row.key));
+    if (row.rule == Conflict::Rule::kRemoveWins) {  // The removal itself may have been collected.
+        return std::ranges::all_of(
+            TRY(keys.part(key, crdt::Tag::kStrictMember, row.element))->cells.all(),
+            [&](const crdt::Effect& each) {
+                return each.cell.dot <= std::max(row.winner.dot, row.loser.dot);
+            });
+    }
     if (TRY(keys.type_of(row.key)) != row.loser.type) {
         return false;
     }
-    OpenKey& key = *TRY(keys.open(row.key));
     const crdt::Tag tag = crdt::tag_of(row.loser.type);
     const crdt::KeyState& cells =
         crdt::has_element(tag) ? TRY(keys.part(key, tag, row.element))->cells : key.core;
@@ -123,6 +138,21 @@ Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
     const auto amounts = crdt::amount_tag(tag);
     return shown != nullptr && shown->cell.dot == row.winner.dot &&
            !(amounts && crdt::shows(cells.group(*amounts, row.element), key.header));
+}
+
+// The deletion covers all that this region has seen, so also cells that only another one holds.
+Result<void> write_anew(Workspace& keys, ByteView name) {
+    OpenKey& key = *TRY(keys.open(name));
+    const WholeValue value = TRY(whole_value_of(keys, name));
+    const auto expires_ms = key.header.expires_ms;
+    TRY(keys.merge(key, crdt::clear_key(key.core, keys.next_writer())));
+    TRY(replace_value(keys, name, value));
+    if (expires_ms) {
+        const model::Lifetime until{model::Lifetime::Kind::kUntil,
+                                    static_cast<std::int64_t>(*expires_ms)};
+        static_cast<void>(TRY(keys.act(name, model::Expire{.lifetime = until})));
+    }
+    return {};
 }
 
 // CONFLICTS RESTORE key id [FORCE]. It is a new write, which travels like any other.
@@ -137,9 +167,13 @@ Result<void> restore_loser(Invocation& call) {
     if (!row || row->key != call.words[2]) {
         return refuse("NOTFOUND this region has no such conflict of that key; see CONFLICTS LIST");
     }
+    if (row->rule == Conflict::Rule::kDiffers) {
+        call.out.simple("OK");
+        return write_anew(keys, row->key);
+    }
     const Conflict::Side& loser = row->loser;
     if (loser.bytes > loser.value.size() ||
-        (loser.type != row->winner.type && loser.type != Type::kString)) {
+        (row->rule == Conflict::Rule::kGreaterType && loser.type != Type::kString)) {
         return refuse(
             "ERR the log does not have the whole value: it keeps up to 256 KiB, and no whole "
             "collections");
@@ -168,21 +202,22 @@ Result<void> restore_loser(Invocation& call) {
 // For clients, a row of resp/command_table.cc replaces the second.
 // clang-format off: a table is read by its columns.
 constexpr Command kConflictCommands[] = {
-    {"conflicts", -2, 0, kNoKeys, "coordination", "-",
+    {"conflicts", -2, 0, kNoKeys, "active", "-",
      "A container for commands about the conflicts of an active keyspace.", Container{}},
-    {"conflicts|list", 5, kReadsConflicts, kKeyOfSubcommand, "coordination", "-",
+    {"conflicts|list", 6, kReadsConflicts, kKeyOfSubcommand, "active", "-",
      "Reads a page of one partition's conflict log.", read_conflict_page},
-    {"conflicts|restore", -4, kRestoresConflict, kKeyOfSubcommand, "coordination", "-",
+    {"conflicts|restore", -4, kRestoresConflict, kKeyOfSubcommand, "active", "-",
      "Writes a value again that has lost a conflict.", restore_loser},
 };
 // clang-format on
 
 }  // namespace
 
-model::VersionVector Conflict::Side::vector() const {
-    model::VersionVector all = seen;
-    all.raise(dot);
-    return all;
+std::string Conflict::Side::vector() const {
+    model::RegionStamps all;
+    all.add_writes(seen);
+    all.raise(dot.origin.region, dot.hlc);
+    return all.text();
 }
 
 std::string first_conflict_id(time::Hlc since) {
@@ -190,14 +225,31 @@ std::string first_conflict_id(time::Hlc since) {
 }
 
 std::string Conflict::id() const {
-    const Bytes place =
-        fmt::format("{} {} {}{}", to_string(loser.dot.origin), key.size(), key, element);
-    return fmt::format("{}{:012x}", first_conflict_id(loser.dot.hlc),
-                       model::scan_hash(place) & 0xffff'ffff'ffffU);
+    constexpr std::uint64_t kAboutAMinute =
+        (std::uint64_t{1} << (26 + time::Hlc::kCounterBits)) - 1;
+    const Bytes place = fmt::format("{} {} {}{}", to_string(loser.dot.origin), key.size(), key,
+                                    rule >= Rule::kDiffers ? rule_name() : element);
+    return fmt::format(
+        "{}{:012x}",
+        first_conflict_id({loser.dot.hlc.word | (is_late_merge() ? kAboutAMinute : 0)}),
+        model::scan_hash(place) & 0xffff'ffff'ffffU);
 }
 
-std::string_view Conflict::rule() const {
-    return name_of(loser.type == winner.type ? crdt::Rule::kLastWriter : crdt::Rule::kGreaterType);
+std::string_view Conflict::rule_name() const {
+    constexpr std::string_view kNames[] = {"last-writer", "greater-type", "remove-wins", "differs",
+                                           "sum",         "union",        "siblings"};
+    return kNames[std::to_underlying(rule)];
+}
+
+Result<void> log_difference(Workspace& keys, ByteView name) {
+    const KeyView view = look_at(TRY(keys.open(name))->core, {});
+    const Conflict::Side side{
+        .type = view.type,
+        .dot = {std::max(crdt::last_written(view.state), time::Hlc{1}), keys.branch().origin},
+        .value = view.readable() ? view.text().value_or("") : ""};
+    return log_conflict(
+        keys,
+        {.key = Bytes(name), .loser = side, .winner = side, .rule = Conflict::Rule::kDiffers});
 }
 
 Result<void> log_conflict(Workspace& keys, Conflict conflict) {
@@ -212,17 +264,22 @@ Result<void> log_conflict(Workspace& keys, Conflict conflict) {
     cut_short(conflict.loser, kLoserBytesMax);
     cut_short(conflict.winner, kShownBytesMax);
     conflict.logged = keys.writer().dot.hlc;
-    OpenKey& key = *TRY(open_conflict_log(keys));
+    OpenKey& key = *TRY(open_conflict_log(keys, conflict.is_late_merge()));
     Collection log(keys, key, Type::kStream);
+    if (conflict.is_late_merge() && TRY(log.get(conflict.id()))) {
+        return {};
+    }
     TRY(drop_old_conflicts(log, key, conflict.logged));
     static_cast<void>(TRY(log.put(conflict.id(), base::to_bytes(conflict))));
     return {};
 }
 
-model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count) {
+model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count,
+                         bool of_late_merges) {
     const Bytes tag = tag_in(slots);
     const Bytes digits = std::to_string(count);
-    const ByteView words[] = {"conflicts", "list", tag, from, digits};
+    const ByteView words[] = {"conflicts", "list", tag,
+                              from,        digits, of_late_merges ? "late" : "losers"};
     return call_of(words, kReadsConflicts, kKeyOfSubcommand, wire::RespVersion::k2);
 }
 

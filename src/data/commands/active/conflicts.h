@@ -1,5 +1,8 @@
 // The conflict log of one branch: each value that a concurrent write has hidden. It is a hidden
 // collection, in the order of the losers' stamps. A row is written in the entry of its merge.
+//
+// *Late merges* lose nothing, but belong in the report. They have a log of their own, so that an
+// hour of increments evicts no loser. It has one row for each key, region and minute.
 #pragma once
 
 #include <optional>
@@ -16,6 +19,15 @@ namespace distkv::commands {
 class Workspace;
 
 struct Conflict {
+    enum class Rule : std::uint8_t {
+        kLastWriter,
+        kGreaterType,
+        kRemoveWins,
+        kDiffers,  // Regions with the same writes differ. Both sides are this region's value.
+        kSum,      // From here on: late merges. The loser is the write that came late.
+        kUnion,
+        kSiblings,
+    };
     struct Side {
         crdt::Type type = crdt::Type::kNone;
         model::Dot dot;
@@ -23,20 +35,23 @@ struct Conflict {
         base::Bytes value = {};          // A score is a text. A hidden collection has none.
         std::uint64_t bytes = 0;         // More than `value` has, if only its beginning is kept.
 
-        [[nodiscard]] model::VersionVector vector() const;  // `seen` and `dot`.
+        [[nodiscard]] std::string vector() const;  // Of `seen` and `dot`.
     };
     base::Bytes key;
     base::Bytes element = {};
     Side loser;
     Side winner;
+    Rule rule = Rule::kLastWriter;
     time::Hlc logged = {};
 
     // The same in all regions. Ids sort by the loser's stamp.
     [[nodiscard]] std::string id() const;
-    [[nodiscard]] std::string_view rule() const;
+    [[nodiscard]] std::string_view rule_name() const;
+    [[nodiscard]] bool is_late_merge() const { return rule >= Rule::kSum; }
 };
 
 base::Result<void> log_conflict(Workspace& keys, Conflict conflict);
+base::Result<void> log_difference(Workspace& keys, base::ByteView name);
 
 struct ConflictPage {
     std::vector<Conflict> rows;
@@ -45,7 +60,8 @@ struct ConflictPage {
 };
 // Returns the operation that reads a partition's log from that id on. Its values are cut short
 // unless `count` is 1.
-model::Op read_conflicts(model::SlotRange slots, base::ByteView from, std::uint64_t count);
+model::Op read_conflicts(model::SlotRange slots, base::ByteView from, std::uint64_t count,
+                         bool of_late_merges);
 base::Result<ConflictPage> conflicts_in(const model::OpReply& reply);
 std::string first_conflict_id(time::Hlc since);
 

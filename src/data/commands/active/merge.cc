@@ -4,8 +4,6 @@
 #include "commands/active/conflicts.h"
 #include "commands/collections/collection.h"
 #include "commands/evaluate.h"
-#include "commands/words.h"
-#include "consistency/need.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
 #include "model/slot.h"
@@ -20,6 +18,10 @@ using crdt::Tag;
 using crdt::Type;
 
 namespace {
+
+constexpr time::Duration kMergeIsLateAfter = std::chrono::seconds(2);
+// These types have no elements, and the summary counts each as one.
+constexpr Tag kCountedCoreTags[] = {Tag::kSiblings, Tag::kFlag, Tag::kEscrow, Tag::kSketch};
 
 // The newer version of a cell keeps what the older one knew of third cells (crdt/cell.h).
 void put_newer(KeyState& cells, Effect effect, storage::KeyChange& change) {
@@ -61,8 +63,26 @@ Result<void> log_types(Workspace& keys, const OpenKey& key, Conflict::Side one,
     if (one.type == Type::kString) {
         one.value = crdt::counted_text(key.core, Tag::kRegister, {}, key.header).value_or("");
     }
-    return log_conflict(keys,
-                        {.key = key.name.key, .loser = std::move(one), .winner = std::move(other)});
+    return log_conflict(keys, {.key = key.name.key,
+                               .loser = std::move(one),
+                               .winner = std::move(other),
+                               .rule = Conflict::Rule::kGreaterType});
+}
+
+// Logs a member of a remove-wins set that a removal hides without having seen it.
+Result<void> judge_removal(Workspace& keys, const OpenKey& key, KeyState::Group group,
+                           const Effect& added) {
+    for (const Effect& each : group) {
+        if (each.cell.kind == crdt::Kind::kGone && !crdt::is_covered(each, group, key.header)) {
+            return log_conflict(keys,
+                                {.key = key.name.key,
+                                 .element = added.field.element,
+                                 .loser = {Type::kRemoveWinsSet, added.cell.dot, added.cell.clears},
+                                 .winner = {Type::kNone, each.cell.dot, each.cell.clears},
+                                 .rule = Conflict::Rule::kRemoveWins});
+        }
+    }
+    return {};
 }
 
 Result<void> merge_element(Workspace& keys, OpenKey& key, Part& part, const Effect& effect,
@@ -75,8 +95,11 @@ Result<void> merge_element(Workspace& keys, OpenKey& key, Part& part, const Effe
     key.core.summary.written.raise(effect.cell.dot);
     const KeyState::Group group = part.cells.group(tag, element);
     const Effect* const best = crdt::winner(group, key.header);
+    if (tag == Tag::kStrictMember && best != nullptr) {
+        TRY(judge_removal(keys, key, group, *best));
+    }
     for (const Effect& each : group) {
-        if (&each != best && crdt::lives(each, group, key.header) &&
+        if (&each != best && tag != Tag::kStreamPart && crdt::lives(each, group, key.header) &&
             (each.field.owner == owner || best->field.owner == owner)) {
             TRY(judge_values(keys, key, each, best->cell));
         }
@@ -94,7 +117,7 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
     key.header = crdt::header_of(key.core);
     crdt::Summary& summary = key.core.summary;
     summary.uncounted = summary.uncounted || tag == Tag::kHeader || tag == Tag::kCount;
-    if (tag == Tag::kSketch) {
+    if (std::ranges::count(kCountedCoreTags, tag) > 0) {
         summary.written.raise(effect.cell.dot);
     }
     if (deletes) {
@@ -103,21 +126,16 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
         summary.bytes = 0;
         TRY(keys.sweep_deleted(key, before));
     }
-    summary.live[static_cast<std::size_t>(Type::kHyperLogLog)] =
-        crdt::shows(key.core.group(Tag::kSketch), key.header) ? 1 : 0;
+    if (!summary.written.empty()) {
+        for (const Tag each : kCountedCoreTags) {
+            summary.live[static_cast<std::size_t>(crdt::type_of(each))] =
+                crdt::shows(key.core.group(each), key.header) ? 1 : 0;
+        }
+    }
     return !deletes || !crdt::has_debris(key.core) || key.header.cleared.covers(summary.written);
 }
 
 }  // namespace
-
-Result<void> check_merges(const Command& command) {
-    if ((command.group == "coordination" || command.group == "stream") &&
-        !command.name.starts_with("conflicts")) {
-        return consistency::needs_primary(
-            upper_case(command.name.substr(0, command.name.find('|'))));
-    }
-    return {};
-}
 
 base::Bytes tag_in(model::SlotRange slots) {
     for (std::uint64_t number = 0;; ++number) {
@@ -137,6 +155,33 @@ Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
         }
     }
     return key;
+}
+
+Result<void> note_if_late(Workspace& keys, const OpenKey& key, const Effect& effect,
+                          const model::VersionVector& known) {
+    using enum Conflict::Rule;
+    const auto& [field, cell] = effect;
+    if (keys.writer().dot.hlc < cell.dot.hlc.ahead_by(kMergeIsLateAfter) ||
+        field.tag == Tag::kHeader || field.tag == Tag::kRegister || field.tag == Tag::kEscrow) {
+        return {};
+    }
+    model::VersionVector written = key.core.summary.written;
+    for (const Effect& each : key.core.all()) {
+        written.raise(each.cell.dot);
+    }
+    for (const auto& [origin, stamp] : written.entries()) {
+        if (origin.is_active() && origin.region != cell.dot.origin.region &&
+            stamp > known.of(origin)) {
+            const Type type = crdt::type_of(field.tag);
+            return log_conflict(keys, {.key = key.name.key,
+                                       .loser = {type, cell.dot},
+                                       .winner = {type, {stamp, origin}},
+                                       .rule = crdt::is_amount(field.tag) ? kSum
+                                               : type == Type::kSiblings  ? kSiblings
+                                                                          : kUnion});
+        }
+    }
+    return {};
 }
 
 Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {

@@ -9,8 +9,10 @@
 
 namespace distkv::commands {
 
-// Refuses a command whose writes could not be merged.
-base::Result<void> check_merges(const Command& command);
+// Refuses a command that the keyspace's mode does not have.
+base::Result<void> check_mode(const Command& command, bool is_active);
+// Says for the command reference how concurrent writes merge. It is empty for a read that works.
+base::ByteView merge_rule_of(base::ByteView name, base::ByteView group, unsigned flags);
 
 // Returns a hash tag, with its braces, for a hidden key that belongs to these slots as a whole.
 base::Bytes tag_in(model::SlotRange slots);
@@ -24,6 +26,11 @@ base::Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
 // that left no survivors. Returns false if this cell is a deletion whose survivors are not all
 // counted yet: then nothing may use the key until it is swept.
 base::Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
+
+// Call it before merge_cell(). If the cell comes late, and meets a write that `known` does not
+// cover, the report will say that the key had diverged.
+base::Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effect& effect,
+                                const model::VersionVector& known);
 
 // All regions have the writes in `settled`, and each write still to come was made after them.
 //

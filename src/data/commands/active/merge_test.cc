@@ -32,7 +32,13 @@ constexpr std::string_view kMergedCommands[] = {"SET k #",
                                                 "SREM k #",
                                                 "LPUSH k #",
                                                 "RPOP k",
-                                                "LSET k 0 #"};
+                                                "LSET k 0 #",
+                                                "XADD k MAXLEN 3 * f #",
+                                                "XTRIM k MAXLEN #",
+                                                "RWSET ADD k # #",
+                                                "RWSET REM k #",
+                                                "FLAG ENABLE k",
+                                                "FLAG DISABLE k"};
 constexpr std::string_view kMergedOfAnyType[] = {"DEL k", "DEL k", "EXPIRE k 80#", "PERSIST k"};
 
 struct TravellingWrite {
@@ -43,6 +49,7 @@ struct TravellingWrite {
 
 struct MergingRegion {
     model::Origin origin;
+    base::ByteView merge = {};
     time::Hlc clock = {1};
     VersionVector seen = {};
     std::map<base::Bytes, crdt::KeyState> keys = {};
@@ -54,7 +61,7 @@ struct MergingRegion {
             return base::Result<const crdt::KeyState*>(&keys[base::Bytes(key)]);
         });
         Workspace workspace(source);
-        workspace.set_active({{0}, {model::kSlots}});
+        workspace.set_active({.slots = {{0}, {model::kSlots}}, .merge = merge});
         workspace.begin({1}, {{clock.word + 2}, as}, seen);
         act(workspace);
         const Written written = workspace.finish().value();
@@ -132,17 +139,20 @@ struct MergingRegion {
 
     std::string shown() {
         std::string all;
-        for (const char* const read : {"GET k", "PEXPIRETIME k", "PFCOUNT k", "HGETALL k",
-                                       "SMEMBERS k", "LRANGE k 0 -1", "ZRANGE k 0 -1 WITHSCORES"}) {
+        for (const char* const read :
+             {"GET k", "PEXPIRETIME k", "PFCOUNT k", "HGETALL k", "SMEMBERS k", "LRANGE k 0 -1",
+              "ZRANGE k 0 -1 WITHSCORES", "XRANGE k - +", "RWSET MEMBERS k", "FLAG GET k"}) {
             all += run(read);
         }
-        return all;
+        const std::string siblings = run("SIBLINGS GET k");
+        return all + siblings.substr(0, siblings.find("context"));
     }
 };
 
 void merge_at_random(std::uint64_t seed) {
     base::Rng rng(seed);
-    std::vector<MergingRegion> regions{{{{1}, 2}}, {{{2}, 3}}, {{{3}, 4}}};
+    const base::ByteView merge = seed % 3 == 0 ? "siblings" : "";
+    std::vector<MergingRegion> regions{{{{1}, 2}, merge}, {{{2}, 3}, merge}, {{{3}, 4}, merge}};
     VersionVector counted[3][3];
     // Most histories stay with a few commands, so that they meet.
     const std::size_t first = rng.below(std::size(kMergedCommands));
@@ -171,7 +181,7 @@ void merge_at_random(std::uint64_t seed) {
         settled.meet(counted[here][(here + 2) % 3]);
         region.collect_all(rng.below(2) == 0 ? settled : VersionVector());
     }
-    MergingRegion witness{{{4}, 5}};
+    MergingRegion witness{{{4}, 5}, merge};
     for (const MergingRegion& region : regions) {
         witness.merge_from(region, SIZE_MAX);
     }

@@ -10,7 +10,6 @@
 #include "commands/collections/sweep.h"
 #include "commands/step.h"
 #include "commands/words.h"
-#include "consistency/need.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "model/scan.h"
@@ -87,9 +86,6 @@ Result<Collection> Collection::open(Workspace& keys, ByteView name, Type type) {
     if (found != type && found != Type::kNone) {
         return refuse(kWrongType);
     }
-    if (key.is_active && type == Type::kStream) {
-        return consistency::needs_primary("a stream");
-    }
     return Collection(keys, key, type);
 }
 
@@ -106,6 +102,9 @@ bool Collection::is_small() const {
 MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
     if (type_ == Type::kMap) {
         return crdt::counted_text(part.cells, tag_, element, key_->header);
+    }
+    if (type_ == Type::kRemoveWinsSet && !crdt::shows(part.cells.all(), key_->header)) {
+        return std::nullopt;
     }
     const crdt::Effect* const set = crdt::winner(part.cells.all(), key_->header);
     return set == nullptr ? MaybeBytes() : set->cell.value;

@@ -53,14 +53,17 @@ Result<void> write_debris(Workspace& keys, OpenKey& key, const Debris& debris) {
 
 // Without this, another region's next increment would bring its whole count back.
 Result<void> absorb_deleted(Workspace& keys, OpenKey& key, Part& part) {
-    const crdt::Cell* const own = key.core.find(Tag::kHeader, {}, keys.writer().dot.origin);
-    if (own == nullptr || part.cells.empty()) {
+    model::VersionVector own;  // What this region has deleted.
+    for (const auto& [field, cell] : key.core.group(Tag::kHeader)) {
+        if (field.owner.region == keys.writer().dot.origin.region) {
+            own.join(cell.clears);
+        }
+    }
+    if (own.empty() || part.cells.empty()) {
         return {};
     }
     const crdt::Field last = part.cells.all().back().field;  // Amounts sort behind values.
-    const auto was_seen = [own](const crdt::Effect& each) {
-        return own->clears.covers(each.cell.dot);
-    };
+    const auto was_seen = [&own](const crdt::Effect& each) { return own.covers(each.cell.dot); };
     crdt::Effects effects;
     if (crdt::is_amount(last.tag) && std::ranges::all_of(part.cells.all(last.tag), was_seen)) {
         crdt::absorb_amounts(part.cells, last.tag, last.element, keys.writer(), effects);

@@ -4,6 +4,7 @@
 #include "commands/keys/any_type.h"
 #include "commands/keys/whole_value.h"
 #include "commands/words.h"
+#include "crdt/liveness.h"
 
 namespace distkv::commands {
 
@@ -61,7 +62,12 @@ Result<std::uint64_t> samples_in(wire::RespArguments options) {
 
 Result<std::uint64_t> bytes_of(Workspace& keys, ByteView key, Type type, std::uint64_t samples) {
     const std::uint64_t of_cell = 48 + key.size();  // Each has its key, a stamp and an origin.
-    if (!is_collection(type)) {
+    const OpenKey& open = *TRY(keys.open(key));
+    if (type == Type::kFlag ||
+        (type == Type::kString && open.core.summary.of(Type::kSiblings) > 0)) {
+        return of_cell + crdt::value_bytes(open.core, open.header);
+    }
+    if (!crdt::has_element(crdt::tag_of(type))) {
         return of_cell + TRY(whole_value_of(keys, key)).bytes.size();
     }
     Collection collection = TRY(Collection::open(keys, key, type));

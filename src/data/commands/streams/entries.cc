@@ -2,6 +2,7 @@
 #include "commands/families.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
+#include "consistency/need.h"
 
 namespace distkv::commands {
 
@@ -150,6 +151,17 @@ Result<EntryId> id_after(EntryId last, const WantedId& wanted, std::uint64_t now
     return id;
 }
 
+// No two regions choose the same: the milliseconds; the rest of the stamp, then the region.
+Result<EntryId> id_of_dot(const model::Dot& dot, const WantedId& wanted) {
+    constexpr std::uint64_t kStampsOfMilli = std::uint64_t{1000} << time::Hlc::kCounterBits;
+    if (wanted.ms) {
+        return consistency::needs_primary("XADD with an id other than *");
+    }
+    return EntryId{
+        dot.hlc.word / kStampsOfMilli,
+        (dot.hlc.word % kStampsOfMilli * (model::kRegionIdMax + 1)) + dot.origin.region.value};
+}
+
 Result<void> xadd(Invocation& call) {
     RespArguments rest = call.words.subspan(2);
     Trimming trimming;
@@ -175,8 +187,11 @@ Result<void> xadd(Invocation& call) {
         call.out.null();
         return {};
     }
-    const EntryId id = TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()));
-    TRY(stream.add(id, rest.subspan(1)));
+    const bool is_active = call.keys.is_active();
+    const EntryId id = is_active
+                           ? TRY(id_of_dot(call.keys.writer().dot, wanted))
+                           : TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()));
+    TRY(stream.add(id, rest.subspan(1), is_active));
     call.keys.notify('t', "xadd", call.words[1]);
     if (trimming.is_asked()) {
         static_cast<void>(TRY(trim(call, stream, trimming)));

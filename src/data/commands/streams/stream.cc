@@ -136,9 +136,12 @@ void XStream::want(EntryId id) {
     all_.want(kEntry + id.bytes());
 }
 
-Result<void> XStream::add(EntryId id, wire::RespArguments fields_and_values) {
-    static_cast<void>(
-        TRY(all_.put(kEntry + id.bytes(), to_stream_value(fields_and_values, kFieldsAndValues))));
+Result<void> XStream::add(EntryId id, wire::RespArguments fields_and_values, bool is_fresh) {
+    const Bytes value = to_stream_value(fields_and_values, kFieldsAndValues);
+    if (is_fresh) {
+        return all_.put_fresh(kEntry + id.bytes(), value);
+    }
+    static_cast<void>(TRY(all_.put(kEntry + id.bytes(), value)));
     return {};
 }
 

@@ -79,8 +79,9 @@ public:
     base::Result<StreamEntry> read(EntryId id);
     void want(EntryId id);
 
-    // The id must be above the last one.
-    base::Result<void> add(EntryId id, wire::RespArguments fields_and_values);
+    // The id must be above the last one, unless it `is_fresh`: made of this write's dot.
+    base::Result<void> add(EntryId id, wire::RespArguments fields_and_values,
+                           bool is_fresh = false);
     // The caller counts it in the facts. Returns whether it was there.
     base::Result<bool> remove(EntryId id);
 

@@ -53,27 +53,60 @@ struct ConflictInfo {
     ConflictSide loser;
     ConflictSide winner;
     Fields fields() {
-        return {{"id", id},           {"key", key},
-                {"element", element}, {"rule", rule, "last-writer or greater-type."},
-                {"loser", loser},     {"winner", winner}};
+        return {{"id", id},
+                {"key", key},
+                {"element", element},
+                {"rule", rule, "last-writer, greater-type, remove-wins or differs."},
+                {"loser", loser},
+                {"winner", winner}};
+    }
+};
+
+struct ConflictGaps {
+    std::optional<std::string> next = {};
+    std::optional<std::string> dropped_until = {};
+    std::vector<std::string> unanswered = {};
+    Fields fields() {
+        return {{"next", next, "Null unless there may be more."},
+                {"dropped_until", dropped_until, "Rows up to this time may have left the log."},
+                {"unanswered", unanswered, "The logs of these regions are missing."}};
     }
 };
 
 struct ConflictList {
     std::vector<ConflictInfo> conflicts = {};
-    std::optional<std::string> next = {};
-    std::optional<std::string> dropped_until = {};
-    std::vector<std::string> unanswered = {};
-    Fields fields() {
-        return {{"conflicts", conflicts, "Oldest first."},
-                {"next", next, "Null unless there may be more."},
-                {"dropped_until", dropped_until, "Losers up to this time may have left the log."},
-                {"unanswered", unanswered, "The logs of these regions are missing."}};
-    }
+    ConflictGaps gaps = {};
+    Fields fields() { return {{"conflicts", conflicts, "Oldest first."}, inlined({"gaps", gaps})}; }
 };
 inline constexpr Operation<ListConflicts, ConflictList> kListConflicts{
     {"listConflicts", "GET", "/v1/conflicts", Permission::kKeyspaceAdmin,
      "Lists the values that concurrent writes have hidden, from the logs of all regions."}};
+
+struct DivergedKey {
+    TextOrBase64 key;
+    std::string rule;
+    std::vector<std::string> regions;
+    std::string since;
+    std::uint64_t losers = 0;
+    std::optional<ConflictInfo> last = {};
+    Fields fields() {
+        return {{"key", key},
+                {"rule", rule, "That of a conflict, or sum, union or siblings."},
+                {"regions", regions, "They have written it."},
+                {"since", since},
+                {"losers", losers},
+                maybe({"last", last, "The last conflict."})};
+    }
+};
+
+struct ConflictReport {
+    std::vector<DivergedKey> keys = {};
+    ConflictGaps gaps = {};
+    Fields fields() { return {{"keys", keys}, inlined({"gaps", gaps})}; }
+};
+inline constexpr Operation<ListConflicts, ConflictReport> kReportConflicts{
+    {"reportConflicts", "GET", "/v1/conflicts/report", Permission::kKeyspaceAdmin,
+     "Tells which keys had diverged, by which rule each was merged, and what was lost."}};
 
 struct RestoreConflict {
     std::optional<std::string> keyspace = {};

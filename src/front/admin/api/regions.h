@@ -69,7 +69,7 @@ struct RegionScope {
 };
 inline constexpr Operation<RegionScope, Changed> kPauseRegion{
     {"pauseRegion", "POST", "/v1/regions/{region}/pause", Permission::kClusterAdmin,
-     "Pauses replication to a region."}};
+     "Pauses replication to a region. In an active keyspace, sends its clients elsewhere."}};
 inline constexpr Operation<RegionScope, Changed> kResumeRegion{
     {"resumeRegion", "POST", "/v1/regions/{region}/resume", Permission::kClusterAdmin,
      "Resumes replication to a region, which then catches up."}};
@@ -78,10 +78,12 @@ enum class LagState : std::uint8_t {
     kFollowing,
     kCopying,  // Its first copy is not complete.
     kPaused,
-    kSilent,  // The leader of a branch there was not heard.
+    kSilent,   // The leader of a branch there was not heard.
+    kDrained,  // It is paused, and the other regions of its active keyspace have all its writes.
 };
 inline Choices choices_of(LagState /*any*/) {
-    static constexpr std::string_view kNames[] = {"following", "copying", "paused", "silent"};
+    static constexpr std::string_view kNames[] = {"following", "copying", "paused", "silent",
+                                                  "drained"};
     return kNames;
 }
 
@@ -90,11 +92,16 @@ struct RegionLag {
     LagState state = {};
     std::optional<double> age_ms;
     std::optional<std::uint64_t> behind;
+    std::optional<std::uint64_t> held_bytes = {};
+    std::optional<std::uint64_t> crowded_keys = {};
     Fields fields() {
         return {{"region", region},
                 {"state", state},
                 {"age_ms", age_ms, "Of the oldest partition."},
-                {"behind", behind, "In log entries."}};
+                {"behind", behind, "In log entries."},
+                maybe({"held_bytes", held_bytes,
+                       "Deleted data that waits until all active regions have seen that."}),
+                maybe({"crowded_keys", crowded_keys, "Keys with 10 or more siblings."})};
     }
 };
 

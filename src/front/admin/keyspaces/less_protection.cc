@@ -54,7 +54,7 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
     if (keyspace.is_active) {
         return fmt::format(
             "'{}' would lose its copy in {}, with every write that has not reached a remaining "
-            "region; stop the clients there, and see `distkv region status`",
+            "region; `distkv region drop` drains it first",
             keyspace.name, left);
     }
     return "'" + keyspace.name + "' would lose its copy in " + left +

@@ -8,6 +8,7 @@
 #include "admin/keyspaces/history_text.h"
 #include "base/check.h"
 #include "base/format.h"
+#include "commands/active/siblings.h"
 #include "consistency/need.h"
 #include "directory/region_names.h"
 
@@ -25,8 +26,8 @@ namespace {
 // Each list has the order of its enum.
 constexpr std::string_view kAcknowledge[] = {"async", "semi-sync", "sync"};
 constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
-constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
-                                             "sum",    "minimum", "union"};
+constexpr std::string_view kOrphanRules[] = {"review",  "newest", "first-write", "sum",
+                                             "minimum", "union",  "saga"};
 constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
 
@@ -58,6 +59,29 @@ Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
                                is_planned ? "not supported yet" : "unknown"));
 }
 
+Result<void> check_code_length(const std::string& text) {
+    return require(text.size() <= base::limits::kMergeCodeBytesMax,
+                   fmt::format("the code may have {} bytes", base::limits::kMergeCodeBytesMax));
+}
+
+Result<void> parse_merge(const Json& value, KeyspaceDraft& draft) {
+    const std::string& rule = *value.text();
+    draft.policy.merge = rule == "last-writer" ? "" : rule;
+    return rule.starts_with(commands::kLuaMerge)
+               ? check_code_length(rule)
+               : require(rule == "last-writer" || rule == "siblings",
+                         "use last-writer, siblings or lua:FILE");
+}
+
+Result<void> parse_orphans(const Json& value, KeyspaceDraft& draft) {
+    const std::string& rule = *value.text();
+    const bool is_saga = rule.starts_with("saga:");
+    TRY(require(rule != "saga" && rule != "saga:", "name the script: saga:FILE"));
+    draft.policy.compensation = is_saga ? rule.substr(rule.find(':') + 1) : "";
+    TRY(check_code_length(draft.policy.compensation));
+    return choose(is_saga ? Json("saga") : value, kOrphanRules, draft.policy.protection.orphans);
+}
+
 Result<void> parse_regions(const Json& value, KeyspaceDraft& draft) {
     for (const Json& name : *value.items()) {
         draft.regions.push_back(TRY(directory::find_region(draft.state, *name.text())));
@@ -82,6 +106,13 @@ constexpr Setting kKeyspaceSettings[] = {
     {.name = "mode", .example = "primary", .by_default = "`primary`",
      .help = "Who takes the writes: with primary only the home, with active every region.",
      .is_fixed = true, .parse = parse_mode},
+    {.name = "merge", .example = "last-writer", .by_default = "`last-writer`",
+     .help = "What concurrent values of an active string become: last-writer, siblings, lua:FILE.",
+     .parse = parse_merge,
+     .show = [](const Policy& policy, const State&) {
+         const std::string rule = policy.merge.substr(0, policy.merge.find(':'));
+         return Json(rule.empty() ? "last-writer" : rule);
+     }},
     {.name = "partitions", .type = kNumber, .example = "64", .by_default = "`64`",
      .help = "The number of partitions, a power of two.", .is_fixed = true,
      .parse = [](const Json& value, KeyspaceDraft& draft) {
@@ -181,10 +212,9 @@ constexpr Setting kKeyspaceSettings[] = {
      },
      .show = [](const Policy& policy, const State&) { return Json(policy.protection.fails_back); }},
     {.name = "orphans", .example = "review", .by_default = "`review`",
-     .help = "How lost writes are resolved: review, newest, first-write, sum, minimum or union.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kOrphanRules, draft.policy.protection.orphans);
-     },
+     .help = "How lost writes are resolved: review, newest, first-write, sum, minimum, union or "
+             "saga:FILE.",
+     .parse = parse_orphans,
      .show = [](const Policy& policy, const State&) {
          return Json(kOrphanRules[std::to_underlying(policy.protection.orphans)]);
      }},

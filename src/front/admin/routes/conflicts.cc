@@ -2,6 +2,7 @@
 #include "admin/api/conflicts.h"
 
 #include "admin/routes/handlers.h"
+#include "admin/status/region_info.h"
 #include "http/caller.h"
 #include "service/conflict_search.h"
 #include "time/moment_text.h"
@@ -29,13 +30,13 @@ ConflictInfo conflict_info(const directory::State& state, const Conflict& row) {
         const auto region = regions.find(one.dot.origin.region);
         return ConflictSide{
             std::string(name_of(one.type)), region == regions.end() ? "" : region->second.name,
-            to_string(one.dot.hlc),         to_string(one.vector()),
+            to_string(one.dot.hlc),         one.vector(),
             text_or_base64(one.value),      one.bytes};
     };
     return {row.id(),
             text_or_base64(row.key),
             text_or_base64(row.element),
-            std::string(row.rule()),
+            std::string(row.rule_name()),
             side(row.loser),
             side(row.winner)};
 }
@@ -72,22 +73,20 @@ Result<model::Context> context_in(const Parts& parts, model::KeyspaceId id,
         .budget = time::Budget::starting(parts.world.mono_now(), kConflictLogTimeout)};
 }
 
-Task<Result<ConflictList>> list_conflicts(const Parts& parts, const ListConflicts& request,
-                                          Call& call) {
+Task<Result<ConflictGaps>> search_regions(const Parts& parts, const ListConflicts& request,
+                                          Call& call, service::ConflictSearch& search) {
     CO_TRY(check_ready(parts, call));
-    ConflictList list;
+    ConflictGaps gaps;
     const auto id = CO_TRY(active_keyspace(parts.state(), request.keyspace));
     if (!id) {
-        co_return list;
+        co_return gaps;
     }
     const directory::Keyspace keyspace = *parts.state().find(*id);
-    const auto is_wanted = [&](const Conflict& row) {
-        return request.key.value_or(row.key) == row.key &&
-               call.turn.caller->may_see(keyspace.name, row.key);
+    search.is_wanted = [&, name = keyspace.name](const Conflict& row) {
+        return request.key.value_or(row.key) == row.key && call.turn.caller->may_see(name, row.key);
     };
-    service::ConflictSearch search{is_wanted,
-                                   request.id.value_or(request.from.value_or("")).substr(0, 64),
-                                   request.id.has_value()};
+    search.from = request.id.value_or(request.from.value_or("")).substr(0, 64);
+    search.is_of_one = request.id.has_value();
     if (request.since && !request.id) {
         const time::Hlc since = CO_TRY(time::parse_past(*request.since, parts.world.wall_now()));
         search.from = std::max(search.from, commands::first_conflict_id(since));
@@ -95,17 +94,44 @@ Task<Result<ConflictList>> list_conflicts(const Parts& parts, const ListConflict
     for (const model::RegionId region : keyspace.regions) {
         const auto context = context_in(parts, *id, region);
         if (!context || !co_await search.add_region(parts.service.cluster(), *context)) {
-            list.unanswered.push_back(parts.state().cluster().regions.at(region).name);
+            gaps.unanswered.push_back(parts.state().cluster().regions.at(region).name);
         }
     }
+    gaps.next = search.next.empty() ? std::nullopt : std::optional(search.next);
+    if (search.dropped_until != time::Hlc{}) {
+        gaps.dropped_until = to_string(search.dropped_until);
+    }
+    co_return gaps;
+}
+
+Task<Result<ConflictList>> list_conflicts(const Parts& parts, const ListConflicts& request,
+                                          Call& call) {
+    service::ConflictSearch search;
+    ConflictList list;
+    list.gaps = CO_TRY(co_await search_regions(parts, request, call, search));
     for (const auto& [name, row] : search.found) {
         list.conflicts.push_back(conflict_info(parts.state(), row));
     }
-    list.next = search.next.empty() ? std::nullopt : std::optional(search.next);
-    if (search.dropped_until != time::Hlc{}) {
-        list.dropped_until = to_string(search.dropped_until);
-    }
     co_return list;
+}
+
+Task<Result<ConflictReport>> report_conflicts(const Parts& parts, const ListConflicts& request,
+                                              Call& call) {
+    service::ConflictSearch search{.is_report = true};
+    ConflictReport report;
+    report.gaps = CO_TRY(co_await search_regions(parts, request, call, search));
+    for (auto& [last, first, losers, regions] : search.report()) {
+        std::erase_if(regions, [&](model::RegionId one) {
+            return !parts.state().cluster().regions.contains(one);
+        });
+        report.keys.push_back({text_or_base64(last.key), std::string(last.rule_name()),
+                               region_names(parts.state(), {regions.begin(), regions.end()}),
+                               to_string(first), losers,
+                               last.is_late_merge()
+                                   ? std::nullopt
+                                   : std::optional(conflict_info(parts.state(), last))});
+    }
+    co_return report;
 }
 
 // It restores in the region whose row names the latest winner, as the list shows it.
@@ -152,6 +178,7 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
 
 Routes conflict_routes(const Parts& parts) {
     return {route(kListConflicts, parts, list_conflicts),
+            route(kReportConflicts, parts, report_conflicts),
             route(kRestoreConflict, parts, restore_conflict)};
 }
 

@@ -11,7 +11,9 @@
 #include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
+#include "commands/active/siblings.h"
 #include "directory/overview.h"
+#include "lua/interpreter.h"
 #include "orphans/list.h"
 #include "service/database.h"
 
@@ -141,6 +143,14 @@ Result<void> check_clock_bounds(const Parts& parts) {
     return missing.empty() ? Result<void>() : fail(Errc::kInvalid, "commit_wait: " + missing);
 }
 
+Result<void> check_scripts(const Parts& parts, const directory::Policy& policy) {
+    lua::Interpreter lua([&parts] { return parts.world.mono_now(); });
+    if (policy.merge.starts_with(commands::kLuaMerge)) {
+        TRY(commands::check_merge_function(lua, policy.merge.substr(commands::kLuaMerge.size())));
+    }
+    return policy.compensation.empty() ? Result<void>() : lua.check(policy.compensation);
+}
+
 Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request) {
     NewKeyspace wanted{.name = request.name};
     KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
@@ -178,6 +188,7 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
     command.policy = draft.policy;
     TRY(check_sync(command.policy, command.regions));
+    TRY(check_scripts(parts, command.policy));
     if (command.policy.commit_wait) {
         TRY(check_clock_bounds(parts));
     }
@@ -294,10 +305,11 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         if (const auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
         }
-        if (const auto* const set = std::get_if<directory::SetPolicy>(&command);
-            set != nullptr && set->policy.commit_wait &&
-            !parts.state().find(set->keyspace)->commit_wait) {
-            TRY(check_clock_bounds(parts));
+        if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
+            TRY(check_scripts(parts, set->policy));
+            if (set->policy.commit_wait && !parts.state().find(set->keyspace)->commit_wait) {
+                TRY(check_clock_bounds(parts));
+            }
         }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {

@@ -132,8 +132,8 @@ Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& req
 
 Result<orphans::Order> order_for(const ResolveOrphans& request) {
     // In the order of directory::OrphanRule, where the first is kReview.
-    constexpr std::string_view kRules[] = {"discard", "newest",  "first-write",
-                                           "sum",     "minimum", "union"};
+    constexpr std::string_view kRules[] = {"discard", "newest", "first-write", "sum",
+                                           "minimum", "union",  "saga"};
     orphans::Order order{.id = request.id.value_or(""), .from = request.from};
     if (order.id.empty() != request.keyspace.has_value()) {
         return fail(Errc::kInvalid, "give either the id of one orphan or a keyspace");

@@ -248,12 +248,27 @@ std::string stopped_homes(const directory::State& state) {
     return "";
 }
 
-std::string outdated_regions(const ClusterStatus& status) {
-    const auto old = those(status, [&](NodeId node) { return status.nodes.at(node).is_outdated; });
-    return old.empty() ? ""
-                       : "An active keyspace has lost data on " + names_of(old) +
-                             ", as after a start on an old disk, and serves nothing there. Take "
-                             "that region out of the keyspace's `regions`, then add it again.";
+std::string alarms_of_regions(const ClusterStatus& status) {
+    using enum control::Condition;
+    constexpr std::pair<control::Condition, std::string_view> kAlarms[] = {
+        {kOutdated,
+         "An active keyspace has lost data on {}, as after a start on an old disk, and serves "
+         "nothing there. Run `distkv region drop` for that region, then add it again."},
+        {kRegionsDiffer,
+         "Regions differ although they have the same writes. The log of {} names the keys, "
+         "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
+        {kFutureStamps,
+         "Writes of another region are stamped over a minute ahead, and wait to be merged on {}. "
+         "Correct that region's clocks; if they were far ahead, run `distkv region drop`."}};
+    for (const auto& [alarm, text] : kAlarms) {
+        const auto nodes = those(status, [&](NodeId node) {
+            return status.is_up(node) && status.nodes.at(node).alarms.has(alarm);
+        });
+        if (!nodes.empty()) {
+            return fmt::format(fmt::runtime(text), names_of(nodes));
+        }
+    }
+    return "";
 }
 
 std::string waiting_homes(const ClusterStatus& status) {
@@ -339,7 +354,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);
-        seen.is_outdated = probes.reports(node, control::Condition::kOutdated);
+        seen.alarms = probes.conditions_of(node);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
@@ -387,7 +402,7 @@ Verdict verdict_on(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
-          lost_partitions(overview), replaced_nodes(status), outdated_regions(status),
+          lost_partitions(overview), replaced_nodes(status), alarms_of_regions(status),
           silent_or_short(status), cut_links(status), troubled_nodes(status),
           stopped_homes(status.directory), stopped_commit_waits(status), waiting_homes(status),
           missing_replicas(status, overview)}) {

@@ -20,8 +20,8 @@ struct NodeStatus {
     bool disk_hangs = false;
     bool disk_is_full = false;  // It refuses even the directory's entries.
     bool lacks_clock_bound = false;
-    bool home_waits = false;   // A home that it leads has had no permission for seconds.
-    bool is_outdated = false;  // See control::Condition.
+    bool home_waits = false;  // A home that it leads has had no permission for seconds.
+    control::Conditions alarms = {};
 };
 
 struct ClusterStatus {

@@ -112,13 +112,29 @@ RegionLag region_lag(const directory::State& directory, directory::KeyspaceId ke
         return member != nullptr && member->region == region;
     });
     const bool is_paused = std::ranges::binary_search(directory.find(keyspace)->paused, region);
-    return {.region = directory.cluster().regions.at(region).name,
-            .state = is_paused                   ? LagState::kPaused
-                     : !answers || !lag.is_heard ? LagState::kSilent
-                     : lag.begins                ? LagState::kCopying
-                                                 : LagState::kFollowing,
-            .age_ms = lag.age_us.transform(millis),
-            .behind = lag.behind};
+    RegionLag all{.region = directory.cluster().regions.at(region).name,
+                  .state = is_paused                   ? LagState::kPaused
+                           : !answers || !lag.is_heard ? LagState::kSilent
+                           : lag.begins                ? LagState::kCopying
+                                                       : LagState::kFollowing,
+                  .age_ms = lag.age_us.transform(millis),
+                  .behind = lag.behind};
+    std::set<GroupId> drained;
+    for (const GroupId group : directory.branches_in(keyspace, region)) {
+        for (const auto& [node, report] : reports) {
+            if (const auto led = report.active.find(group); led != report.active.end()) {
+                all.held_bytes = all.held_bytes.value_or(0) + led->second.held_bytes;
+                all.crowded_keys = all.crowded_keys.value_or(0) + led->second.crowded_keys;
+                if (led->second.is_drained) {
+                    drained.insert(group);
+                }
+            }
+        }
+    }
+    if (is_paused && drained.size() == directory.find(keyspace)->partitions) {
+        all.state = LagState::kDrained;
+    }
+    return all;
 }
 
 }  // namespace

@@ -26,6 +26,11 @@ void fields(auto& f, base::Like<RegionReport> auto& report) {
         optional_number(f, home.writes);
     });
     f.table(report.closed, kPartitionsMax, "closed time");
+    if (f.goes_on(!report.active.empty())) {
+        f.table(report.active, kPartitionsMax, "active branch",
+                [](auto& f, auto& one) { f(one.held_bytes, one.crowded_keys, one.is_drained); });
+        f.check(!report.active.empty(), "a report ends with no active branches");
+    }
 }
 
 base::Bytes encode(const RegionReport& report) {

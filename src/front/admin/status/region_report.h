@@ -12,6 +12,8 @@
 //     varint  count, then of each exposed home, ascending: varint group, varint lag
 //             in microseconds, varint 1 + writes, or 0: they were not counted
 //     varint  count, then of each home, ascending: varint group, closed stamp
+//     varint  only if there are any: count, then of each active branch that it leads, ascending:
+//             varint group, bytes held, crowded keys; byte 1 drained, else 0
 #pragma once
 
 #include <cstdint>
@@ -38,11 +40,19 @@ struct RegionReport {
 
         bool operator==(const Exposed&) const = default;
     };
+    struct Active {  // See partition::ActiveLead.
+        std::uint64_t held_bytes = 0;
+        std::uint64_t crowded_keys = 0;
+        bool is_drained = false;
+
+        bool operator==(const Active&) const = default;
+    };
     std::map<base::NodeId, std::uint64_t> round_trips_us;
     std::map<base::GroupId, Branch> branches;
     std::map<base::GroupId, std::uint64_t> behind;
     std::map<base::GroupId, Exposed> exposed;
     std::map<base::GroupId, std::uint64_t> closed;  // For the foremost branch of each such home.
+    std::map<base::GroupId, Active> active = {};
 
     bool operator==(const RegionReport&) const = default;
 };

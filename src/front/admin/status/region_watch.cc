@@ -128,6 +128,11 @@ RegionReport RegionWatch::own() const {
                 report.behind[peer] = *behind;
             }
         }
+        if (const auto* const led = parts_.partitions.replicas.last_led(group);
+            led != nullptr && machine->now().state.is_active()) {
+            report.active[group] = {led->active.held_bytes, led->active.crowded_keys,
+                                    parts_.partitions.merger.is_drained(group)};
+        }
         if (const bool is_active = directory.find(branch->keyspace)->is_active;
             is_active || !branch->is_home()) {
             const partition::Record& record = machine->now();

@@ -137,8 +137,7 @@ HttpReply say_value(const Asked& asked, Reply found) {
     }
     auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {
-        return http_problem(Problem::kWrongType, "the key holds a value of type " +
-                                                     Bytes(commands::type_name(info.type)));
+        return no_single_string(info, found.answers[1]);
     }
     const model::Version version = found.answers[1].version;
     const auto verdict = asked.condition.judge(version);

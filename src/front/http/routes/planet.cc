@@ -51,6 +51,10 @@ Json millis(time::Duration span) {
            1000;
 }
 
+base::ByteView keyspace_asked_in(const HttpTurn& turn) {
+    return turn.target.find("keyspace").value_or(service::kDefaultKeyspace);
+}
+
 struct Write {
     Bytes key;
     Bytes value;
@@ -111,8 +115,7 @@ HttpReply say_value(const Reply& found, Json::Object facts) {
     }
     const auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {
-        return http_problem(Problem::kWrongType, "the key holds a value of type " +
-                                                     Bytes(commands::type_name(info.type)));
+        return no_single_string(info, found.answers[1]);
     }
     const Bytes bytes = value->value_or(Bytes());
     const bool text = wire::is_text(bytes);
@@ -133,7 +136,7 @@ public:
         const time::MonoTime began = service_.world().pass_began();
         const auto asked = parse_write(turn.request.body);
         auto context =
-            asked ? http_context(service_, turn, service::kDefaultKeyspace, {"set", asked->key, ""})
+            asked ? http_context(service_, turn, keyspace_asked_in(turn), {"set", asked->key, ""})
                   : std::unexpected(http_problem(asked.error(), true));
         if (!context) {
             co_return context.error();
@@ -144,7 +147,7 @@ public:
         }
         model::Certificate certificate;
         context->certificate = *is_certified ? &certificate : nullptr;
-        const auto guard = http_guard(turn, service::kDefaultKeyspace, "set");
+        const auto guard = http_guard(turn, keyspace_asked_in(turn), "set");
         if (!guard) {
             co_return guard.error();
         }
@@ -160,7 +163,8 @@ public:
         const service::Spread spread =
             consistency::is_scratch(context->level)
                 ? service::Spread()
-                : regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
+                : regions_.spread_of(context->keyspace, asked->key, done->replicated_to,
+                                     done->answers[0].version.origin.region);
         Json::Object facts{{"primary_region", shown(spread.primary)},
                            {"replicated_to", shown(spread.acknowledged)},
                            {"replicating_to", shown(spread.on_the_way)},
@@ -178,7 +182,7 @@ public:
     [[nodiscard]] Task<HttpReply> read(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
-        auto context = http_context(service_, turn, service::kDefaultKeyspace, {"get", key});
+        auto context = http_context(service_, turn, keyspace_asked_in(turn), {"get", key});
         if (!context) {
             co_return context.error();
         }
@@ -244,7 +248,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
              .name = "write",
-             .query = {"write_level", "level", "certificate"},
+             .query = {"write_level", "level", "certificate", "keyspace"},
              .headers = guard_headers({"X-DistKV-Certificate"}),
              .body = "WriteRequest",
              .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
@@ -258,7 +262,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .measured = service::Measured::kRead,
              .name = "read",
              .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                       "certificate"},
+                       "certificate", "keyspace"},
              .headers = context_headers({"X-DistKV-Certificate"}),
              .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
             {.method = "GET",

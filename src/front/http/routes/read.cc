@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "commands/plan.h"
 #include "consistency/need.h"
 
 namespace distkv::http {
@@ -24,6 +25,15 @@ world::Task<base::Result<model::Reply>> http_read(service::Service& service, mod
         reply.age_us = done.age_us;
     }
     co_return reply;
+}
+
+HttpReply no_single_string(const model::KeyInfo& info, const model::OpReply& got) {
+    const auto* const error = std::get_if<base::Error>(&got.answer);
+    if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
+        return http_problem(Problem::kSiblings, error->detail);
+    }
+    return http_problem(Problem::kWrongType, "the key holds a value of type " +
+                                                 base::Bytes(commands::type_name(info.type)));
 }
 
 }  // namespace distkv::http

@@ -1,6 +1,7 @@
 // What clients and readers are told about the commands: COMMAND, and the reference page.
 #include <algorithm>
 
+#include "commands/active/merge.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
@@ -40,7 +41,9 @@ std::vector<std::string> category_names(const Command& command) {
 }
 
 std::string commands_page() {
-    std::string page = "| command | arity | keys | since | what it does |\n|---|---|---|---|---|\n";
+    std::string page =
+        "| command | arity | keys | since | what it does | if active "
+        "|\n|---|---|---|---|---|---|\n";
     for (const Command& command : all_commands()) {
         if (std::holds_alternative<Container>(command.how)) {
             continue;
@@ -59,7 +62,8 @@ std::string commands_page() {
                               : command.keys.step == 2                  ? "many, with values"
                                                                         : "many";
         for (const base::ByteView cell :
-             {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary}) {
+             {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary,
+              commands::merge_rule_of(command.name, command.group, command.flags)}) {
             page += "| ";
             page += cell;
             page += ' ';

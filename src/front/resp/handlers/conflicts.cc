@@ -1,4 +1,4 @@
-// CONFLICTS LIST [KEY key] [SINCE moment] [FROM id]: the conflict log of the client's region.
+// CONFLICTS LIST|REPORT [KEY key] [SINCE moment] [FROM id]: the log of the client's region.
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
@@ -11,19 +11,32 @@ namespace distkv::resp::answer {
 namespace {
 
 void say_conflict(const commands::Conflict& row, wire::RespWriter& out) {
-    const std::pair<base::ByteView, base::Bytes> pairs[] = {
-        {"id", row.id()},
-        {"key", row.key},
-        {"element", row.element},
-        {"rule", base::Bytes(row.rule())},
-        {"loser", row.loser.value},
-        {"loser_vector", to_string(row.loser.vector())},
-        {"winner", row.winner.value},
-        {"winner_vector", to_string(row.winner.vector())}};
+    const std::pair<base::ByteView, base::Bytes> pairs[] = {{"id", row.id()},
+                                                            {"key", row.key},
+                                                            {"element", row.element},
+                                                            {"rule", base::Bytes(row.rule_name())},
+                                                            {"loser", row.loser.value},
+                                                            {"loser_vector", row.loser.vector()},
+                                                            {"winner", row.winner.value},
+                                                            {"winner_vector", row.winner.vector()}};
     out.map(std::size(pairs));
     for (const auto& [name, value] : pairs) {
         out.bulk(name);
         out.bulk(value);
+    }
+}
+
+void say_report(const std::vector<service::Divergence>& groups, wire::RespWriter& out) {
+    out.array(groups.size());
+    for (const service::Divergence& group : groups) {
+        const base::Bytes since = to_string(group.first);
+        const base::ByteView words[] = {"key",   group.last.key, "rule",  group.last.rule_name(),
+                                        "since", since,          "losers"};
+        out.map(4);
+        for (const base::ByteView word : words) {
+            out.bulk(word);
+        }
+        out.integer(static_cast<std::int64_t>(group.losers));
     }
 }
 
@@ -33,6 +46,7 @@ Task<base::Result<void>> say_conflicts(Turn& turn) {
         return key.value_or(row.key) == row.key &&
                turn.client.may_see(turn.client.keyspace_name(), row.key);
     }};
+    search.is_report = says(turn.words[1], "REPORT");
     for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
         const base::ByteView name = rest.size() > 1 ? rest[0] : "";
         if (says(name, "KEY")) {
@@ -52,6 +66,10 @@ Task<base::Result<void>> say_conflicts(Turn& turn) {
     CO_TRY(co_await search.add_region(turn.service.cluster(), context));
     turn.out.array(2);
     turn.out.bulk(search.next.empty() ? "0" : search.next);
+    if (search.is_report) {
+        say_report(search.report(), turn.out);
+        co_return base::Result<void>();
+    }
     turn.out.array(search.found.size());
     for (const auto& [id, row] : search.found) {
         say_conflict(row, turn.out);

@@ -57,7 +57,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
             turn.out.null();
         }
     };
-    turn.out.map(certificate.write_level ? 12 : 10);
+    turn.out.map((certificate.write_level ? 12 : 10) + (certificate.vector.empty() ? 0 : 1));
     pair("level", name_of(certificate.level));
     millis("age_ms", certificate.age_us);
     pair("region", cluster.region_of(certificate.node));
@@ -77,6 +77,9 @@ void say(const model::Certificate& certificate, Turn& turn) {
             turn.out.bulk(region);
         }
         pair("write_level", service::word_for(*certificate.write_level));
+    }
+    if (!certificate.vector.empty()) {
+        pair("vector", certificate.vector.text());
     }
 }
 

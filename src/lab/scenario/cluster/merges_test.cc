@@ -32,6 +32,14 @@ TEST(PlantedBugs, ARegionThatIgnoresATokenIsNoticed) {
     expect_caught("active_ignores_the_token", "misses its own write", kActiveSeedsMax,
                   write_everywhere);
 }
+
+TEST(PlantedBugs, AnEffectWithoutItsCauseIsNoticed) {
+    expect_caught("active_forgets_causes", "without its cause", kActiveSeedsMax, write_everywhere);
+}
+
+TEST(PlantedBugs, AnOversoldCounterIsNoticed) {
+    expect_caught("active_sells_anothers_rights", "sold more", kActiveSeedsMax, write_everywhere);
+}
 #endif
 
 }  // namespace

@@ -114,6 +114,13 @@ TEST(Orphans, AnOperatorHearsTheOutcomeWhoeverFinishes) {
     shop.play();
 }
 
+TEST(Orphans, ASagaCompensatesALostWriteOnce) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSaga);
+    lose_five(shop);
+    shop.crash(Split::kReturns + 6s, Split::kNewHome);
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 20s), "increment5 | 5 discarded");
+}
+
 TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
     for (time::Duration later = 4s; later < 9s; later += 1s) {
         SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);

@@ -81,6 +81,9 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
         create.policy.protection = {.acknowledge = acknowledge,
                                     .failover = directory::FailoverRule::kAlways,
                                     .orphans = rule};
+        if (rule == OrphanRule::kSaga) {
+            create.policy.compensation = "return redis.call('APPEND', KEYS[1], ARGV[1] .. ARGV[2])";
+        }
         co_await submit(its, create, 5s);
     });
     // Requests still reach Virginia for a moment, but their answers do not come back.

@@ -1,168 +1,10 @@
-// Stories of an active keyspace in three regions of one node. Each line of a story is a step:
-//
-//     2: SET a 1, GET a => 1   a new client of node 2; its last reply is that. "*" is each node.
-//     2: GET a ~> TRYAGAIN     the reply must contain that. $ is the last reply without a check.
-//     cut, cut 1 3, heal       all links, or one
-//     wait 10, regions a,b, restart 2, backup 2, restore 2
-//     clean, differences 3     no row is left; that node has needed more than its first copies
+// What an active keyspace promises, story by story.
 #include <gtest/gtest.h>
 
-#include "model/hidden.h"
-#include "scenario/regions/visitor_test.h"
-#include "storage/version_walk.h"
+#include "scenario/regions/active_story_test.h"
 
 namespace distkv::scenario::test {
 namespace {
-
-class ActiveStory {
-public:
-    explicit ActiveStory(Visitor& visitor) : visitor_(visitor) {}
-
-    Task<void> tell(std::string_view story) {
-        co_await administer("POST", "", R"({"name":"carts","mode":"active","partitions":2})");
-        for (const std::string& line : split(story, '\n')) {
-            const TxnWords words = split(line);
-            if (!words.empty()) {
-                co_await (words[0].ends_with(':')
-                              ? ask(words[0][0], line.substr(line.find(':') + 1))
-                              : act(words));
-            }
-        }
-    }
-
-private:
-    Task<void> administer(std::string method, std::string path, std::string body) {
-        admin::HttpQuestion question{
-            .method = method, .target = "/v1/keyspaces" + path, .body = body, .is_json = true};
-        const auto answer = co_await ask_http(visitor_.node.world, 1, std::move(question), 30s);
-        EXPECT_EQ(answer.status / 100, 2) << answer.body;
-    }
-
-    // The client runs beside its node, so that no cut comes between them.
-    Task<void> ask_there(std::uint64_t node, std::string commands, std::string& said) {
-        const Visitor local{planet_, *planet_.running(node), 40s};
-        said = co_await local.last(node, "SELECT carts," + spelled(commands));
-    }
-
-    Task<void> ask(char who, std::string line) {
-        if (line.contains('$')) {
-            line.replace(line.find('$'), 1, kept_);
-        }
-        const std::size_t arrow = std::min(line.find(" => "), line.find(" ~> "));
-        for (const char node : who == '*' ? "123" : std::string{who}) {
-            std::string said;
-            planet_.spawn(node - '0', ask_there(node - '0', line.substr(0, arrow), said));
-            while (said.empty()) {
-                co_await visitor_.node.world.sleep_for(10ms);
-            }
-            if (arrow == std::string::npos) {
-                EXPECT_FALSE(said.starts_with("failed")) << line << ": " << said;
-                kept_ = line.contains("CONFLICTS")
-                            ? said.substr(said.find_first_of("0123456789", said.find("id")), 28)
-                            : said;
-            } else {
-                const std::string wanted = line.substr(arrow + 4);
-                EXPECT_TRUE(line[arrow + 1] == '=' ? said == wanted : said.contains(wanted))
-                    << "node " << node << ":" << line << ", but " << said.substr(0, 600);
-            }
-        }
-    }
-
-    // MANY stands for 3,000 numbers.
-    static std::string spelled(std::string commands) {
-        std::string many;
-        for (int i = 0; i < 3000 && commands.contains("MANY"); ++i) {
-            many += fmt::format(" {}", i);
-        }
-        return many.empty() ? commands : commands.replace(commands.find("MANY"), 4, many);
-    }
-
-    Task<void> act(TxnWords words) {
-        const auto node = [&](std::size_t i) { return base::NodeId{std::stoull(words.at(i))}; };
-        world::World& world = visitor_.node.world;
-        if (words[0] == "wait") {
-            co_await world.sleep_for(1s * std::stoi(words[1]));
-        } else if (words[0] == "cut" && words.size() > 1) {
-            planet_.cut(node(1), node(2));
-        } else if (words[0] == "cut" || words[0] == "heal") {
-            co_await world.sleep_for(1s);
-            for (std::uint64_t one = 1; one <= 3; ++one) {
-                words[0] == "cut" ? planet_.cut({one}, {one % 3 + 1})
-                                  : planet_.mend({one}, {one % 3 + 1});
-            }
-            co_await world.sleep_for(words[0] == "cut" ? 0s : 15s);
-        } else if (words[0] == "regions") {
-            const directory::State& state = visitor_.node.directory.state();
-            directory::SetRegions command{.keyspace = *state.keyspace_named("carts")};
-            command.expected_version = state.find(command.keyspace)->policy_version;
-            for (const std::string& name : split(words[1], ',')) {
-                command.regions.push_back(*state.region_named(name));
-            }
-            co_await ThreeNodes::submit(visitor_.node, command, 10s);
-            co_await world.sleep_for(10s);
-        } else if (words[0] == "differences") {
-            EXPECT_GT(planet_.running(node(1).value)->partitions.merger.counts().backlogs, 2U);
-        } else if (words[0] == "clean") {
-            co_await world.sleep_for(25s);
-            co_await expect_no_rows();
-        } else {
-            planet_.at(0s, [this, verb = words[0], &its = planet_.planet().node(node(1))](
-                               ThreeNodes&) { handle(verb, its); });
-            co_await world.sleep_for(words[0] == "backup" ? 1s : 8s);
-        }
-    }
-
-    void handle(std::string_view verb, sim::Node& node) {
-        if (verb == "backup") {
-            backup_ = node.disk().back_up();
-            return;
-        }
-        node.crash();
-        if (verb == "restore") {
-            node.disk().restore(backup_);
-        }
-        node.start();
-    }
-
-    // Only the conflict log may be left on node 1.
-    Task<void> expect_no_rows() {
-        partition::Store& store = visitor_.node.store;
-        for (const auto& [group, machine] : store.machines()) {
-            const partition::GroupState& state = machine->now().state;
-            for (auto rows = storage::slots(state.space(), state.slots); state.is_active();) {
-                const storage::First first = store.engine().first(rows.from, rows.until).value();
-                if (first.presence == storage::Presence::kAbsent) {
-                    break;
-                }
-                if (first.presence == storage::Presence::kWouldBlock) {
-                    EXPECT_TRUE(co_await store.load_rows(std::vector(1, rows)));
-                    continue;
-                }
-                const storage::VersionKey row = storage::decode_version_key(first.key).value();
-                EXPECT_EQ(model::hidden_kind(row.name.key), model::Hidden::kConflicts)
-                    << row.name.key << ", tag " << static_cast<int>(row.field.tag);
-                rows.from = storage::behind(storage::key_prefix(row.name));
-            }
-        }
-    }
-
-    Visitor& visitor_;
-    ThreeNodes& planet_ = visitor_.planet;
-    std::string kept_;
-    sim::DiskImage::Backup backup_;
-};
-
-void tell_active(std::string_view story) {
-    ThreeNodes planet(1, 900s, regions_of(1), true);
-    planet.keep_defaults();
-    planet.configure = [](node::AssemblyOptions& options) {
-        options.host.flush_bytes = 16 << 10;
-        options.host.laggard_bytes_max = 16 << 10;
-    };
-    visit_from(planet, 3, 1, [story](Visitor& visitor) -> Task<void> {
-        co_await ActiveStory(visitor).tell(story);
-    });
-}
 
 TEST(Active, PhoneAndEmailBothStay) {
     tell_active(R"(
@@ -271,7 +113,8 @@ TEST(Active, TheLongestLifeWins) {
 TEST(Active, ALargeDeletionLeavesItsSurvivors) {
     tell_active(R"(
         2: SADD s MANY
-        2: HSET h MANY, HINCRBY h n 100
+        2: HSET h MANY, HINCRBY h n 100, SESSION
+        1: SESSION $, SCARD s, HGET h n => 100
         cut
         1: DEL s h, SADD s new
         2: SADD s 7 kept, HINCRBY h n 1
@@ -361,10 +204,197 @@ TEST(Active, WhatCannotMergeIsRefused) {
         2: BEGIN ~> use a primary keyspace
         2: IDEMPOTENT once INCR a ~> use a primary keyspace
         2: SEQUENCE a ~> use a primary keyspace
-        2: XADD a * f v ~> use a primary keyspace
+        2: XADD a 1-1 f v ~> use a primary keyspace
+        2: XREAD STREAMS a 0 ~> use a primary keyspace
+        2: SELECT default, BCOUNTER GET a ~> mode=active
         2: MULTI, SET a 1, SET b 1, EXEC ~> use a primary keyspace
         2: DBSIZE => 0
         2: MSET a 1 b 1, MULTI, INCR {a}1, INCR {a}2, EXEC, DBSIZE => 4)");
+}
+
+TEST(Active, EntriesOfAStreamAllStay) {
+    tell_active(R"(
+        cut
+        *: XADD log * f v, XADD log * f w
+        2: XTRIM log MAXLEN 1 => 1
+        heal
+        *: XLEN log => 5
+        1: XRANGE log - +
+        *: XRANGE log - + => $
+        3: DEL log
+        clean)");
+}
+
+TEST(Active, EnablingAndRemovingWin) {
+    tell_active(R"(
+        1: FLAG ENABLE alarm, RWSET ADD admins ada bob
+        cut
+        1: FLAG ENABLE alarm, RWSET REM admins bob
+        2: FLAG DISABLE alarm, RWSET ADD admins bob
+        heal
+        *: FLAG GET alarm => 1
+        *: RWSET MEMBERS admins => [ada]
+        *: RWSET ISMEMBER admins bob => 0
+        3: CONFLICTS LIST
+        3: CONFLICTS RESTORE admins $, RWSET CARD admins => 2
+        3: FLUSHDB
+        clean)");
+}
+
+TEST(Active, SiblingsStayUntilTheirContextIsWritten) {
+    tell_active(R"(
+        1: SET k old
+        set merge siblings
+        cut
+        1: SET k tea EX 5
+        2: SET k ri, APPEND k ce
+        heal
+        *: GET k ~> has 2 concurrent values
+        *: TYPE k => string
+        1: MGET k ~> has 2 concurrent values
+        1: MEMORY USAGE k
+        3: SIBLINGS GET k
+        3: SIBLINGS SET k both $ => 1
+        3: GET k => both
+        1: SIBLINGS SET other v $ ~> read it again
+        wait 1
+        1: SIBLINGS SET k late $ => 2
+        1: INCR k ~> no counter
+        1: SET k one, STRLEN k => 3
+        1: DEL k
+        clean)");
+}
+
+TEST(Active, AMergeFunctionSeesAllSiblingsAndNoAddress) {
+    tell_active(R"(
+        set merge lua:function merge(k, all) return k .. table.concat(all) .. tostring(all) end
+        cut
+        1: SET k a
+        wait 1
+        3: SET k b
+        wait 1
+        2: SET k c
+        heal
+        *: GET k => kabctable
+        1: EVAL return(redis.call(unpack(ARGV))..'!') 1 k GET k => kabctable!
+        set merge lua:function merge() for key in pairs({[{}] = 1, [{}] = 2}) do return 'x' end end
+        1: GET k ~> has failed
+        set merge lua:function merge() while true do end end
+        1: GET k ~> has failed
+        set merge last-writer
+        *: GET k => c)");
+}
+
+TEST(Active, TheLastItemIsSoldOnce) {
+    tell_active(R"(
+        1: BCOUNTER INCRBY seat 1, DEL seat => 0
+        cut
+        3: BCOUNTER DECRBY seat 1 ~> TRYAGAIN
+        heal
+        2: BCOUNTER DECRBY seat 1 => 0
+        *: BCOUNTER DECRBY seat 1 ~> SOLDOUT
+        1: BCOUNTER INCRBY seat 90
+        wait 3
+        3: MULTI, BCOUNTER DECRBY seat 40, BCOUNTER DECRBY seat 50, EXEC ~> 50)");
+}
+
+TEST(Active, AnHeirLeavesWhatADroppedRegionMayStillSell) {
+    tell_active(R"(
+        1: BCOUNTER INCRBY seats 300
+        wait 5
+        cut 1 3
+        cut 2 3
+        regions us-east,eu-west
+        3: BCOUNTER DECRBY seats 50
+        3: BCOUNTER DECRBY seats 1 ~> TRYAGAIN
+        2: BCOUNTER DECRBY seats 250 => 0)");
+}
+
+TEST(Active, ARegionIsDrainedBeforeItIsDropped) {
+    tell_active(R"(
+        3: BCOUNTER INCRBY seats 300, INCR n
+        pause asia-pac
+        wait 12
+        3: INCR n => 2
+        get /v1/lag drained
+        regions us-east,eu-west
+        1: BCOUNTER GET seats => 300)");
+}
+
+TEST(Active, AnOldDiskInACutOffRegionLosesNoWrite) {
+    tell_active(R"(
+        3: INCR n
+        wait 1
+        backup 3
+        cut 1 2
+        cut 2 3
+        3: INCRBY n 10
+        wait 1
+        cut 1 3
+        restore 3
+        3: INCRBY n 100 => 101
+        mend 2 3
+        wait 10
+        2: GET n => 101
+        heal
+        1: GET n => 111
+        2: GET n => 111
+        get /v1/cluster has lost data)");
+}
+
+TEST(Active, TheReportNamesSumsAndUnions) {
+    tell_active(R"(
+        cut
+        *: INCR n, SADD s x
+        1: INCR alone, SET gone 12345, DEL gone
+        wait 12
+        get /v1/lag "held_bytes":9
+        heal
+        *: CONFLICTS REPORT KEY n ~> sum
+        *: CONFLICTS REPORT KEY s ~> union
+        *: CONFLICTS REPORT KEY alone ~> []
+        get /v1/conflicts/report "regions":["us-east",)");
+}
+
+TEST(Active, AChangedByteIsFoundAndRestored) {
+    tell_active(R"(
+        1: SET k good
+        wait 1
+        rot 2 k
+        wait 60
+        get /v1/cluster Regions differ
+        2: CONFLICTS LIST ~> gooX
+        3: CONFLICTS LIST
+        3: CONFLICTS RESTORE k $ => OK
+        wait 30
+        *: GET k => good
+        get /v1/cluster "healthy":true)");
+}
+
+TEST(Active, APrimaryKeyspaceIsRepairedFromTheMajority) {
+    tell_active(R"(
+        1: SELECT default, SET at_home good, SET far good
+        wait 1
+        rot 1 at_home
+        rot 3 far
+        1: SELECT default, GET at_home => gooX
+        wait 90
+        *: SELECT default, WITH eventual GET at_home => good
+        *: SELECT default, WITH eventual GET far => good
+        get /v1/cluster "healthy":true)");
+}
+
+TEST(Active, ARegionWritesAfterARestartWhileItIsCutOff) {
+    tell_active(R"(
+        3: INCR n
+        cut
+        wait 1
+        restart 3
+        3: INCR n => 2
+        heal
+        3: INCR n => 3
+        wait 1
+        *: GET n => 3)");
 }
 
 }  // namespace

@@ -62,7 +62,8 @@ public:
 
 private:
     // Two nodes of a region are a majority of its groups. If they start and hear only each other,
-    // and both clocks are wrong, they cannot know the time (docs/limits.md).
+    // and both clocks are wrong, they cannot know the time (docs/limits.md). Nor can the only node
+    // of an active region.
     void note_comparison(node::Running& running) {
         const NodeId node = running.world.node();
         const auto has_heard = [&](NodeId good) {
@@ -70,7 +71,8 @@ private:
         };
         if (run_.branches && running.clock.asks()) {
             asking_.insert(node);
-        } else if (asking_.erase(node) > 0 && !running.probes.clocks().off().empty()) {
+        } else if (asking_.erase(node) > 0 &&
+                   (run_.active || !running.probes.clocks().off().empty())) {
             bed_.facts.clocks_misled = bed_.facts.clocks_misled ||
                                        std::ranges::none_of(bed_.layout.good_clocks, has_heard);
         }

@@ -4,6 +4,10 @@
 //     explained   an acknowledged value shows, was seen and removed, or is in a conflict log; what
 //                 was removed or refused does not show; counters add up
 //     sessions    a client that takes its token to another region finds its last write there
+//     causal      a client that reads an effect finds its cause, in another partition
+//     escrow      no more is sold than was granted, and the rest is still there
+//
+// The servers compare their regions all the time, and must never find a difference.
 #include <set>
 
 #include "admin/keyspaces/new_keyspace.h"
@@ -23,28 +27,52 @@ constexpr const char* kMergedKeyspace = "merged";
 constexpr std::uint64_t kMergedKeys = 6;  // Of each kind.
 
 // K is a key, E one of a few elements, V a new value. Only their convergence is checked.
-constexpr std::string_view kAnyWrites[] = {
-    "SET K V",       "SET K 7 PX 1500", "SET K V KEEPTTL",
-    "APPEND K V",    "INCR K",          "INCRBYFLOAT K 0.1",
-    "DEL K",         "DEL K",           "DEL K",
-    "PEXPIRE K 900", "EXPIRE K 90000",  "PERSIST K",
-    "HSET K E 5",    "HINCRBY K E 2",   "HINCRBYFLOAT K E 0.5",
-    "HDEL K E",      "SADD K E E",      "SREM K E",
-    "SPOP K",        "ZADD K 3 E",      "ZINCRBY K 1.5 E",
-    "ZPOPMIN K",     "LPUSH K V",       "RPUSH K V V",
-    "LPOP K",        "LSET K 0 V",      "PFADD K V",
-    "RENAME K K",    "COPY K K REPLACE"};
+constexpr std::string_view kAnyWrites[] = {"SET K V",
+                                           "SET K 7 PX 1500",
+                                           "SET K V KEEPTTL",
+                                           "APPEND K V",
+                                           "INCR K",
+                                           "INCRBYFLOAT K 0.1",
+                                           "DEL K",
+                                           "DEL K",
+                                           "DEL K",
+                                           "PEXPIRE K 900",
+                                           "EXPIRE K 90000",
+                                           "PERSIST K",
+                                           "HSET K E 5",
+                                           "HINCRBY K E 2",
+                                           "HINCRBYFLOAT K E 0.5",
+                                           "HDEL K E",
+                                           "SADD K E E",
+                                           "SREM K E",
+                                           "SPOP K",
+                                           "ZADD K 3 E",
+                                           "ZINCRBY K 1.5 E",
+                                           "ZPOPMIN K",
+                                           "LPUSH K V",
+                                           "RPUSH K V V",
+                                           "LPOP K",
+                                           "LSET K 0 V",
+                                           "PFADD K V",
+                                           "RENAME K K",
+                                           "COPY K K REPLACE",
+                                           "XADD K MAXLEN 5 * f V",
+                                           "RWSET ADD K E",
+                                           "RWSET REM K E",
+                                           "FLAG ENABLE K"};
 
 // Each region lists all keys in the same order, with all that a client can see of them.
-constexpr std::string_view kAnyReads[] = {"TYPE",       "PEXPIRETIME", "GET",
-                                          "PFCOUNT",    "HLEN",        "HGETALL",
-                                          "SCARD",      "SMEMBERS",    "ZRANGE 0 -1 WITHSCORES",
-                                          "LRANGE 0 -1"};
+constexpr std::string_view kAnyReads[] = {
+    "TYPE K",        "PEXPIRETIME K", "GET K",
+    "PFCOUNT K",     "HLEN K",        "HGETALL K",
+    "SCARD K",       "SMEMBERS K",    "ZRANGE K 0 -1 WITHSCORES",
+    "LRANGE K 0 -1", "XRANGE K - +",  "RWSET MEMBERS K"};
 
 class Merges final : public Application {
 public:
     explicit Merges(Testbed& bed) : Application(bed) {
         base::Rng rng = bed.rng.fork("merges");
+        bed.on.stop.emplace_back([this](const node::Running& running) { judge_rounds(running); });
         const time::Duration heals = bed.planet.heals_at().time_since_epoch();
         for (time::Duration at = 20s; at + 5s < std::min(heals, bed.quiet_from() - 10s);) {
             const time::Duration length =
@@ -64,6 +92,7 @@ public:
 
     // With short logs, a region that was cut off needs a difference.
     void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+        options.compare_regions_every = 5s;
         if (run_.seed % 2 == 0) {
             options.host.flush_bytes = 16 << 10;
             options.host.laggard_bytes_max = 2 << 10;
@@ -76,6 +105,8 @@ public:
         for (std::uint64_t i = 0; i < 3; ++i) {
             tasks.spawn("merger", write(world, i == 0));
         }
+        tasks.spawn("seller", sell(world));
+        tasks.spawn("causes", follow_causes(world));
         tasks.spawn("reader", read_all(world));
     }
 
@@ -100,6 +131,14 @@ private:
                 command->policy.protection.acknowledge = directory::Acknowledge::kAsync;
                 static_cast<void>(co_await submit(running, *std::move(command), 2s));
             }
+        }
+    }
+
+    void judge_rounds(const node::Running& running) {
+        const auto& rounds = running.replicator.anti_entropy().counts();
+        count("regions found equal", rounds.equal);
+        if (rounds.unequal > 0) {
+            violate("regions differ in a comparison by the servers");
         }
     }
 
@@ -210,19 +249,72 @@ private:
         }
     }
 
+    // Stock is scarce, so that regions compete for the last units.
+    Task<void> sell(World& world) {
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, 600ms)) {
+            if (!co_await enter(client, world.rng().next(), split("PING"))) {
+                continue;
+            }
+            const bool grants = world.rng().below(6) == 0;
+            const std::int64_t units = world.rng().between(1, grants ? 12 : 3);
+            std::vector<Words> requests{
+                {"BCOUNTER", grants ? "INCRBY" : "DECRBY", "stock", std::to_string(units)}};
+            const std::int64_t change = grants ? units : -units;
+            std::int64_t& widened = grants ? stock_max_ : stock_min_;
+            widened += change;
+            const auto reply = (co_await ask(client, requests)).back();
+            if (reply) {
+                (grants ? stock_min_ : stock_max_) += change;
+                count("units sold from escrow", grants ? 0 : units);
+            } else if (outcome_of(reply) != Outcome::kUnknown) {
+                widened -= change;
+            }
+            if (stock_max_ < 0) {
+                violate("an escrow counter has sold more than it had");
+            }
+        }
+    }
+
+    // Each new session reads the effect, then the cause. It then raises the cause, and perhaps
+    // moves to another region before it writes that number as the effect.
+    Task<void> follow_causes(World& world) {
+        const std::string cause = key_on(0, "cause");
+        const std::string effect = key_on(1, "effect");
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, 300ms)) {
+            if (!co_await enter(client, world.rng().next(), split("CONSISTENCY causal"))) {
+                continue;
+            }
+            std::vector<Words> requests{
+                {"GET", effect}, {"GET", cause}, {"INCR", cause}, {"SESSION"}};
+            const Replies read = co_await ask(client, requests);
+            count("causal reads of active keys", read[0] && read[1] ? 1 : 0);
+            if (read[0] && read[1] && integer_of(*read[0]) > integer_of(*read[1])) {
+                violate("a causal read shows an effect without its cause");
+            }
+            if (read[2] && read[3] &&
+                (world.rng().below(2) == 0 ||
+                 co_await enter(client, world.rng().next(), split("SESSION " + read[3]->text)))) {
+                requests = {{"SET", effect, std::to_string(integer_of(*read[2]))}};
+                static_cast<void>(co_await ask(client, requests));
+            }
+        }
+    }
+
     Task<void> read_server(World& world, std::uint64_t server) {
         RespClient client(world);
         if (!co_await enter(client, server, split("PING"))) {
             co_return;
         }
-        std::vector<Words> reads{{"CONFLICTS", "LIST"}};
+        std::vector<Words> reads{{"CONFLICTS", "LIST"}, {"BCOUNTER", "GET", "stock"}};
         for (std::uint64_t i = 0; i < kMergedKeys; ++i) {
             for (const char* const read : {"GET string", "SMEMBERS set", "GET count"}) {
                 reads.push_back(split(read + std::to_string(i)));
             }
             for (const std::string_view read : kAnyReads) {
                 Words& words = reads.emplace_back(split(read));
-                words.insert(words.begin() + 1, fmt::format("{{a}}{}", i));
+                std::ranges::replace(words, "K", fmt::format("{{a}}{}", i));
             }
         }
         const Replies replies = co_await ask(client, reads);
@@ -230,7 +322,7 @@ private:
              ++i) {
             shown_[reads[i]].insert(replies[i] ? to_string(*replies[i])
                                                : replies[i].error().detail);
-            last_[reads[i][1]] = replies[i].value_or(RespValue());
+            last_[reads[i].back()] = replies[i].value_or(RespValue());
         }
         for (auto page = replies[0]; page;) {
             for (const RespValue& row : page->items.at(1).items) {
@@ -301,13 +393,21 @@ private:
         for (const auto& [key, known] : known_) {
             explain(key, known, last_[key]);
         }
+        if (const std::int64_t left = integer_of(last_["stock"]);
+            left < stock_min_ || left > stock_max_) {
+            violate(fmt::format("an escrow counter has {}, not {} to {}", left, stock_min_,
+                                stock_max_));
+        }
         count("losers of conflicts", losers_.size());
         for (const auto& [node, running] : bed_.up) {
+            judge_rounds(*running);
             count("backlogs merged", running->partitions.merger.counts().backlogs);
         }
     }
 
     std::uint64_t values_ = 0;
+    std::int64_t stock_min_ = 0;
+    std::int64_t stock_max_ = 0;
     std::map<std::string, Known> known_;
     std::map<Words, std::set<std::string>> shown_;  // The last four are filled at the end.
     std::map<std::string, RespValue> last_;

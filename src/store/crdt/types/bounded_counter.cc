@@ -1,158 +1,159 @@
 #include "crdt/types/bounded_counter.h"
 
 #include <algorithm>
-#include <limits>
-#include <string>
 
-#include "base/format.h"
+#include "base/fields.h"
 #include "base/mutant.h"
-#include "crdt/command.h"
-#include "crdt/types/escrow_row.h"
 
 namespace distkv::crdt {
 
-using base::Errc;
-using base::fail;
-using base::Result;
-using Answer = Result<Outcome<std::int64_t>>;
+using model::Origin;
+
+void fields(auto& f, base::Like<EscrowRow> auto& row) {
+    const auto amount = [](auto& f, auto& number) { f.number(number, kEscrowMax); };
+    f.version(1);
+    for (auto* const number : {&row.granted, &row.spent, &row.slice, &row.next_slice, &row.wants}) {
+        amount(f, *number);
+    }
+    f.table(row.given, model::kRegionIdMax, "given share", amount);
+    f.table(row.taken, model::kRegionIdMax, "taken share", amount);
+    f(row.raised_at, row.has_new_witnesses, row.leaves);
+    f.list(row.witnesses, model::kRegionIdMax, "witness");
+}
 
 namespace {
 
-constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
-
-Effect row_of(const EscrowRow& row, const Writer& writer) {
-    return {{Tag::kEscrow, {}, writer.dot.origin},
-            {.dot = writer.dot, .kind = Kind::kValue, .value = encode_row(row)}};
+std::int64_t share_of(const EscrowRow::Shares& shares, const Origin& origin) {
+    return shares.contains(origin) ? shares.at(origin) : 0;
 }
 
-std::int64_t shown(const Books& books) {
-    return std::max<std::int64_t>(narrow(books.value()), 0);
-}
-
-Result<void> check_amount(std::int64_t amount) {
-    if (amount > 0) {
-        return {};
+// Returns what this region should give to a peer. If both wait for more than they have, the lesser
+// origin comes first. While no client waits, poor regions get a fair share, to sell during a cut.
+std::int64_t gift_for(const Books& books, const Origin& peer) {
+    const std::int64_t mine = books.rights(books.self);
+    const std::int64_t theirs = books.rights(peer);
+    const std::int64_t wants = books.rows.at(books.self).wants;
+    if (books.rows.at(peer).leaves || books.rows.at(books.self).leaves) {
+        return books.rows.at(peer).leaves ? 0 : mine;
     }
-    return fail(Errc::kInvalid,
-                "a bounded counter moves by amounts above zero, not by " + std::to_string(amount));
-}
-
-// Checks that the writer may use `wanted` without asking others.
-Result<void> check_slice(const Books& books, std::int64_t wanted, const Lease& lease,
-                         const Writer& writer) {
-    const std::int64_t used = narrow(books.used(writer.dot.origin));
-    const std::int64_t slice = narrow(std::max<Wide>(Wide{lease.leased_total} - used, 0));
-    const std::int64_t held = narrow(std::max<Wide>(books.rights(writer.dot.origin), 0));
-    const std::string arithmetic = fmt::format(
-        "wanted {}, available here {} (leased {}, of which used {}; rights held {}), in all {}",
-        wanted, std::min(slice, held), lease.leased_total, used, held, shown(books));
-    if (lease.expires <= writer.dot.hlc) {
-        return fail(Errc::kInvalid,
-                    fmt::format("the lease of this region on the counter ended at {}: {}",
-                                time::to_string(lease.expires), arithmetic));
+    if (const std::int64_t lacks = books.rows.at(peer).wants - theirs; lacks > 0) {
+        const std::int64_t spare = mine >= wants || books.self < peer ? mine - wants : mine;
+        return std::min(spare, std::max(lacks, spare / 2));
     }
-    if (wanted > slice) {
-        return fail(Errc::kInvalid,
-                    "not enough in this region's slice of the counter: " + arithmetic);
-    }
-    if (wanted > held) {
-        return fail(Errc::kRetry,
-                    "rights that this region's slice of the counter stands on have not arrived: " +
-                        arithmetic);
-    }
-    return {};
-}
-
-template <class Change>
-Answer on_books(const KeyState& state, const Writer& writer, Change change) {
-    return on_typed(state, writer, Type::kBoundedCounter, [&](const KeyState& visible) -> Answer {
-        Books books = TRY(Books::of(visible));
-        return change(books, books.rows[writer.dot.origin]);
-    });
-}
-
-Result<std::int64_t> sum(std::int64_t one, std::int64_t other) {
-    if (one > kMax - other) {
-        return fail(Errc::kInvalid, "the bounded counter would overflow");
-    }
-    return one + other;
+    const std::int64_t fair = books.value() / (std::ssize(books.peers) + 1);
+    return wants == 0 && 2 * theirs < fair ? std::min(mine - fair, fair - theirs) : 0;
 }
 
 }  // namespace
 
-Result<std::int64_t> bounded_value(const KeyState& state, time::Hlc now) {
-    if (!TRY(exists_as(state, Type::kBoundedCounter, now))) {
-        return 0;
-    }
-    return shown(TRY(Books::of(state)));
+base::Bytes encode_row(const EscrowRow& row) {
+    return base::to_bytes(row);
 }
 
-Result<Rights> bounded_rights(const KeyState& state, const model::Origin& origin, time::Hlc now) {
-    if (!TRY(exists_as(state, Type::kBoundedCounter, now))) {
-        return Rights{};
-    }
-    const Books books = TRY(Books::of(state));
-    return Rights{.held = narrow(books.rights(origin)), .used = narrow(books.used(origin))};
+base::Result<EscrowRow> decode_row(base::ByteView bytes) {
+    return base::from_bytes<EscrowRow>(bytes, "a row of a bounded counter");
 }
 
-Answer bounded_increment(const KeyState& state, std::int64_t amount, const Writer& writer) {
-    TRY(check_amount(amount));
-    return on_books(state, writer, [&](Books& books, EscrowRow& own) -> Answer {
-        own.granted = TRY(sum(own.granted, amount));
-        return Outcome<std::int64_t>{shown(books), {row_of(own, writer)}};
+std::int64_t EscrowRow::used() const {
+    std::int64_t sum = spent;
+    for (const auto& [to, amount] : given) {
+        sum += amount;
+    }
+    return sum;
+}
+
+bool Books::is_member(const Origin& origin) const {
+    return origin == self || std::ranges::binary_search(peers, origin);
+}
+
+std::int64_t Books::rights(const Origin& origin) const {
+    const EscrowRow& own = rows.at(origin);
+    std::int64_t sum = own.granted - own.used();
+    for (const auto& [other, row] : rows) {
+        sum +=
+            share_of(row.given, origin) - share_of(row.taken, origin) + share_of(own.taken, other);
+    }
+    return sum;
+}
+
+std::int64_t Books::value() const {
+    std::int64_t sum = 0;
+    for (const auto& [origin, row] : rows) {
+        sum += is_member(origin) ? rights(origin) : 0;
+    }
+    return sum;
+}
+
+// An heir that has not heard of this slice has not heard of these rights either.
+bool Books::grant(std::int64_t amount) {
+    EscrowRow& own = rows[self];
+    if (amount > kEscrowMax - std::max(own.granted, own.next_slice)) {
+        return false;
+    }
+    own.granted += amount;
+    own.slice += (amount + 1) / 2;
+    own.next_slice += (amount + 1) / 2;
+    return true;
+}
+
+bool Books::spend(std::int64_t amount) {
+    EscrowRow& own = rows[self];
+    if (amount > own.slice - own.used() && !MUTANT(active_sells_anothers_rights)) {
+        return false;
+    }
+    own.spent += amount;
+    return true;
+}
+
+void Books::tend(time::Hlc stamp, const std::map<Origin, time::Hlc>& delivered) {
+    EscrowRow& own = rows[self];
+    if (!std::ranges::equal(own.witnesses, peers)) {
+        // An heir that knows an earlier list would not miss the new witnesses.
+        own.has_new_witnesses =
+            own.has_new_witnesses ||
+            (!own.witnesses.empty() && !std::ranges::includes(own.witnesses, peers));
+        own.witnesses.assign(peers.begin(), peers.end());
+        own.raised_at = stamp;
+    }
+    const auto heard = std::ranges::count_if(peers, [&](const Origin& peer) {
+        return delivered.contains(peer) && delivered.at(peer) >= own.raised_at;
     });
-}
-
-Answer bounded_decrement(const KeyState& state, std::int64_t amount, const Lease& lease,
-                         const Writer& writer) {
-    TRY(check_amount(amount));
-    return on_books(state, writer, [&](Books& books, EscrowRow& own) -> Answer {
-        TRY(check_slice(books, amount, lease, writer));
-        own.spent = TRY(sum(own.spent, amount));
-        return Outcome<std::int64_t>{shown(books), {row_of(own, writer)}};
-    });
-}
-
-Answer bounded_give(const KeyState& state, const Gift& gift, const Lease& lease,
-                    const Writer& writer) {
-    TRY(check_amount(gift.amount));
-    if (gift.to == writer.dot.origin) {
-        return fail(Errc::kInvalid, "a region cannot give rights to itself");
+    if (heard == std::ssize(peers) || (heard > 0 && !own.has_new_witnesses)) {
+        own.slice = own.next_slice;
+        own.raised_at = {};
+        own.has_new_witnesses = false;
     }
-    return on_books(state, writer, [&](Books& books, EscrowRow& own) -> Answer {
-        TRY(check_slice(books, gift.amount, lease, writer));
-        std::int64_t& given = own.given[gift.to];
-        given = TRY(sum(given, gift.amount));
-        return Outcome<std::int64_t>{narrow(books.rights(writer.dot.origin)),
-                                     {row_of(own, writer)}};
-    });
-}
-
-Answer bounded_reclaim(const KeyState& state, const DeadOrigin& dead, const Writer& writer) {
-    if (dead.from == writer.dot.origin) {
-        return fail(Errc::kInvalid, "a region cannot reclaim its own rights");
-    }
-    model::VersionVector seen = writer.seen;
-    seen.raise({{writer.dot.hlc.word - 1}, writer.dot.origin});
-    if (!seen.covers(dead.earlier)) {
-        return fail(
-            Errc::kRetry,
-            fmt::format("earlier reclaims have not arrived here yet: {}, and here is seen {}",
-                        to_string(dead.earlier), to_string(seen)));
-    }
-    return on_books(state, writer, [&](Books& books, EscrowRow& own) -> Answer {
-        const Wide used = books.used(dead.from);
-        const Wide slice =
-            MUTANT(crdt_reclaims_slice) ? used : std::max<Wide>(dead.leased_total, used);
-        const Wide beyond = books.income(dead.from) - slice;
-        if (beyond <= 0) {
-            return Outcome<std::int64_t>{};
+    std::int64_t needed = own.wants;
+    for (const Origin& peer : peers) {  // A peer without a row has named no heir yet.
+        const std::int64_t gift = rows.contains(peer) ? gift_for(*this, peer) : 0;
+        if (gift > own.slice - own.used()) {
+            needed = std::max(needed, gift);
+        } else if (gift > 0) {
+            own.given[peer] += gift;
         }
-        const std::int64_t amount = narrow(beyond);
-        std::int64_t& taken = own.taken[dead.from];
-        taken = TRY(sum(taken, amount));
-        return Outcome<std::int64_t>{amount, {row_of(own, writer)}};
-    });
+    }
+    const std::int64_t held = rights(self);
+    const std::int64_t wanted =
+        std::min(kEscrowMax, own.used() + std::min(held, std::max(needed, (held + 1) / 2)));
+    if (own.raised_at == time::Hlc{} && wanted > own.slice) {
+        own.next_slice = wanted;
+        own.raised_at = stamp;
+    }
+}
+
+void Books::inherit() {
+    EscrowRow& own = rows[self];
+    for (const auto& [origin, row] : rows) {
+        if (is_member(origin) || row.witnesses.empty() || row.witnesses.front() != self ||
+            !std::ranges::all_of(row.witnesses,
+                                 [this](const Origin& one) { return is_member(one); })) {
+            continue;
+        }
+        const std::int64_t frozen = MUTANT(crdt_reclaims_slice) ? 0 : row.next_slice - row.used();
+        if (const std::int64_t beyond = rights(origin) - frozen; beyond > 0) {
+            own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + beyond);
+        }
+    }
 }
 
 }  // namespace distkv::crdt

@@ -1,84 +1,72 @@
-// A counter that never goes below zero, in any region, although regions do not ask each other
-// (escrow: O'Neil, 1986; as a CRDT: Balegas et al., 2015). An increment creates rights, a decrement
-// spends them, and an origin can give rights to others:
+// A counter that never goes below zero, although regions do not ask each other (escrow: O'Neil,
+// 1986; as a CRDT: Balegas et al., 2015). An increment makes *rights*, a decrement spends them, and
+// regions give them to each other. Each origin writes only its own row of the books:
 //
-//     rights of i = granted by i + given to i + taken by i
-//                 - spent by i - given by i - taken from i
+//     rights = granted + given to it + taken by it - taken from it - used
+//     used   = spent + given by it
 //
-// Value: all that was granted less all that was spent. A replica that has seen spending before the
-// grant that paid for it shows zero, never less.
+// An origin uses no more than its *slice*, which has about half of its rights. A greater slice
+// counts only once a peer has it. So when a region is dropped, its *heir* can take the rights
+// beyond the slice, even if that region is only cut off, and goes on selling. The rest stays
+// frozen.
 //
-// An authority (one for the cluster, agreed on by a majority) says how much each origin may use
-// alone: its *slice*, the total that it may ever have spent and given. Only because of it can the
-// rights of a dead region be taken over, while that region, if it is only cut off, goes on selling:
-//
-//   1. A slice never shrinks, and never exceeds the origin's known income less what was taken from
-//      it: held + used of bounded_rights(), asked at a replica that has seen all reclaims from that
-//      origin.
-//   2. An origin uses at most its slice, and only while its lease runs.
-//   3. A reclaim takes at most the dead origin's income beyond its slice. Anything unknown about
-//      that origin can only be more income: its own grants and what others gave it.
-//   4. A dead origin has one reclaimer at a time. The authority tells the next one about the
-//      earlier reclaims, and it waits until it has seen them.
-//
-// By 1 and 3, income less what was taken never falls below the slice, and by 2 use stays within the
-// slice: no rights are ever negative, so what was spent is at most what was granted, in truth. When
-// the region returns, what it has not spent of its slice is its own again, for it was never taken.
-// If it returns in a new incarnation, the old one's slice is reclaimed once all that the old one
-// did is known: its slice is then what it used.
-//
-// Only the authority may delete the key, after all leases have ended: a concurrently written row
-// survives whole, and without the other rows it may add up to too little.
+// Rows must be merged in causal order.
 #pragma once
 
-#include <cstdint>
+#include <map>
+#include <span>
 
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
 
-struct Lease {
-    std::int64_t leased_total = 0;  // The slice.
-    time::Hlc expires;
+// Bounds each number in a row, so that no sum over rows overflows.
+inline constexpr std::int64_t kEscrowMax = std::int64_t{1} << 50;
+
+struct EscrowRow {
+    using Shares = std::map<model::Origin, std::int64_t>;
+
+    std::int64_t granted = 0;
+    std::int64_t spent = 0;
+    Shares given = {};
+    Shares taken = {};
+    // Invariant: used <= slice <= next_slice <= used + rights.
+    std::int64_t slice = 0;
+    std::int64_t next_slice = 0;
+    time::Hlc raised_at = {};  // The write that has announced `next_slice`; 0 once that counts.
+    // Its peers then. The first is its heir, and takes nothing if another of them is dropped too:
+    // that one alone may have heard of a greater slice.
+    std::vector<model::Origin> witnesses = {};
+    bool has_new_witnesses = false;  // All of them must hear of that, not just one.
+    std::int64_t wants = 0;          // A client waits to sell so many.
+    bool leaves = false;             // Its region is paused, and gives all rights away.
+
+    [[nodiscard]] std::int64_t used() const;
+    bool operator==(const EscrowRow&) const = default;
 };
 
-struct Gift {
-    model::Origin to;
-    std::int64_t amount = 0;
+base::Bytes encode_row(const EscrowRow& row);
+base::Result<EscrowRow> decode_row(base::ByteView bytes);
+
+// The rows as one region has them. It changes only its own.
+struct Books {
+    model::Origin self;
+    std::span<const model::Origin> peers;  // Ascending.
+    std::map<model::Origin, EscrowRow> rows = {};
+
+    [[nodiscard]] bool is_member(const model::Origin& origin) const;
+    [[nodiscard]] std::int64_t rights(const model::Origin& origin) const;
+    [[nodiscard]] std::int64_t value() const;  // The rights of all members.
+
+    // Both return false, and change nothing, if the amount is too much.
+    [[nodiscard]] bool grant(std::int64_t amount);
+    [[nodiscard]] bool spend(std::int64_t amount);
+
+    // Moves rights to where they are needed, as a write with that stamp. `delivered` says up to
+    // which stamp each peer has this origin's writes.
+    void tend(time::Hlc stamp, const std::map<model::Origin, time::Hlc>& delivered);
+    // Call it only if no more writes of dropped regions can arrive.
+    void inherit();
 };
-
-struct DeadOrigin {
-    model::Origin from;
-    std::int64_t leased_total = 0;  // Its slice, as the authority recorded it.
-    model::VersionVector earlier;   // The earlier reclaims, by others.
-};
-
-struct Rights {
-    std::int64_t held = 0;
-    std::int64_t used = 0;
-};
-
-base::Result<std::int64_t> bounded_value(const KeyState& state, time::Hlc now);
-
-// The rights as far as this replica knows.
-base::Result<Rights> bounded_rights(const KeyState& state, const model::Origin& origin,
-                                    time::Hlc now);
-
-// Reply: the value. kInvalid unless the amount is above zero.
-base::Result<Outcome<std::int64_t>> bounded_increment(const KeyState& state, std::int64_t amount,
-                                                      const Writer& writer);
-
-// Reply: the value. Fails with kInvalid if the slice or the lease does not allow it, and with
-// kRetry if they do, but the rights behind the slice have not arrived here yet.
-base::Result<Outcome<std::int64_t>> bounded_decrement(const KeyState& state, std::int64_t amount,
-                                                      const Lease& lease, const Writer& writer);
-
-// Reply: the rights that the giver still holds. Refused as a decrement is.
-base::Result<Outcome<std::int64_t>> bounded_give(const KeyState& state, const Gift& gift,
-                                                 const Lease& lease, const Writer& writer);
-
-// Reply: how much it took, maybe nothing. kRetry until the earlier reclaims have been seen.
-base::Result<Outcome<std::int64_t>> bounded_reclaim(const KeyState& state, const DeadOrigin& dead,
-                                                    const Writer& writer);
 
 }  // namespace distkv::crdt

@@ -147,4 +147,9 @@ Result<Written> write_sibling(const KeyState& state, const SiblingWrite& request
     });
 }
 
+Result<Effect> replace_siblings(const KeyState& state, Bytes value, const Writer& writer) {
+    const VersionVector all = seen_of(state.group(Tag::kSiblings));
+    return std::move(TRY(write(state, {.value = std::move(value)}, all, writer)).effects.front());
+}
+
 }  // namespace distkv::crdt

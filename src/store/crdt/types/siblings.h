@@ -39,6 +39,10 @@ struct SiblingWrite {
 base::Result<Outcome<std::uint64_t>> write_sibling(const KeyState& state, const SiblingWrite& write,
                                                    const Writer& writer);
 
+// Returns the cell that replaces all values that are here.
+base::Result<Effect> replace_siblings(const KeyState& state, base::Bytes value,
+                                      const Writer& writer);
+
 base::Bytes encode_context(const model::VersionVector& covered, base::ByteView key);
 base::Result<model::VersionVector> decode_context(base::ByteView token, base::ByteView key);
 

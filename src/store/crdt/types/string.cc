@@ -5,6 +5,7 @@
 #include "crdt/command.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::crdt {
 
@@ -40,6 +41,24 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     return effects;
 }
 
+// A value without an expiry persists, or it would die with a sibling that has one.
+Result<Effects> set_sibling(const KeyState& state, Bytes value, StringSet options,
+                            const Writer& writer) {
+    using enum ExpirySetting::Kind;
+    const Type type = type_at(state, writer.now);
+    if (options.keeps_ttl && type != Type::kNone) {
+        options.expires_ms = header_of(state).expires_ms;
+    }
+    Effects clearing =
+        type == Type::kNone || type == Type::kSiblings ? Effects() : clear_key(state, writer);
+    const KeyState left = cleared(state, clearing);
+    Effect sibling = TRY(replace_siblings(left, std::move(value), writer));
+    return combine(std::move(clearing),
+                   {set_expiry(left, writer, options.expires_ms ? kExpires : kPersists,
+                               options.expires_ms.value_or(0)),
+                    std::move(sibling)});
+}
+
 }  // namespace
 
 Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet options,
@@ -49,6 +68,10 @@ Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet o
         return Outcome<bool>{true, std::move(TRY(key_remove(state, writer)).effects)};
     }
     return on_visible(state, writer, [&](const KeyState& visible) -> Result<Outcome<bool>> {
+        if (writer.keeps_siblings) {
+            return Outcome<bool>{true,
+                                 TRY(set_sibling(visible, std::move(value), options, writer))};
+        }
         return Outcome<bool>{true, set_over(visible, std::move(value), options, writer)};
     });
 }

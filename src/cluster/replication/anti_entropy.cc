@@ -1,0 +1,194 @@
+#include "replication/anti_entropy.h"
+
+#include <algorithm>
+
+#include "partition/write/ticks.h"
+
+namespace distkv::replication {
+
+using base::Bytes;
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kComparedStampAhead = 1500ms;  // All branches hear of it before then.
+constexpr time::Duration kInquiryTimeout = 5s;
+constexpr time::Duration kCompareAgainAfter = 15s;  // While regions differ.
+constexpr std::size_t kUnequalKeysOfRound = 64;
+
+std::uint64_t sum_named(const NamedSums& sums, const SumName& name) {
+    return sums.contains(name) ? sums.at(name) : 0;
+}
+
+}  // namespace
+
+struct AntiEntropy::Round {
+    partition::GroupState state;
+    std::vector<GroupId> branches;  // The one that is led here comes first.
+    Inquiry inquiry;
+    std::vector<NamedSums> sums = {};  // The last answer of each branch.
+};
+
+// Returns none unless there is something to compare, and this node is the one to do it.
+std::vector<GroupId> AntiEntropy::branches_of(GroupId first) const {
+    const directory::State& directory = parts_.directory();
+    const directory::Branch* const branch = directory.find(first);
+    if (branch == nullptr || !branch->is_home() || !parts_.partitions.replicas.lead_now(first)) {
+        return {};
+    }
+    std::vector<GroupId> all = directory.peers_of(first);
+    std::ranges::copy_if(directory.followers_of(first), std::back_inserter(all),
+                         [&](GroupId one) { return !directory.is_paused(*directory.find(one)); });
+    all.insert(all.begin(), all.empty() ? 0 : 1, first);
+    return all;
+}
+
+Task<void> AntiEntropy::run(time::Duration every) {
+    const auto is_not_ours = [this](GroupId group) { return branches_of(group).empty(); };
+    co_await parts_.world.sleep_for(std::min<time::Duration>(every, 20min));  // A start is busy.
+    for (GroupId last;;) {
+        std::erase_if(differing_, is_not_ours);
+        std::vector<GroupId> ours = parts_.host.groups();
+        std::erase_if(ours, is_not_ours);
+        std::set<GroupId> due = differing_;
+        if (const auto next = std::ranges::upper_bound(ours, last); !ours.empty()) {
+            due.insert(last = next == ours.end() ? ours.front() : *next);
+        }
+        for (const GroupId group : due) {
+            if (const Result<void> done = co_await compare(group); !done) {
+                parts_.world.log().debug("regions_not_compared",
+                                         {{"group", group}, {"why", done.error()}});
+            }
+        }
+        const time::Duration turn = every / std::max<std::int64_t>(1, std::ssize(ours));
+        co_await parts_.world.sleep_for(has_alarm() ? std::min(turn, kCompareAgainAfter) : turn);
+    }
+}
+
+Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
+    inquiry.group = group;
+    const base::NodeId node = parts_.leader_of(group);
+    if (node == base::NodeId{}) {
+        co_return base::fail(Errc::kRetry, "a region is silent");
+    }
+    if (node == parts_.world.node()) {
+        co_return co_await sums_.serve(encode(inquiry));
+    }
+    co_return co_await parts_.calls.ask(world::data_address(node), peer::Service::kComparisons,
+                                        encode(inquiry), kInquiryTimeout);
+}
+
+// Asks all branches until all have their sums. That also makes the fast ones keep their snapshots.
+Task<Result<std::set<SumName>>> AntiEntropy::find_unequal(Round& round) {
+    for (;; co_await parts_.world.sleep_for(1s)) {
+        round.sums.clear();
+        for (const GroupId group : round.branches) {
+            if (const Bytes answer = CO_TRY(co_await ask(group, round.inquiry)); !answer.empty()) {
+                round.sums.push_back(CO_TRY(decode_named_sums(answer)));
+            }
+        }
+        if (round.sums.size() == round.branches.size()) {
+            break;
+        }
+    }
+    std::set<SumName> unequal;
+    for (const NamedSums& other : std::span(round.sums).subspan(1)) {
+        std::vector<NamedSums::value_type> odd;
+        std::ranges::set_symmetric_difference(round.sums.front(), other, std::back_inserter(odd));
+        for (const auto& [name, sum] : odd) {
+            unequal.insert(name);
+        }
+    }
+    co_return unequal;
+}
+
+Task<Result<void>> AntiEntropy::compare(GroupId first) {
+    partition::LocalReplicas& replicas = parts_.partitions.replicas;
+    const time::Hlc now = std::max(CO_TRY(replicas.lead_now(first))->writes.newest(),
+                                   time::Hlc::at(replicas.clock().stamping_wall()));
+    Round round{.state = parts_.store.find(first)->now().state, .branches = branches_of(first)};
+    if (round.branches.empty() ||
+        std::ranges::count(round.branches, base::NodeId{}, parts_.leader_of) > 0) {
+        co_return base::fail(Errc::kRetry, "a region is silent");
+    }
+    round.inquiry = {.epoch = round.state.epoch,
+                     .policy_version = round.state.policy_version,
+                     .at = partition::end_of_tick(
+                         now.ahead_by(kComparedStampAhead + 100ms * std::ssize(round.branches)))};
+    const std::set<SumName> slots = CO_TRY(co_await find_unequal(round));
+    ++(slots.empty() ? counts_.equal : counts_.unequal);
+    differing_.erase(first);
+    round.inquiry.kind = Inquiry::Kind::kKeys;
+    for (std::size_t keys = 0; const auto& [slot, none] : slots) {
+        differing_.insert(first);
+        round.inquiry.slot = slot;
+        const std::set<SumName> names = CO_TRY(co_await find_unequal(round));
+        for (const SumName& name : names) {
+            const Result<void> repaired = co_await repair(round, name);
+            parts_.world.log().error("regions_differ",
+                                     {{"group", first},
+                                      {"key", name.second.substr(0, 256)},
+                                      {"then", !repaired                 ? repaired.error().detail
+                                               : round.state.is_active() ? "logged as a conflict"
+                                                                         : "written anew"}});
+            if (++keys == kUnequalKeysOfRound) {
+                co_return Result<void>();
+            }
+        }
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
+    Inquiry asked = round.inquiry;
+    asked.kind = round.state.is_active() ? Inquiry::Kind::kLog : Inquiry::Kind::kDump;
+    asked.key = name.second;
+    if (round.state.is_active()) {
+        for (const GroupId group : round.branches) {
+            static_cast<void>(CO_TRY(co_await ask(group, asked)));
+        }
+        co_return Result<void>();
+    }
+    const auto sum_of = [&name](const NamedSums& sums) { return sum_named(sums, name); };
+    const auto right = std::ranges::find_if(round.sums, [&](const NamedSums& one) {
+        return 2 * std::ranges::count(round.sums, sum_of(one), sum_of) > std::ssize(round.sums);
+    });
+    if (right == round.sums.end()) {
+        co_return base::fail(Errc::kInvalid, "no majority of regions agrees");
+    }
+    const Bytes answer = CO_TRY(co_await ask(round.branches[right - round.sums.begin()], asked));
+    model::Reply read = CO_TRY(model::decode_reply(answer));
+    read.answers.resize(2);
+    const auto* const info = std::get_if<model::KeyInfo>(&read.answers[0].answer);
+    const auto* const bulk = std::get_if<model::MaybeBytes>(&read.answers[1].answer);
+    if (info == nullptr || info->type == 0 || bulk == nullptr || !*bulk) {
+        co_return base::fail(Errc::kInvalid, "the majority has no value to write");
+    }
+    const Bytes dumped = (*bulk)->substr((*bulk)->find('\n') + 1);
+    const model::Call restore{
+        .words = {"restore", asked.key, std::to_string(info->expires_ms.value_or(0)),
+                  dumped.substr(0, dumped.size() - 2), "REPLACE", "ABSTTL"},
+        .writes = true};
+    const model::Request request{
+        .context = {.keyspace = round.state.keyspace, .write_level = model::WriteLevel::kQuorum},
+        .policy_version = asked.policy_version,
+        .watched = {{.key = asked.key, .version = read.answers[0].version}},
+        .ops = {{asked.key, restore}}};
+    partition::Writes& writes = parts_.partitions.writes;
+    partition::PendingWrite pending =
+        CO_TRY(co_await writes.begin_write(round.branches[0], request));
+    CO_TRY(co_await writes.await_write(round.branches[0], request.context, pending));
+    const model::Reply& reply = pending.reply;
+    if (reply.watched_changed ||
+        std::holds_alternative<base::Error>(reply.answers.front().answer)) {
+        co_return base::fail(Errc::kRetry, "the home has another version, or refuses the value");
+    }
+    ++counts_.repaired;
+    co_return Result<void>();
+}
+
+}  // namespace distkv::replication

@@ -1,0 +1,48 @@
+// Keeps comparing the regions of each partition whose first branch is led here. The auditor
+// compares only the replicas of one branch, so it cannot help a region of one node, or find a wrong
+// merge.
+//
+//     sums of all slots ── differ ──► sums of the keys in some of those ── differ ──► for each key:
+//
+//     primary   the home writes the value of a majority of regions anew, unless the key has changed
+//     active    each region logs its value as a conflict, and an operator restores one
+//
+// The alarm lasts until a later round finds no difference.
+#pragma once
+
+#include <set>
+
+#include "replication/region_sums.h"
+
+namespace distkv::replication {
+
+class AntiEntropy {
+public:
+    explicit AntiEntropy(const Parts& parts) : parts_(parts), sums_(parts) {}
+
+    // Runs until it is cancelled. Each partition has its turn about once in `every`.
+    world::Task<void> run(time::Duration every);
+
+    struct Counts {
+        std::uint64_t equal = 0;  // Rounds.
+        std::uint64_t unequal = 0;
+        std::uint64_t repaired = 0;  // Keys.
+    };
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+    [[nodiscard]] bool has_alarm() const { return !differing_.empty(); }
+
+private:
+    struct Round;
+    [[nodiscard]] std::vector<base::GroupId> branches_of(base::GroupId first) const;
+    world::Task<base::Result<void>> compare(base::GroupId first);
+    world::Task<base::Result<base::Bytes>> ask(base::GroupId group, Inquiry inquiry);
+    world::Task<base::Result<std::set<SumName>>> find_unequal(Round& round);
+    world::Task<base::Result<void>> repair(const Round& round, SumName name);
+
+    const Parts& parts_;
+    RegionSums sums_;
+    std::set<base::GroupId> differing_;
+    Counts counts_;
+};
+
+}  // namespace distkv::replication

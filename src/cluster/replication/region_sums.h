@@ -1,0 +1,65 @@
+// What the leader of a branch answers when regions are compared (anti_entropy.h).
+//
+// The first inquiry names a stamp just ahead. The branch waits until it has all writes up to there,
+// from all regions, and takes a snapshot. Sums are as of that stamp. They leave out indexes, dead
+// cells and the hidden keys that do not travel, for healthy regions differ in those.
+#pragma once
+
+#include "partition/active/cell_walk.h"
+#include "replication/parts.h"
+#include "world/scope.h"
+
+namespace distkv::replication {
+
+struct Inquiry {
+    enum class Kind : std::uint8_t {
+        kSlots,  // Answers NamedSums by slot, or nothing yet.
+        kKeys,   // Answers NamedSums of the keys in `slot`.
+        kDump,   // Answers a model::Reply to Look and DUMP of `key`, as it is now.
+        kLog,    // Puts `key` into the conflict log.
+    };
+    Kind kind = Kind::kSlots;
+    base::GroupId group;
+    std::uint64_t epoch = 0;
+    std::uint64_t policy_version = 0;
+    time::Hlc at = {};
+    model::SlotId slot = {};
+    base::Bytes key = {};
+
+    bool operator==(const Inquiry&) const = default;
+};
+base::Bytes encode(const Inquiry& inquiry);
+base::Result<Inquiry> decode_inquiry(base::ByteView bytes);
+
+// A slot and a key, which is empty in the sum of a whole slot. A sum of nothing is left out.
+using SumName = std::pair<model::SlotId, base::Bytes>;
+using NamedSums = std::map<SumName, std::uint64_t>;
+base::Result<NamedSums> decode_named_sums(base::ByteView bytes);
+
+class RegionSums {
+public:
+    explicit RegionSums(const Parts& parts);
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
+
+private:
+    struct Round {
+        Inquiry first;
+        time::MonoTime asked_at = {};
+        partition::CellRange cells = {};
+        model::SpaceId space = {};
+        base::Result<base::Bytes> slots = {};
+    };
+
+    base::Result<partition::Leading*> lead(const Inquiry& asked);
+    world::Task<void> keep(Round& round);
+    world::Task<base::Result<void>> take_snapshot(Round& round);
+    world::Task<base::Result<base::Bytes>> sum(partition::CellRange cells, bool by_key);
+    world::Task<base::Result<base::Bytes>> dump(Inquiry asked);
+    world::Task<base::Result<base::Bytes>> log(Inquiry asked);
+
+    const Parts& parts_;
+    std::map<base::GroupId, Round> rounds_;  // Only keep() removes one.
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::replication

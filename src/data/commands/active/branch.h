@@ -1,0 +1,33 @@
+// What commands know about the branch of an active keyspace in which they run.
+#pragma once
+
+#include <map>
+#include <span>
+
+#include "model/key_name.h"
+#include "model/version_vector.h"
+
+namespace distkv::commands {
+
+// A leader's notes on its escrow counters (counters.h). None of it is durable.
+struct Treasury {
+    struct Demand {
+        std::int64_t rights = 0;  // A client waits to sell so many,
+        time::Hlc until = {};     // and will have asked again by then.
+    };
+    std::map<base::Bytes, Demand, std::less<>> open;  // The counters that may need a step.
+    std::map<model::Origin, time::Hlc> delivered;     // What each peer has of this branch's writes.
+    bool is_fenced = false;  // No more writes of dropped regions can arrive.
+    bool leaves = false;
+};
+
+// It owns nothing.
+struct ActiveBranch {
+    model::SlotRange slots;
+    model::Origin origin = {};
+    std::span<const model::Origin> peers = {};
+    base::ByteView merge = {};     // As in directory::Policy.
+    Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
+};
+
+}  // namespace distkv::commands

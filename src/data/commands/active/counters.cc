@@ -1,0 +1,173 @@
+#include "commands/active/counters.h"
+
+#include "base/format.h"
+#include "commands/families.h"
+#include "commands/words.h"
+#include "crdt/types/bounded_counter.h"
+#include "model/hidden.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using crdt::Books;
+using namespace flag;
+
+namespace {
+
+constexpr time::Duration kDemandLasts = std::chrono::seconds(2);  // Coordinators retry sooner.
+
+Result<OpenKey*> open_counter(Invocation& call) {
+    return call.keys.open(model::hidden_key(model::Hidden::kCounter, call.words[2]));
+}
+
+Result<Books> books_of(Workspace& keys, const OpenKey& key) {
+    Books books{keys.branch().origin, keys.branch().peers};
+    books.rows[books.self] = {};
+    for (const auto& [field, cell] : key.core.group(crdt::Tag::kEscrow)) {
+        books.rows[field.owner] = TRY(crdt::decode_row(cell.value));
+    }
+    return books;
+}
+
+// A region on an old disk would sell again what it has forgotten.
+Result<void> write_books(Workspace& keys, OpenKey& key, const Books& books) {
+    const model::Dot dot = keys.writer().dot;
+    if (dot.origin != books.self) {
+        return base::fail(
+            base::Errc::kRetry,
+            "this region changes no counter until it has heard all others since its restart");
+    }
+    return keys.merge(key, {{{crdt::Tag::kEscrow, {}, dot.origin},
+                             {.dot = dot,
+                              .kind = crdt::Kind::kValue,
+                              .value = encode_row(books.rows.at(books.self))}}});
+}
+
+Result<std::int64_t> units_of_counter(base::ByteView word) {
+    const std::int64_t units = TRY(integer_in(word));
+    return units > 0 ? Result<std::int64_t>(units) : refuse("ERR the amount must be above 0");
+}
+
+Result<void> bcounter_incrby(Invocation& call) {
+    OpenKey& key = *TRY(open_counter(call));
+    Books books = TRY(books_of(call.keys, key));
+    if (!books.grant(TRY(units_of_counter(call.words[3])))) {
+        return refuse(fmt::format("ERR at most {} units can pass through a region's counter",
+                                  crdt::kEscrowMax));
+    }
+    books.tend(call.keys.writer().dot.hlc, {});  // The first write must name the heir.
+    call.out.integer(books.value());
+    return write_books(call.keys, key, books);
+}
+
+// If the rights are elsewhere, the leader asks for them while the coordinator retries.
+Result<void> bcounter_decrby(Invocation& call) {
+    const std::int64_t units = TRY(units_of_counter(call.words[3]));
+    if (call.keys.branch().treasury == nullptr) {
+        return refuse("ERR a read-only request tried to write");
+    }
+    OpenKey& key = *TRY(open_counter(call));
+    Books books = TRY(books_of(call.keys, key));
+    if (units > books.value()) {
+        return refuse(fmt::format("SOLDOUT {} wanted, {} left", units, books.value()));
+    }
+    if (!books.spend(units)) {
+        const crdt::EscrowRow& own = books.rows.at(books.self);
+        // Earlier commands of this request are thrown away with it, and will need rights again.
+        OpenKey stored{.name = key.name};
+        stored.core = TRY(call.keys.source().core(stored.name));
+        const std::int64_t earlier =
+            own.spent - TRY(books_of(call.keys, stored)).rows.at(books.self).spent;
+        Treasury::Demand& demand = call.keys.branch().treasury->open[key.name.key];
+        if (earlier + units >= demand.rights) {
+            demand = {earlier + units, call.keys.writer().dot.hlc.ahead_by(kDemandLasts)};
+        }
+        return base::fail(
+            base::Errc::kRetry,
+            fmt::format("{} are left, but this region may sell only {} until it hears from another",
+                        books.value(), own.slice - own.used()));
+    }
+    call.out.integer(books.value());
+    return write_books(call.keys, key, books);
+}
+
+Result<void> bcounter_get(Invocation& call) {
+    call.out.integer(TRY(books_of(call.keys, *TRY(open_counter(call)))).value());
+    return {};
+}
+
+Result<void> bcounter_rights(Invocation& call) {
+    const Books books = TRY(books_of(call.keys, *TRY(open_counter(call))));
+    const crdt::EscrowRow& own = books.rows.at(books.self);
+    std::int64_t granted = 0;
+    std::int64_t sold = 0;
+    for (const auto& [origin, row] : books.rows) {
+        granted += row.granted;
+        sold += row.spent;
+    }
+    const std::pair<base::ByteView, std::int64_t> facts[] = {
+        {"value", books.value()},
+        {"here", books.rights(books.self)},
+        {"alone", own.slice - own.used()},
+        {"sold", sold},
+        {"frozen", granted - sold - books.value()}};
+    call.out.map(std::size(facts));
+    for (const auto& [name, number] : facts) {
+        call.out.bulk(name);
+        call.out.integer(number);
+    }
+    return {};
+}
+
+constexpr unsigned kOnCounter = kHidden | kActiveOnly;
+
+// clang-format off: a table is read by its columns.
+constexpr Command kCounterCommands[] = {
+    {"bcounter", -2, 0, kNoKeys, "active", "-",
+     "A container for commands on counters that never go below zero.", Container{}},
+    {"bcounter|decrby", 4, kWrite | kOnCounter, kKeyOfSubcommand, "active", "-",
+     "Sells units of an escrow counter; returns how many are left.", bcounter_decrby},
+    {"bcounter|get", 3, kReadonly | kOnCounter, kKeyOfSubcommand, "active", "-",
+     "Returns how many units an escrow counter has left.", bcounter_get},
+    {"bcounter|incrby", 4, kWrite | kDenyOom | kOnCounter, kKeyOfSubcommand, "active", "-",
+     "Adds units to an escrow counter; returns how many it has.", bcounter_incrby},
+    {"bcounter|rights", 3, kReadonly | kOnCounter, kKeyOfSubcommand, "active", "-",
+     "Tells how many units this region holds, and may sell alone.", bcounter_rights},
+};
+// clang-format on
+
+}  // namespace
+
+Result<void> tend_counter(Workspace& keys, OpenKey& key) {
+    if (keys.branch().treasury == nullptr) {
+        return {};
+    }
+    Treasury& treasury = *keys.branch().treasury;
+    const time::Hlc stamp = keys.next_writer().dot.hlc;
+    Treasury::Demand& demand = treasury.open[key.name.key];
+    demand.rights = stamp < demand.until ? demand.rights : 0;
+    Books books = TRY(books_of(keys, key));
+    crdt::EscrowRow& own = books.rows.at(books.self);
+    const crdt::EscrowRow before = own;
+    own.wants =
+        std::clamp<std::int64_t>(std::min(demand.rights, books.value()), 0, crdt::kEscrowMax);
+    own.leaves = treasury.leaves;
+    if (treasury.is_fenced) {
+        books.inherit();
+    }
+    books.tend(stamp, treasury.delivered);
+    if (own != before && !key.is_gone()) {
+        return write_books(keys, key, books);
+    }
+    if (key.is_gone() ||
+        (treasury.is_fenced && demand.rights == 0 && own.raised_at == time::Hlc{})) {
+        treasury.open.erase(key.name.key);
+    }
+    return {};
+}
+
+std::span<const Command> counter_commands() {
+    return kCounterCommands;
+}
+
+}  // namespace distkv::commands

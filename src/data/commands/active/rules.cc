@@ -1,0 +1,68 @@
+// Which commands an active keyspace has, and by which rule each one merges.
+#include <ranges>
+
+#include "commands/active/merge.h"
+#include "commands/words.h"
+#include "consistency/need.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+
+namespace {
+
+// The first row that names a command counts, or else the first that names its @group.
+constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
+    {"incr incrby incrbyfloat decr decrby hincrby hincrbyfloat zincrby", "adds up"},
+    {"lpush lpushx rpush rpushx linsert xadd siblings|set", "all stay"},
+    {"sadd flag|enable", "beats a removal"},
+    {"rwset|add rwset|rem", "removal wins"},
+    {"bcounter|incrby bcounter|decrby", "escrow"},
+    {"del unlink getdel flushdb flushall hdel srem zrem zremrangebylex zremrangebyrank "
+     "zremrangebyscore lrem ltrim xdel xtrim flag|disable",
+     "takes what it saw"},
+    {"expire expireat pexpire pexpireat persist getex", "longest life"},
+    {"spop smove zpopmin zpopmax zmpop bzpopmin bzpopmax bzmpop @list", "two may take one"},
+    {"lset zadd geoadd conflicts|restore @string @bitmap @hash", "last writer"},
+    {"@hyperloglog", "unites"},
+    {"bitop @generic @set @sorted-set @geo", "DEL, then writes"}};
+
+bool is_among(ByteView name, ByteView names) {
+    return std::ranges::any_of(std::views::split(names, ' '),
+                               [name](auto one) { return ByteView(one) == name; });
+}
+
+// A late entry of a stream lands before those that were read, so a cursor would skip it.
+bool needs_one_order(ByteView name, ByteView group) {
+    return group == "coordination" ||
+           (group == "stream" && !is_among(name, "xadd xdel xlen xrange xrevrange xtrim"));
+}
+
+}  // namespace
+
+base::Result<void> check_mode(const Command& command, bool is_active) {
+    if (is_active ? !needs_one_order(command.name, command.group)
+                  : (command.flags & flag::kActiveOnly) == 0) {
+        return {};
+    }
+    const base::Bytes name = upper_case(command.name.substr(0, command.name.find('|')));
+    return is_active ? consistency::needs_primary(name)
+                     : refuse("ERR " + name + " needs a keyspace with mode=active");
+}
+
+ByteView merge_rule_of(ByteView name, ByteView group, unsigned flags) {
+    if (is_among(name, "asof begin") || (needs_one_order(name, group) && name != "id" &&
+                                         !name.ends_with("|help") && !name.ends_with("|list"))) {
+        return "refused";
+    }
+    for (const base::Bytes& wanted : {base::Bytes(name), "@" + base::Bytes(group)}) {
+        for (const auto& [names, rule] : kMergeRules) {
+            if ((flags & flag::kWrite) != 0 && is_among(wanted, names)) {
+                return rule;
+            }
+        }
+    }
+    return "";
+}
+
+}  // namespace distkv::commands

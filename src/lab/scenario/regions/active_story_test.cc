@@ -1,0 +1,208 @@
+#include "scenario/regions/active_story_test.h"
+
+#include <gtest/gtest.h>
+
+#include "model/hidden.h"
+#include "model/slot.h"
+#include "scenario/regions/visitor_test.h"
+#include "storage/version_walk.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+class ActiveStory {
+public:
+    explicit ActiveStory(Visitor& visitor) : visitor_(visitor) {}
+
+    Task<void> tell(std::string_view story) {
+        co_await administer("POST", "/v1/keyspaces",
+                            R"({"name":"carts","mode":"active","partitions":2})");
+        for (const std::string& line : split(story, '\n')) {
+            const TxnWords words = split(line);
+            if (!words.empty()) {
+                co_await (words[0].ends_with(':')
+                              ? ask(words[0][0], line.substr(line.find(':') + 1))
+                              : act(words));
+            }
+        }
+    }
+
+private:
+    Task<void> administer(std::string method, std::string path, std::string body,
+                          std::string wanted = "") {
+        admin::HttpQuestion question{
+            .method = method, .target = path, .body = body, .is_json = !body.empty()};
+        const auto answer = co_await ask_http(visitor_.node.world, 1, std::move(question), 30s);
+        EXPECT_EQ(answer.status / 100, 2) << answer.body;
+        EXPECT_TRUE(answer.body.contains(wanted)) << wanted << " in " << answer.body;
+    }
+
+    // The client runs beside its node, so that no cut comes between them.
+    Task<void> ask_there(std::uint64_t node, std::string commands, std::string& said) {
+        const Visitor local{planet_, *planet_.running(node), 40s};
+        said = co_await local.last(node, "SELECT carts," + spelled(commands));
+    }
+
+    Task<void> ask(char who, std::string line) {
+        if (line.contains('$')) {
+            line.replace(line.find('$'), 1, kept_);
+        }
+        const std::size_t arrow = std::min(line.find(" => "), line.find(" ~> "));
+        for (const char node : who == '*' ? "123" : std::string{who}) {
+            std::string said;
+            planet_.spawn(node - '0', ask_there(node - '0', line.substr(0, arrow), said));
+            while (said.empty()) {
+                co_await visitor_.node.world.sleep_for(10ms);
+            }
+            if (arrow == std::string::npos) {
+                EXPECT_FALSE(said.starts_with("failed")) << line << ": " << said;
+                kept_ = line.contains("CONFLICTS")
+                            ? said.substr(said.find_first_of("0123456789", said.find("id")), 28)
+                        : line.contains("SIBLINGS")
+                            ? said.substr(said.rfind(' ') + 1, said.size() - said.rfind(' ') - 2)
+                            : said;
+            } else {
+                const std::string wanted = line.substr(arrow + 4);
+                EXPECT_TRUE(line[arrow + 1] == '=' ? said == wanted : said.contains(wanted))
+                    << "node " << node << ":" << line << ", but " << said.substr(0, 600);
+            }
+        }
+    }
+
+    // MANY stands for 3,000 numbers.
+    static std::string spelled(std::string commands) {
+        std::string many;
+        for (int i = 0; i < 3000 && commands.contains("MANY"); ++i) {
+            many += fmt::format(" {}", i);
+        }
+        return many.empty() ? commands : commands.replace(commands.find("MANY"), 4, many);
+    }
+
+    Task<void> act(TxnWords words) {
+        const auto node = [&](std::size_t i) { return base::NodeId{std::stoull(words.at(i))}; };
+        world::World& world = visitor_.node.world;
+        if (words[0] == "wait") {
+            co_await world.sleep_for(1s * std::stoi(words[1]));
+        } else if (words[0] == "cut" && words.size() > 1) {
+            planet_.cut(node(1), node(2));
+        } else if (words[0] == "mend") {
+            planet_.mend(node(1), node(2));
+        } else if (words[0] == "cut" || words[0] == "heal") {
+            co_await world.sleep_for(1s);
+            for (std::uint64_t one = 1; one <= 3; ++one) {
+                words[0] == "cut" ? planet_.cut({one}, {one % 3 + 1})
+                                  : planet_.mend({one}, {one % 3 + 1});
+            }
+            co_await world.sleep_for(words[0] == "cut" ? 0s : 15s);
+        } else if (words[0] == "regions") {
+            const directory::State& state = visitor_.node.directory.state();
+            directory::SetRegions command{.keyspace = *state.keyspace_named("carts")};
+            command.expected_version = state.find(command.keyspace)->policy_version;
+            for (const std::string& name : split(words[1], ',')) {
+                command.regions.push_back(*state.region_named(name));
+            }
+            co_await ThreeNodes::submit(visitor_.node, command, 10s);
+            co_await world.sleep_for(10s);
+        } else if (words[0] == "set") {
+            co_await administer("PUT", "/v1/keyspaces/carts/" + words[1],
+                                fmt::format(R"({{"{}":"{}"}})", words[1], joined(words, 2)));
+            co_await world.sleep_for(2s);
+        } else if (words[0] == "pause") {
+            co_await administer("POST", "/v1/regions/" + words[1] + "/pause?keyspace=carts", "");
+        } else if (words[0] == "get") {
+            co_await administer("GET", words[1], "", joined(words, 2));
+        } else if (words[0] == "rot") {
+            planet_.spawn(node(1).value, rot(planet_.running(node(1).value)->store, words[2]));
+            co_await world.sleep_for(100ms);
+        } else if (words[0] == "differences") {
+            EXPECT_GT(planet_.running(node(1).value)->partitions.merger.counts().backlogs, 2U);
+        } else if (words[0] == "clean") {
+            co_await world.sleep_for(25s);
+            co_await expect_no_rows();
+        } else {
+            planet_.at(0s, [this, verb = words[0], &its = planet_.planet().node(node(1))](
+                               ThreeNodes&) { handle(verb, its); });
+            co_await world.sleep_for(words[0] == "backup" ? 1s : 8s);
+        }
+    }
+
+    static std::string joined(const TxnWords& words, std::size_t from) {
+        return words.at(from) + (from + 1 < words.size() ? " " + joined(words, from + 1) : "");
+    }
+
+    static Task<void> rot(partition::Store& store, std::string key) {
+        for (const auto& [group, machine] : store.machines()) {
+            const partition::GroupState& state = machine->now().state;
+            const auto rows = storage::everything_below(
+                storage::key_prefix({state.space(), model::slot_of(key), key}));
+            EXPECT_TRUE(co_await store.load_rows(std::vector(1, rows)));
+            const storage::First first = store.engine().first(rows.from, rows.until).value();
+            if (first.presence == storage::Presence::kFound) {
+                storage::Batch batch;
+                batch.put(base::Bytes(first.key),
+                          base::Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
+                EXPECT_TRUE(store.engine().apply(batch));
+                store.tier().forget(state.slots);
+            }
+        }
+    }
+
+    void handle(std::string_view verb, sim::Node& node) {
+        if (verb == "backup") {
+            backup_ = node.disk().back_up();
+            return;
+        }
+        node.crash();
+        if (verb == "restore") {
+            node.disk().restore(backup_);
+        }
+        node.start();
+    }
+
+    // Only the conflict log may be left on node 1.
+    Task<void> expect_no_rows() {
+        partition::Store& store = visitor_.node.store;
+        for (const auto& [group, machine] : store.machines()) {
+            const partition::GroupState& state = machine->now().state;
+            for (auto rows = storage::slots(state.space(), state.slots); state.is_active();) {
+                const storage::First first = store.engine().first(rows.from, rows.until).value();
+                if (first.presence == storage::Presence::kAbsent) {
+                    break;
+                }
+                if (first.presence == storage::Presence::kWouldBlock) {
+                    EXPECT_TRUE(co_await store.load_rows(std::vector(1, rows)));
+                    continue;
+                }
+                const storage::VersionKey row = storage::decode_version_key(first.key).value();
+                const auto kind = model::hidden_kind(row.name.key);
+                EXPECT_TRUE(kind == model::Hidden::kConflicts || kind == model::Hidden::kLateMerges)
+                    << row.name.key << ", tag " << static_cast<int>(row.field.tag);
+                rows.from = storage::behind(storage::key_prefix(row.name));
+            }
+        }
+    }
+
+    Visitor& visitor_;
+    ThreeNodes& planet_ = visitor_.planet;
+    std::string kept_;
+    sim::DiskImage::Backup backup_;
+};
+
+}  // namespace
+
+void tell_active(std::string_view story) {
+    ThreeNodes planet(1, 900s, regions_of(1), true);
+    planet.keep_defaults();
+    planet.configure = [story](node::AssemblyOptions& options) {
+        if (story.contains("differences")) {
+            options.host.flush_bytes = 16 << 10;
+            options.host.laggard_bytes_max = 16 << 10;
+        }
+        options.compare_regions_every = 20s;
+    };
+    visit_from(planet, 3, 1, [story](Visitor& visitor) -> Task<void> {
+        co_await ActiveStory(visitor).tell(story);
+    });
+}
+
+}  // namespace distkv::scenario::test

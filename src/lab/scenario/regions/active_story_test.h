@@ -1,0 +1,18 @@
+// Stories of an active keyspace in three regions of one node. Each line of a story is a step:
+//
+//     2: SET a 1, GET a => 1   a new client of node 2; its last reply is that. "*" is each node.
+//     2: GET a ~> TRYAGAIN     the reply must contain that. $ is the last reply without a check.
+//     cut, heal                all links; or one: cut 1 3, mend 1 3
+//     wait 10, regions a,b, restart 2, backup 2, restore 2, set merge siblings, pause asia-pac
+//     get /v1/lag drained      node 1 answers so over HTTP
+//     rot 2 key                a byte of that key changes on the disk of node 2
+//     clean, differences 3     no row is left; that node has needed more than its first copies
+#pragma once
+
+#include <string_view>
+
+namespace distkv::scenario::test {
+
+void tell_active(std::string_view story);
+
+}  // namespace distkv::scenario::test
