@@ -1,5 +1,5 @@
-// Shows how each keyspace is protected, and the time line of failovers.
-import {span} from './planet.js';
+// Shows how each keyspace is protected, the time line of failovers, and the keys that diverged.
+import {restore, span} from './planet.js';
 
 const eventsMax = 8;
 
@@ -48,20 +48,42 @@ function failoverRow(failover) {
           text: `${why} ${outcome}`};
 }
 
+function divergedRow({keyspace, key, rule, regions, losers, last}) {
+  const shown = ({text}) => (text === undefined ? '(binary)' : text.slice(0, 40));
+  const side = ({value, type, region}) =>
+      `${type === 'none' ? 'a removal' : shown(value) || `a ${type}`} (${region})`;
+  const outcome = losers > 0 ? `${side(last.loser)} lost to ${side(last.winner)}.`
+    : rule === 'differs' ? 'The regions differ; see distkv conflicts list.' : 'Nothing was lost.';
+  return {tone: last ? 'bad' : 'good',
+          title: `${keyspace}: ${shown(key)}, ${rule}${losers > 1 ? `, ${losers} losers` : ''}`,
+          text: `Written in ${regions.join(' and ')}. ${outcome} `,
+          loser: losers > 0 && [keyspace, last.id]};
+}
+
+function restoreButton(loser) {
+  const button = Object.assign(document.createElement('button'), {textContent: 'Restore'});
+  button.onclick = async () => button.replaceWith(
+      await restore(...loser).then(() => 'Restored.', ({message}) => `Not restored: ${message}`));
+  return button;
+}
+
 function showRows(section, rows) {
   section.hidden = rows.length === 0;
   if (section.dataset.shown === JSON.stringify(rows)) {
     return;
   }
   section.dataset.shown = JSON.stringify(rows);
-  section.querySelector('ul').replaceChildren(...rows.map(({tone, title, text}) => {
+  section.querySelector('ul').replaceChildren(...rows.map(({tone, title, text, loser}) => {
     const item = Object.assign(document.createElement('li'), {className: tone});
     item.append(Object.assign(document.createElement('strong'), {textContent: title}), text);
+    item.append(loser ? restoreButton(loser) : '');
     return item;
   }));
 }
 
-export function showFailovers({protections, failovers}) {
+export function showFailovers({protections, failovers, diverged}) {
+  const worstFirst = [...diverged].sort((one, other) => other.losers - one.losers);
+  showRows(document.querySelector('#conflicts'), worstFirst.slice(0, eventsMax).map(divergedRow));
   showRows(document.querySelector('#protection'), protections.map(keyspaceRow));
   showRows(document.querySelector('#failovers'),
            failovers.slice(-eventsMax).reverse().map(failoverRow));

@@ -23,6 +23,24 @@ async function ask(path, {region, ...options} = {}) {
 // Nothing, if it cannot be asked now.
 const askOrNothing = (path) => ask(path).catch(() => null);
 
+const reportEveryMs = 5000;
+let reports = {at: -Infinity, rows: []};
+
+// The keys that diverged in the last hour. A report reads all regions, so nothing waits for it.
+function divergedIn(keyspaces) {
+  if (performance.now() - reports.at > reportEveryMs) {
+    reports.at = performance.now();
+    const rowsOf = async ({name: keyspace}) => {
+      const query = new URLSearchParams({keyspace, since: '-1h'});
+      const report = await askOrNothing(`/v1/conflicts/report?${query}`);
+      return report?.keys.map((row) => ({...row, keyspace})) ?? [];
+    };
+    Promise.all(keyspaces.filter(({mode}) => mode === 'active').map(rowsOf))
+        .then((all) => reports = {...reports, rows: all.flat()});
+  }
+  return reports.rows;
+}
+
 // All that the page shows; null if the server does not respond. Only planets of `distkv dev` have
 // `faults`. A refusal is an error with a `status`; it comes first, so that there is only one.
 export async function look() {
@@ -39,6 +57,7 @@ export async function look() {
     keyspaces: lag?.keyspaces ?? [],
     protections: promised?.keyspaces.filter((keyspace) => keyspace.protection) ?? [],
     failovers: past?.failovers ?? [],
+    diverged: divergedIn(promised?.keyspaces ?? []),
     nodes: cluster?.nodes ?? [],
     traffic: traffic?.nodes ?? [],
     verdict: cluster?.verdict ?? '',
@@ -49,6 +68,9 @@ export async function look() {
 
 export const makeFault = (fault, regions, by) =>
     ask('/v1/dev/faults', {method: 'POST', body: JSON.stringify({fault, regions, by})});
+
+export const restore = (keyspace, id) =>
+    ask('/v1/conflicts/restore', {method: 'POST', body: JSON.stringify({keyspace, id})});
 
 export const write = (region, key, value) =>
     ask('/write', {region, method: 'POST', body: JSON.stringify({key, value})});
@@ -61,9 +83,9 @@ export const hasFault = (faults, fault, regions) => (faults ?? []).some((each) =
     regions.every((region) => each.regions.includes(region)));
 
 // How the copies in a region are, the worst of all keyspaces: {state, age_ms}, where the age may be
-// null: not known. Nothing: it has none.
+// null: not known. Nothing: it has none. An active keyspace has no copies that follow a home.
 export function copiesIn(region, keyspaces) {
-  const copies = keyspaces.flatMap((keyspace) => keyspace.regions)
+  const copies = keyspaces.flatMap(({home, regions}) => (home === 'all' ? [] : regions))
       .filter((copy) => copy.region === region);
   const ages = copies.map((copy) => copy.age_ms);
   return copies.length === 0 ? null : {

@@ -164,9 +164,17 @@ def use(browser):
     browser.click("#try button.main")
     browser.wait("the first and the third see a write", f"{is_span(seen(1))} && {is_span(seen(3))}")
     browser.wait("the second does not", f"{seen(2)} === 'not yet'")
+    for region in "us-east", "eu-west":
+        browser.value(f"fetch('/v1/kv/shared/colour', {{method: 'PUT', body: '{region}', "
+                      f"headers: {{'X-Region': '{region}'}}}}).then(() => window.written = '{region}')")
+        browser.wait(f"{region} writes an active key", f"window.written === '{region}'")
     browser.click("#heal")
     browser.wait("after the healing it does", is_span(seen(2)))
+    browser.wait("the conflict is shown", f"{count('#conflicts button')} === 1")
     browser.wait("the second is the standby again", is_standby("eu-west"))
+    browser.click("#conflicts button")
+    browser.wait("its loser is restored",
+                 "document.querySelector('#conflicts').innerText.includes('Restored')")
     browser.click(f"{regions} .kill")
     browser.wait("the first is killed, and goes dark",
                  f"{count('li.dead')} === 1 && {count('#map .link.dead')} === 2")
