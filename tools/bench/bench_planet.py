@@ -132,17 +132,18 @@ def beside_one_region(table):
         theirs.end()
 
 
-def write_numbers(port, until):
+def write_numbers(port, keyspace, until):
     """Writes when it does so, a hundred times a second."""
     here = Client(port)
+    here.ask(["SELECT", keyspace])
     while time.monotonic() < until:
         here.ask(["SET", "probe", str(time.monotonic_ns())])
         time.sleep(0.01)
 
 
-def how_late(table):
+def how_late(table, keyspace="default"):
     """Of writes under load: from when each was begun to when it is first seen far away."""
-    what = "visible in asia-pac, 2,000 writes a second"
+    what = ("" if keyspace == "default" else "active: ") + "visible in asia-pac, 2,000 writes a second"
     if table.options.only not in what:
         return
     planet = Dev("--wan", "real").at("us-east")
@@ -152,8 +153,9 @@ def how_late(table):
         until = time.monotonic() + seconds
         load = threading.Thread(target=planet.load, args=(
             "--workload", "set", "--rate", 2000, "--clients", 20, "--for", f"{seconds}s"))
-        writer = threading.Thread(target=write_numbers, args=(ports[0], until))
+        writer = threading.Thread(target=write_numbers, args=(ports[0], keyspace, until))
         far = Client(ports[2])
+        far.ask(["SELECT", keyspace])
         far.ask(["CONSISTENCY", "eventual"])
         load.start()
         writer.start()
@@ -187,6 +189,8 @@ def main():
     levels.measure(table)
     active.measure(table, Dev("--wan", "none"))
     how_late(table)
+    how_late(table, "shared")  # The load stays in `default`, on the same nodes and links.
+    active.measure_far(table, Dev("--wan", "real"))
     return 1 if table.missed else 0
 
 
