@@ -43,7 +43,6 @@
     X(crdt_drops_removal_early, "collection drops a removal before what it removed")               \
     X(crdt_echoes_amounts, "an increment ships what was merged from others as its own")            \
     X(trim_keeps_what_was_replaced, "a write leaves the versions that it replaces")                \
-    X(collect_keeps_what_a_tombstone_hid, "a tombstone is collected before what it hides")         \
     X(crdt_reclaims_slice, "a reclaim takes what the dead region may still spend")                 \
     X(crdt_forgets_hidden_siblings, "collection takes what hides a value in a living cell")        \
     X(raft_commits_prior_term_by_counting, "entries of earlier terms are committed by counting")   \

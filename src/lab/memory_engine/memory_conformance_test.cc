@@ -183,19 +183,9 @@ TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     auto done = run_seeds(0, base::seeds_here(500),
                           [](std::uint64_t seed) { return versions(seed, seed % 2 == 1); });
     for (const char* what :
-         {"applied", "applied, something dropped", "arrivals lost", "would block", "flushed",
-          "collected a part", "collected all", "versions collected", "keys checked", "tier checked",
+         {"applied", "arrivals lost", "would block", "flushed", "keys checked", "tier checked",
           "pasts checked", "scans", "histories checked", "sums checked"}) {
         EXPECT_GT(done[what], 300U / base::kSlowness) << what;
-    }
-}
-
-// Each seed once found a bug. An owner continued from an amount whose absorption was collected. A
-// hidden member changed a result. A stepwise collection missed a write before its resume point.
-TEST(VersionsInMemory, SeedsThatFoundBugs) {
-    for (const std::uint64_t seed : {7, 289, 437, 1474, 3270}) {
-        const storage::versions::Ledger ledger = versions(seed);
-        EXPECT_TRUE(ledger.problems.empty()) << ledger.problems.front();
     }
 }
 
@@ -228,7 +218,7 @@ TEST(BufferedEngineConformance, CatchesPlantedBugs) {
 // The engine's own suite must catch a mark outside its batch. These tests would survive that bug,
 // because applying effects again changes nothing.
 TEST(VersionsInMemory, CatchAPlantedBug) {
-    const base::PlantedBug planted("collect_keeps_what_a_tombstone_hid");
+    const base::PlantedBug planted("crdt_last_arrival_wins");
     std::uint64_t seed = 0;
     while (seed < 500 && versions(seed).problems.empty()) {
         ++seed;

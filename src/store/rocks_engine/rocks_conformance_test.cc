@@ -64,8 +64,8 @@ TEST(VersionsOnRocks, MatchTheModel) {
         namespace versions = storage::versions;
         return run(versions::Ledger{.seed = seed, .plan = versions::make_plan(seed, 400)}, 1200, 1);
     });
-    for (const char* what : {"applied", "arrivals lost", "would block", "versions collected",
-                             "pasts checked", "scans", "sums checked"}) {
+    for (const char* what :
+         {"applied", "arrivals lost", "would block", "pasts checked", "scans", "sums checked"}) {
         EXPECT_GT(done[what], 5U) << what;
     }
 }

@@ -149,12 +149,6 @@ public:
     }
     ByteView name_of(const KeyName& name) { return name_of(name.space, name.slot, name.key); }
 
-    void erase(ByteView name) {
-        if (find(name) != nullptr) {
-            erase(hash_of(name));
-        }
-    }
-
     // Forgotten parts keep their memory until the hand reaches them, or they are replaced.
     void forget(model::SlotRange slots) {
         last_forgotten_ = cores_;
@@ -348,10 +342,6 @@ void MemoryTier::apply(const KeyChange& change) {
                 [&](ByteView cells, base::Encoder& out) { return drop(cells, row, out); });
     }
     parts_->make_room(0);
-}
-
-void MemoryTier::forget(ByteView key_prefix) {
-    parts_->erase(key_prefix);
 }
 
 void MemoryTier::forget(model::SlotRange slots) {

@@ -58,8 +58,6 @@ public:
     // Applies a result of merge_into(), when the engine applies it.
     void apply(const KeyChange& change);
 
-    // Forgets a key, given the prefix of its name.
-    void forget(base::ByteView key_prefix);
     // Forgets the keys of these slots in every space, in a time independent of their number.
     void forget(model::SlotRange slots);
 

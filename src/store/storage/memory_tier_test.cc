@@ -99,7 +99,7 @@ TEST(MemoryTier, ElementsComeOneByOneAndGoWithTheirKey) {
     ASSERT_TRUE(found.has_value());
     EXPECT_EQ(found->group(Tag::kMapField, "f").front().cell.value, "3");
     EXPECT_EQ(found->summary, state.summary);  // Kept up to date by the write of g, too.
-    tier.forget(key_prefix(name(1)));
+    tier.forget(model::SlotRange{{0}, {model::kSlots}});
     tier.keep(name(1), {}, state);
     EXPECT_FALSE(tier.find(name(1), want).has_value());  // Its element went with the old core.
 }

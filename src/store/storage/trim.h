@@ -2,8 +2,7 @@
 // supersedes are removed in the same batch. A key that is written a million times takes one row,
 // and a removed key takes none.
 //
-// The evaluator calls this, because only it has the key loaded; replicas apply the result. Where
-// the past is kept, collect.h does the same later.
+// The evaluator calls this, because only it has the key loaded; replicas apply the result.
 #pragma once
 
 #include <vector>

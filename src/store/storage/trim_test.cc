@@ -206,7 +206,7 @@ TEST(Trim, LeavesNothingOfWhatWasRemoved) {
     EXPECT_TRUE(key.trimmed().empty());
 }
 
-// Keys with elements are left to collect.h, because not all elements are loaded here.
+// Keys with elements are left alone, because not all elements are loaded here.
 TEST(Trim, TouchesNoOtherElements) {
     Key key;
     for (const Bytes member : {"a", "b"}) {

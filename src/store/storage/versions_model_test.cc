@@ -9,11 +9,9 @@
 #include "storage/applied_mark.h"
 #include "storage/change_set.h"
 #include "storage/checksum.h"
-#include "storage/collect.h"
 #include "storage/key_load.h"
 #include "storage/memory_tier.h"
 #include "storage/scan.h"
-#include "storage/threshold.h"
 
 namespace distkv::storage::versions {
 
@@ -33,7 +31,6 @@ namespace {
 
 constexpr int kTriesMax = 400;
 constexpr GroupId kGroup{7};
-constexpr GroupId kShard{9};
 
 class Life {
 public:
@@ -80,14 +77,10 @@ private:
             co_await check_as_of(name);
         } else if (drawn < 740) {
             co_await check_scan();
-        } else if (drawn < 820) {
+        } else if (drawn < 900) {
             co_await check_history(name);
-        } else if (drawn < 910) {
-            co_await collect_some();
-        } else if (drawn < 930) {
-            co_await check_sum();
         } else if (drawn < 945) {
-            hold_or_let_go();
+            co_await check_sum();
         } else if (drawn < 970) {
             co_await flush();
         } else if (drawn < 980) {
@@ -156,7 +149,6 @@ private:
     // ---- opening and writing
 
     Task<void> reopen() {
-        holds_.clear();
         engine_.reset();
         auto opened = co_await stores_.open(world_, "versions");
         if (!opened) {
@@ -166,19 +158,14 @@ private:
         engine_ = std::move(*opened);
         ++ledger_.lives;
         const Bytes mark = co_await own_record(applied_key(kGroup));
-        const Bytes threshold = co_await own_record(threshold_key(kShard));
         const auto index = mark.empty() ? Result<AppliedIndex>(AppliedIndex{}) : decode_mark(mark);
-        auto collected = threshold.empty() ? Result<VersionVector>(VersionVector())
-                                           : decode_threshold(threshold);
-        if (!index || !collected || index->value < ledger_.floor) {
+        if (!index || index->value < ledger_.floor) {
             problem("it forgot what it had: " + std::to_string(index ? index->value : 0));
             co_return;
         }
         count(index->value < applied_ ? "arrivals lost" : "opened");
         applied_ = index->value;
-        threshold_ = std::make_unique<CollectionThreshold>(std::move(*collected));
         tier_ = std::make_unique<MemoryTier>(rng_.chance(500'000) ? 4000 : 1 << 20);
-        pass_.reset();
         for (const KeyName& name : names_) {
             truth_[name] = plan_.key_after(applied_, name, nullptr);
         }
@@ -255,66 +242,9 @@ private:
         }
     }
 
-    // ---- collecting
-
-    void hold_or_let_go() {
-        if (!holds_.empty() && rng_.chance(600'000)) {
-            holds_.erase(holds_.begin());
-            return;
-        }
-        VersionVector at = random_moment();
-        held_at_ = at;
-        holds_.push_back(
-            std::make_unique<CollectionThreshold::Hold>(*threshold_, std::move(at), "a test"));
-    }
-
-    Task<void> collect_some() {
-        if (!pass_) {
-            pass_limit_ = threshold_->limit(plan_.settled_after(applied_));
-            threshold_->advance(pass_limit_);
-            pass_ = CollectFrom{.at = space_prefix({1})};
-        }
-        const Bytes until = space_prefix({3});
-        const std::size_t rows = 1 + rng_.below(rng_.chance(500'000) ? 5 : 200);
-        std::optional<CollectStep> made;
-        co_await until_there([&]() -> Result<Range> {
-            CollectStep step = TRY(collect(*engine_, *pass_, until, pass_limit_, rows));
-            Range missing = step.missing;
-            if (step.missing.until.empty() && !step.missing.from.empty()) {
-                missing.until = until;
-            }
-            if (missing.from.empty()) {
-                made = std::move(step);
-            }
-            return missing;
-        });
-        if (!made) {
-            co_return;
-        }
-        for (const Bytes& key : made->keys) {
-            tier_->forget(key);
-        }
-        made->batch.put(threshold_key(kShard), encode_threshold(pass_limit_));
-        const auto done = engine_->apply(made->batch);
-        if (!done) {
-            co_return;  // The engine stalls. This step is repeated later.
-        }
-        ledger_.done["versions collected"] += made->versions_removed;
-        pass_ = std::move(made->next);
-        count(pass_ ? "collected a part" : "collected all");
-    }
-
     // ---- reading
 
-    // Returns a vector that is readable, but may not be a state that ever existed.
-    VersionVector random_moment() {
-        if (!holds_.empty() && rng_.chance(300'000) && held_at_.covers(threshold_->collected())) {
-            return held_at_;
-        }
-        VersionVector at = plan_.seen_after(rng_.below(applied_ + 1));
-        at.join(threshold_->collected());
-        return at;
-    }
+    VersionVector random_moment() { return plan_.seen_after(rng_.below(applied_ + 1)); }
 
     Task<void> check_key(KeyName name) {
         const KeyState& truth = truth_[name];
@@ -356,9 +286,6 @@ private:
 
     Task<void> check_as_of(KeyName name) {
         const VersionVector at = random_moment();
-        if (!threshold_->check_readable(at)) {
-            problem("a moment above the threshold is refused");
-        }
         const KeyState past = co_await load(name, {}, &at);
         const KeyState truth = plan_.key_after(applied_, name, &at);
         if (well() && content_of(past) != content_of(truth)) {
@@ -408,8 +335,8 @@ private:
             for (const crdt::Effect& effect : plan_.arrivals[i].effects) {
                 const bool there = std::ranges::any_of(
                     found, [&](const crdt::Effect& row) { return is_version_of(row, effect); });
-                if (!there && !threshold_->collected().covers(effect.cell.dot)) {
-                    problem("a version that nobody collected is gone");
+                if (!there) {
+                    problem("a version is gone");
                 }
                 needed += there ? 1 : 0;
             }
@@ -449,11 +376,6 @@ private:
     std::size_t applied_ = 0;
     std::map<KeyName, KeyState> truth_;
     std::unique_ptr<MemoryTier> tier_;
-    std::unique_ptr<CollectionThreshold> threshold_;
-    std::vector<std::unique_ptr<CollectionThreshold::Hold>> holds_;
-    VersionVector held_at_;
-    std::optional<CollectFrom> pass_;
-    VersionVector pass_limit_;
 };
 
 }  // namespace

@@ -1,8 +1,7 @@
 // Tests the versioned store against a model, on any engine. A seed makes a plan: the concurrent
 // writes of three regions, in an order in which a fourth place may receive them. The plan is the
-// log of the store under test. The store applies a prefix of it, answers all kinds of reads,
-// collects garbage and crashes. It must then know which prefix it holds, and continue from there as
-// a replica does.
+// log of the store under test. The store applies a prefix of it, answers all kinds of reads, and
+// crashes. It must then know which prefix it holds, and continue from there as a replica does.
 #pragma once
 
 #include <cstdint>
@@ -20,16 +19,12 @@ struct Arrival {
     model::KeyName name;
     crdt::Effects effects;
     model::Dot dot;
-    model::VersionVector writer_saw;
 };
 
 struct Plan {
     std::vector<Arrival> arrivals;
 
-    // These return the vectors after `count` arrivals: what was seen, and what all later writes
-    // have seen.
     [[nodiscard]] model::VersionVector seen_after(std::size_t count) const;
-    [[nodiscard]] model::VersionVector settled_after(std::size_t count) const;
 
     // Returns a key's state from those of the first `count` arrivals that `as_of` covers (null:
     // all).

@@ -114,7 +114,7 @@ void write(Region& region, Rng& rng) {
     const KeyName name = random_name(rng);
     region.clock.word += 1 + rng.below(std::uint64_t{1} << (rng.chance(500'000) ? 2U : 16U));
     const Writer writer{{region.clock, region.origin}, region.seen};
-    Arrival arrival{name, write_something(region.keys[name], writer, rng), writer.dot, region.seen};
+    Arrival arrival{name, write_something(region.keys[name], writer, rng), writer.dot};
     if (arrival.effects.empty()) {
         return;
     }
@@ -158,14 +158,6 @@ VersionVector Plan::seen_after(std::size_t count) const {
         seen.raise(arrivals[i].dot);
     }
     return seen;
-}
-
-VersionVector Plan::settled_after(std::size_t count) const {
-    VersionVector settled = seen_after(count);
-    for (std::size_t i = count; i < arrivals.size(); ++i) {
-        settled.meet(arrivals[i].writer_saw);
-    }
-    return settled;
 }
 
 KeyState Plan::key_after(std::size_t count, const KeyName& name, const VersionVector* as_of) const {
