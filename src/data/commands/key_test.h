@@ -68,9 +68,7 @@ public:
 private:
     model::Dot next_dot(std::uint64_t region) { return {{++clock_}, {model::RegionId{region}, 1}}; }
     void take(const crdt::Effects& effects) {
-        std::vector<crdt::Dropped> dropped;
-        storage::merge_into(state, {{1}, {0}, "key"}, effects, dropped);
-        EXPECT_TRUE(dropped.empty());
+        storage::merge_into(state, {{1}, {0}, "key"}, effects);
         for (const crdt::Effect& effect : effects) {
             EXPECT_TRUE(crdt::check_cell(effect.field, effect.cell).has_value());
             seen_.raise(effect.cell.dot);

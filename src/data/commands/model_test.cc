@@ -143,8 +143,7 @@ public:
 
 private:
     static void take(KeyState& state, const crdt::Effects& effects, VersionVector& seen) {
-        std::vector<crdt::Dropped> dropped;
-        storage::merge_into(state, {{1}, {0}, "key"}, effects, dropped);
+        storage::merge_into(state, {{1}, {0}, "key"}, effects);
         for (const crdt::Effect& effect : effects) {
             seen.raise(effect.cell.dot);
         }

@@ -254,10 +254,9 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (key.header.expired(now_)) {
         notify('x', "expired", key.name.key);
     }
-    std::vector<crdt::Dropped> dropped;  // The writer has seen all that is here.
     const model::VersionVector nothing;
     note(key, storage::merge_and_trim(key.core, key.name, std::move(effects),
-                                      key.is_active ? nothing : std::as_const(seen_), dropped));
+                                      key.is_active ? nothing : std::as_const(seen_)));
     key.written = dot_.hlc;
     return before ? sweep_deleted(key, *before) : Result<void>();
 }
@@ -336,10 +335,8 @@ Result<Written> Workspace::finish() {
         }
         if (!key.is_active && summary.nothing_lives() && !crdt::has_debris(key.core)) {
             summary.written = {};  // No element is left, so the header has nothing to hide.
-            std::vector<crdt::Dropped> dropped;
-            std::ranges::move(
-                storage::merge_and_trim(key.core, key.name, {}, seen_, dropped).superseded,
-                std::back_inserter(change.superseded));
+            std::ranges::move(storage::merge_and_trim(key.core, key.name, {}, seen_).superseded,
+                              std::back_inserter(change.superseded));
         }
         if (!change.effects.empty() || summary != key.stored) {
             note(key, std::move(change));

@@ -49,20 +49,6 @@ TEST_P(Sets, DeletingTheKeyKeepsWhatItDidNotSee) {
 
 INSTANTIATE_TEST_SUITE_P(Both, Sets, testing::Values(Tag::kMember, kStrict));
 
-TEST_F(TwoRegions, WhatAWinningRemovalHidIsReported) {
-    ASSERT_TRUE(a.run(putting(kStrict, "x")));
-    exchange();
-    const auto removal = a.run(removing(kStrict, "x"));
-    const auto added = b.run(putting(kStrict, "x"));
-    for (const Merged& merged :
-         {merge(a.state, added->effects[0]), merge(b.state, removal->effects[0])}) {
-        ASSERT_EQ(merged.dropped.size(), 1U);
-        EXPECT_EQ(merged.dropped[0].rule, Rule::kRemoveWins);
-        EXPECT_EQ(merged.dropped[0].loser.dot, added->effects[0].cell.dot);
-        EXPECT_EQ(merged.dropped[0].winner, removal->effects[0].cell.dot);
-    }
-}
-
 TEST_F(TwoRegions, ADeletedRemoveWinsSetDoesNotBringARemovedMemberBack) {
     ASSERT_TRUE(a.run(putting(kStrict, "x")));
     ASSERT_TRUE(a.run(putting(kStrict, "y")));
@@ -80,16 +66,11 @@ TEST_F(TwoRegions, ADeletedRemoveWinsSetDoesNotBringARemovedMemberBack) {
     EXPECT_EQ(a.digest_bytes(), b.digest_bytes());
 }
 
-TEST_F(TwoRegions, TheLastWriterOfAFieldWinsAndALoserIsReported) {
-    const auto first = a.run(putting(kField, "f", "a"));
+TEST_F(TwoRegions, TheLastWriterOfAFieldWins) {
+    ASSERT_TRUE(a.run(putting(kField, "f", "a")));
     b.wait_ms(1);
-    const auto second = b.run(putting(kField, "f", "b"));
-    for (const Merged& merged :
-         {merge(a.state, second->effects[0]), merge(b.state, first->effects[0])}) {
-        ASSERT_EQ(merged.dropped.size(), 1U);
-        EXPECT_EQ(merged.dropped[0].rule, Rule::kLastWriter);
-        EXPECT_EQ(merged.dropped[0].loser.value, "a");
-    }
+    ASSERT_TRUE(b.run(putting(kField, "f", "b")));
+    exchange();
     EXPECT_EQ(shown(a, kField), "f=b");
 }
 

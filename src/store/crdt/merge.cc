@@ -17,18 +17,6 @@ namespace distkv::crdt {
 
 using Group = KeyState::Group;
 
-std::string_view name_of(Rule rule) {
-    switch (rule) {
-        case Rule::kLastWriter:
-            return "last-writer";
-        case Rule::kRemoveWins:
-            return "remove-wins";
-        case Rule::kGreaterType:
-            return "greater-type";
-    }
-    CHECK(false, "a rule that has no name");
-}
-
 namespace {
 
 // Checks the parts of a cell whose format depends on its type.
@@ -97,12 +85,6 @@ bool needs_whole_key(const KeyState& state, const Effect& effect) {
 
 namespace {
 
-struct Put {
-    bool changed = false;
-    bool newer = false;
-    std::optional<Cell> gone;  // The replaced version of a shared cell.
-};
-
 // The cell with the greater dot stays, and keeps what the other knew of third cells. Its writer
 // knew that too, but omits cells that it has collected, and a reader may still hold those.
 void keep_knowledge(Cell& stays, const Cell& goes) {
@@ -110,119 +92,35 @@ void keep_knowledge(Cell& stays, const Cell& goes) {
     join(stays.absorbed, goes.absorbed);
 }
 
-bool knew(const Cell& writer, const model::Dot& dot) {
-    return writer.clears.covers(dot) ||
-           (writer.dot.origin == dot.origin && dot.hlc <= writer.dot.hlc);
-}
-
-Put put_if_newer(KeyState& state, const Effect& effect) {
+// Returns whether the cell of that field has changed.
+bool put_if_newer(KeyState& state, const Effect& effect) {
     Cell* const before = state.find(effect.field);
     if (before == nullptr) {
         state.put(effect);
-        return {.changed = true, .newer = true};
+        return true;
     }
     if (before->dot == effect.cell.dot) {
-        return {};
+        return false;
     }
     if (before->dot < effect.cell.dot || MUTANT(crdt_last_arrival_wins)) {
-        const bool knows_all =
-            before->absorbed.empty() && effect.cell.clears.covers(before->clears);
-        if (knows_all && (!is_shared(effect.field.tag) || knew(effect.cell, before->dot))) {
+        if (before->absorbed.empty() && effect.cell.clears.covers(before->clears)) {
             *before = effect.cell;  // In place: the memory of its value and maps is used again.
-            return {.changed = true, .newer = true};
+        } else {
+            const Cell gone = std::exchange(*before, effect.cell);
+            keep_knowledge(*before, gone);
         }
-        Cell gone = std::exchange(*before, effect.cell);
-        keep_knowledge(*before, gone);
-        if (is_shared(effect.field.tag)) {
-            return {.changed = true, .newer = true, .gone = std::move(gone)};
-        }
-        return {.changed = true, .newer = true};
+        return true;
     }
     const bool more = !before->clears.covers(effect.cell.clears) || !effect.cell.absorbed.empty();
     keep_knowledge(*before, effect.cell);
-    return {.changed = more};
+    return more;
 }
 
-// Reports the losing version of a shared cell, unless the winner's writer had seen it.
-void judge_shared(const Field& field, const Cell& stays, const Cell& goes, Merged& merged) {
-    if (goes.kind == Kind::kValue && !knew(stays, goes.dot)) {
-        merged.dropped.push_back({Rule::kLastWriter, field, goes, stays.dot});
-    }
-}
-
-// Among concurrent values of one element, reports those that lose to the one that shows.
-void judge_last_writer(Group group, const Header& header, const Effect& effect, Merged& merged) {
-    const Effect* const best = winner(group, header);
-    for (const Effect& cell : group) {
-        if (&cell == best || !lives(cell, group, header)) {
-            continue;
-        }
-        if (cell.field == effect.field ||
-            best->field == effect.field) {  // Otherwise it was reported before.
-            merged.dropped.push_back({Rule::kLastWriter, cell.field, cell.cell, best->cell.dot});
-        }
-    }
-}
-
-void judge_strict(Group group, const Header& header, const Effect& effect, Merged& merged) {
-    const Effect* removal = nullptr;
-    for (const Effect& cell : group) {
-        if (cell.cell.kind == Kind::kGone && !is_covered(cell, group, header)) {
-            removal = &cell;
-        }
-    }
-    for (const Effect& cell : group) {
-        if (removal != nullptr && lives(cell, group, header) &&
-            (cell.field == effect.field || removal->field == effect.field)) {
-            merged.dropped.push_back({Rule::kRemoveWins, cell.field, cell.cell, removal->cell.dot});
-        }
-    }
-}
-
-void judge_group(Group group, const Header& header, const Effect& effect, Merged& merged) {
-    const Tag tag = effect.field.tag;
-    if (group.size() > 1 && (tag == Tag::kMapField || tag == Tag::kScore)) {
-        judge_last_writer(group, header, effect, merged);
-    } else if (group.size() > 1 && tag == Tag::kStrictMember) {
-        judge_strict(group, header, effect, merged);
-    }
-}
-
-Type greatest(const KeyState& state, const Header& header) {
-    for (std::size_t type = kTypes; type-- > 0;) {
-        if (state.summary.live[type] > 0) {
-            return static_cast<Type>(type);
-        }
-    }
-    return string_shows(state, header) ? Type::kString : Type::kNone;
-}
-
-bool type_lives(const KeyState& state, Type type, const Header& header) {
-    return type == Type::kString ? string_shows(state, header) : state.summary.of(type) > 0;
-}
-
-// Reports a type that is hidden by a greater one: either the type that showed until now, or the one
-// that has just arrived.
-void judge_type(const KeyState& state, const Header& header, const Effect& effect, Type before,
-                Merged& merged) {
-    const Type now = greatest(state, header);
-    const Type came = type_of(effect.field.tag);
-    if (before != now && before != Type::kNone && type_lives(state, before, header)) {
-        const Field field{.tag = tag_of(before)};
-        const Cell* const cell = state.find(field);
-        merged.dropped.push_back(
-            {Rule::kGreaterType, field, cell != nullptr ? *cell : Cell{}, effect.cell.dot});
-    } else if (came != now && effect.cell.kind != Kind::kGone &&
-               shows(state, effect.field.tag, effect.field.element, header)) {
-        merged.dropped.push_back({Rule::kGreaterType, effect.field, effect.cell, {}});
-    }
-}
-
-Merged merge_header(KeyState& state, const Effect& effect) {
+bool merge_header(KeyState& state, const Effect& effect) {
     const bool count = needs_whole_key(state, effect);
     CHECK(!count || state.whole, "to count anew takes every cell of the key");
     const bool clears = clears_more(state, effect);
-    const bool changed = put_if_newer(state, effect).changed;
+    const bool changed = put_if_newer(state, effect);
     state.summary.uncounted = true;
     if (changed && count) {
         state.summary.live = summarize(state).live;
@@ -230,51 +128,30 @@ Merged merge_header(KeyState& state, const Effect& effect) {
         state.summary.live = {};
         state.summary.bytes = 0;
     }
-    return {.changed = changed};
-}
-
-// Merges the cell itself, without its effects on other cells.
-Merged merge_cell(KeyState& state, const Effect& effect) {
-    Merged merged;
-    const Put put = put_if_newer(state, effect);
-    merged.changed = put.changed;
-    if (put.gone) {
-        judge_shared(effect.field, effect.cell, *put.gone, merged);
-    } else if (is_shared(effect.field.tag) && !put.newer) {
-        judge_shared(effect.field, *std::as_const(state).find(effect.field), effect.cell, merged);
-    }
-    const bool amount = put.changed && effect.field.tag == Tag::kCount;
-    state.summary.uncounted = state.summary.uncounted || amount;
-    return merged;
+    return changed;
 }
 
 }  // namespace
 
-Merged merge(KeyState& state, const Effect& effect) {
+bool merge(KeyState& state, const Effect& effect) {
     const auto& [tag, element, owner] = effect.field;
     if (tag == Tag::kHeader) {
         return merge_header(state, effect);
     }
-    const bool counted = type_of(tag) != Type::kString;
-    if (!counted && state.summary.nothing_lives()) {
-        return merge_cell(state, effect);  // A string, and no other type that it could meet.
+    if (type_of(tag) == Type::kString) {  // The summary does not count strings.
+        const bool changed = put_if_newer(state, effect);
+        state.summary.uncounted = state.summary.uncounted || (changed && tag == Tag::kCount);
+        return changed;
     }
     const Header header = header_of(state);
-    const bool shown = counted && shows(state, tag, element, header);
-    const Type type_before = greatest(state, header);
-    Merged merged = merge_cell(state, effect);
-    if (!merged.changed) {
-        return merged;
+    const bool shown = shows(state, tag, element, header);
+    if (!put_if_newer(state, effect)) {
+        return false;
     }
-    if (counted) {
-        state.summary.written.raise(effect.cell.dot);
-        auto& live = state.summary.live[static_cast<std::size_t>(type_of(tag))];
-        const bool shows_now = shows(state, tag, element, header);
-        live += (shows_now ? 1 : 0) - (shown ? 1 : 0);
-        judge_group(state.group(tag, element), header, effect, merged);
-    }
-    judge_type(state, header, effect, type_before, merged);
-    return merged;
+    state.summary.written.raise(effect.cell.dot);
+    auto& live = state.summary.live[static_cast<std::size_t>(type_of(tag))];
+    live += (shows(state, tag, element, header) ? 1 : 0) - (shown ? 1 : 0);
+    return true;
 }
 
 namespace {
@@ -346,17 +223,6 @@ std::vector<Field> header_garbage(const KeyState& state, const model::VersionVec
             return {};  // One may hold back what another lifts.
         }
         fields.push_back(cell.field);
-    }
-    return fields;
-}
-
-std::vector<Field> deleted_meanwhile(const KeyState& returning, const KeyState& survivors,
-                                     const model::VersionVector& survivors_seen) {
-    std::vector<Field> fields;
-    for (const Effect& cell : returning.all()) {
-        if (survivors_seen.covers(cell.cell.dot) && survivors.find(cell.field) == nullptr) {
-            fields.push_back(cell.field);
-        }
     }
     return fields;
 }

@@ -107,8 +107,7 @@ void Regions::merge_batch(Region& to, const Batch& batch) {
         auto cell = decode_cell(sent.bytes, batch.dot);
         CHECK(cell.has_value() && check_cell(sent.field, *cell).has_value());
         CHECK(encode_cell(*cell) == sent.bytes, "one encoding for each cell");
-        Merged merged = merge(to.keys[batch.key], {sent.field, std::move(*cell)});
-        std::ranges::move(merged.dropped, std::back_inserter(dropped_));
+        merge(to.keys[batch.key], {sent.field, std::move(*cell)});
     }
     to.seen.raise(batch.dot);
     to.clock = std::max(to.clock, batch.dot.hlc);
@@ -191,16 +190,6 @@ void Regions::settle() {
 }
 
 void Regions::collect_key(KeyState& state) {
-    // Keep the amounts of a dead region. They may have grown unseen, and only the old amount tells
-    // by how much.
-    model::VersionVector of_amounts = settled_;
-    if (dead_) {
-        for (const auto& [origin, log] : logs_) {
-            if (origin.region == regions_[*dead_].origin.region) {
-                of_amounts.forget(origin);
-            }
-        }
-    }
     const Header header = header_of(state);
     std::vector<Field> going;
     for (KeyState::Group left = state.all(); !left.empty();) {
@@ -208,7 +197,7 @@ void Regions::collect_key(KeyState& state) {
         left = left.subspan(group.size());
         const Tag tag = group.front().field.tag;
         if (tag != Tag::kHeader) {
-            const auto of_group = garbage(group, header, is_amount(tag) ? of_amounts : settled_);
+            const auto of_group = garbage(group, header, settled_);
             going.insert(going.end(), of_group.begin(), of_group.end());
         }
     }
@@ -227,10 +216,6 @@ void Regions::collect_key(KeyState& state) {
 
 void Regions::collect(std::size_t region) {
     settle();
-    collect_settled(region);
-}
-
-void Regions::collect_settled(std::size_t region) {
     if (!lives(region)) {
         return;
     }
@@ -246,46 +231,24 @@ void Regions::die(std::size_t region) {
     CHECK(!dead_ && regions_.size() > 2);
     dead_ = region;
     candidate_.reset();
+    for (auto& [origin, log] : logs_) {
+        writes_ -= log.size() - available(origin);
+        log.resize(available(origin));
+    }
 }
 
-// The survivors first converge and collect what is settled. Only then do they merge the returning
-// region's effects. Those never saw what was settled, so they could otherwise meet a removal in one
-// survivor that another has already collected.
+// Nothing more is settled until the new region has it too.
 void Regions::come_back() {
     CHECK(dead_.has_value());
-    deliver_all();
-    settle();
-    for (std::size_t i = 0; i < regions_.size(); ++i) {
-        collect_settled(i);
-    }
-    Region& back = regions_[*dead_];
-    const std::size_t survivor = (*dead_ + 1 + rng_.below(regions_.size() - 1)) % regions_.size();
-    rejoin(back, regions_[survivor]);
-    const std::size_t region = *dead_;
-    dead_.reset();
+    const std::size_t region = *std::exchange(dead_, std::nullopt);
+    Region& back = regions_[region];
+    const Region& from = regions_[(region + 1 + rng_.below(regions_.size() - 1)) % regions_.size()];
+    back.keys = from.keys;
+    back.seen = from.seen;
+    back.taken = from.taken;
+    back.clock = std::max(back.clock, from.clock);
     be_born_again(region);
-    // The region's isolated writes have not seen what was settled, so settling starts again.
-    settled_ = {};
     candidate_.reset();
-}
-
-void Regions::rejoin(Region& back, const Region& survivor) {
-    for (std::size_t key = 0; key < back.keys.size(); ++key) {
-        KeyState& state = back.keys[key];
-        const KeyState& theirs = survivor.keys[key];
-        for (const Field& field : deleted_meanwhile(state, theirs, survivor.seen)) {
-            state.erase(field);
-        }
-        state.summary.live = summarize(state).live;
-        for (const Effect& cell : theirs.all()) {
-            merge(state, cell);
-        }
-    }
-    back.seen.join(survivor.seen);
-    for (const auto& [origin, count] : survivor.taken) {
-        back.taken[origin] = std::max(back.taken[origin], count);
-    }
-    back.clock = std::max(back.clock, survivor.clock);
 }
 
 void Regions::be_born_again(std::size_t region) {
@@ -319,8 +282,9 @@ void Regions::step(const Next& next) {
     const std::size_t region = any_region();
     const std::size_t key = rng_.below(options_.keys);
     if (dice < 500) {
-        const Command command = next(rng_, key, now(region));
-        static_cast<void>(write(region, key, command));
+        if (lives(region)) {
+            static_cast<void>(write(region, key, next(rng_, key, now(region))));
+        }
     } else if (dice < 940) {
         if (lives(region) && regions_[region].deaf_until <= steps_) {
             const model::Origin origin = any_origin();

@@ -70,7 +70,7 @@ public:
         std::size_t keys = 1;
         std::uint64_t skew_micros = 50'000;  // Clocks differ by less than this.
         bool collects = true;
-        bool dies = false;  // Regions are declared dead and come back.
+        bool dies = false;  // Regions are dropped, and added again.
     };
 
     explicit Regions(Options options);
@@ -83,8 +83,8 @@ public:
     std::string write(std::size_t region, std::size_t key, const Command& command);
     void deliver_all();
     void collect(std::size_t region);
-    void die(std::size_t region);
-    void come_back();
+    void die(std::size_t region);  // The writes that have not left it are lost.
+    void come_back();              // It gets a copy of a survivor, and a new origin.
     void be_born_again(std::size_t region);
     void pass(std::uint64_t micros) { wall_micros_ += micros; }
 
@@ -92,16 +92,14 @@ public:
     // other and with their summaries.
     std::string differences();
 
-    // Compares with a fresh replica that receives every effect once, in any order. Do not call it
-    // after a region was dead: the survivors have then collected what its writes never saw.
+    // Compares with a fresh replica that receives every effect once, in any order.
     std::string difference_of_fresh();
 
     [[nodiscard]] const KeyState& state(std::size_t region, std::size_t key = 0) const {
         return regions_[region].keys[key];
     }
     [[nodiscard]] time::Hlc now(std::size_t region) const { return now_of(regions_[region]); }
-    [[nodiscard]] const std::vector<Dropped>& dropped() const { return dropped_; }
-    [[nodiscard]] std::uint64_t writes() const { return writes_; }
+    [[nodiscard]] std::uint64_t writes() const { return writes_; }  // Less the lost ones.
 
 private:
     // Once everything made so far has arrived, the vector is settled: see merge.h.
@@ -119,9 +117,7 @@ private:
     void repeat(Region& to);
     void begin_candidate();
     void settle();
-    void collect_settled(std::size_t region);
     void collect_key(KeyState& state);
-    void rejoin(Region& back, const Region& survivor);
     void random_disaster();
     model::Origin any_origin();
     std::size_t any_region() { return rng_.below(regions_.size()); }
@@ -138,7 +134,6 @@ private:
     model::VersionVector settled_;
     std::map<model::Origin, std::size_t> settled_lengths_;
     std::optional<Candidate> candidate_;
-    std::vector<Dropped> dropped_;
 };
 
 std::string digest_of(const KeyState& state);

@@ -210,7 +210,6 @@ void run_in_turn(Subject&& subject, const InTurn& options) {
             regions.be_born_again(writer);
         }
     }
-    ASSERT_EQ(regions.dropped().size(), 0U) << "everything was replaced knowingly";
     ASSERT_EQ(regions.differences(), "");
 }
 
@@ -218,9 +217,7 @@ Regions run_together(const Regions::Options& options, int steps, const Regions::
     Regions regions(options);
     regions.run(steps, next);
     EXPECT_EQ(regions.differences(), "");
-    if (!options.dies) {
-        EXPECT_EQ(regions.difference_of_fresh(), "");
-    }
+    EXPECT_EQ(regions.difference_of_fresh(), "");
     return regions;
 }
 

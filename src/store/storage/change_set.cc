@@ -1,6 +1,5 @@
 #include "storage/change_set.h"
 
-#include <iterator>
 #include <utility>
 
 #include "base/fields.h"
@@ -94,20 +93,19 @@ Result<ChangeSet> decode_change_set(base::ByteView bytes, model::SpaceId space) 
     return base::from_bytes<ChangeSet>(bytes, "a change set", base::fields_with(space));
 }
 
-KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                     std::vector<crdt::Dropped>& dropped) {
+KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects) {
     KeyChange change{.name = name, .effects = {}, .summary = {}, .superseded = {}};
     change.effects.reserve(effects.size());
     const crdt::Summary before = state.summary;
     for (crdt::Effect& effect : effects) {
-        crdt::Merged merged = crdt::merge(state, effect);
+        const bool changed = crdt::merge(state, effect);
         const crdt::Cell& newest = *std::as_const(state).find(effect.field);
         const bool lost = newest.dot != effect.cell.dot;
         if (lost && crdt::is_shared(effect.field.tag)) {
             // The losing cell is still a version: it is stored below the newest in the history.
             change.effects.push_back(effect);
         }
-        if (merged.changed) {
+        if (changed) {
             // Store the merged cell, not the incoming one: it keeps what earlier versions knew.
             if (lost) {
                 effect.cell = newest;
@@ -117,8 +115,6 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
             }
             change.effects.push_back(std::move(effect));
         }
-        dropped.insert(dropped.end(), std::make_move_iterator(merged.dropped.begin()),
-                       std::make_move_iterator(merged.dropped.end()));
     }
     if (state.summary != before) {
         change.summary = state.summary;

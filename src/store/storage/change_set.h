@@ -53,9 +53,8 @@ base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
                                           model::SpaceId space);  // Checks every cell.
 
 // Merges the effects into the loaded state of the key, and returns what changes in the store. Cells
-// that are not new there change nothing. Whatever a rule drops is added to `dropped`.
-KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                     std::vector<crdt::Dropped>& dropped);
+// that are not new there change nothing.
+KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects);
 
 // These two keep the past: superseded versions stay until they are removed later.
 void add_to(Batch& batch, const KeyChange& change);

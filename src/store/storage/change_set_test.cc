@@ -18,15 +18,13 @@ ChangeSet example() {
     crdt::KeyState state;
     const model::VersionVector seen;
     const crdt::Writer writer{{{16}, kVirginia}, seen};
-    std::vector<crdt::Dropped> dropped;
     ChangeSet changes;
     changes.keys.push_back(merge_into(state, {{1}, {2}, "k"},
-                                      {crdt::set_value(state, Tag::kRegister, {}, writer, "v")},
-                                      dropped));
+                                      {crdt::set_value(state, Tag::kRegister, {}, writer, "v")}));
     changes.keys.back().superseded.push_back({{.tag = Tag::kRegister}, {{8}, kVirginia}});
     crdt::KeyState set;
-    changes.keys.push_back(merge_into(
-        set, {{1}, {2}, "s"}, {crdt::set_value(set, Tag::kMember, "m", writer, "")}, dropped));
+    changes.keys.push_back(
+        merge_into(set, {{1}, {2}, "s"}, {crdt::set_value(set, Tag::kMember, "m", writer, "")}));
     return changes;
 }
 
@@ -71,17 +69,14 @@ TEST(ChangeSet, APlainStringIsOneRow) {
 TEST(ChangeSet, AVersionThatLostStandsBeneath) {
     crdt::KeyState state;
     const model::VersionVector seen;
-    std::vector<crdt::Dropped> dropped;
     const model::KeyName name{{1}, {2}, "k"};
     const crdt::Writer late{{{20}, kVirginia}, seen};
     const crdt::Writer early{{{10}, {{2}, 0}}, seen};
     const auto lost = crdt::set_value(state, Tag::kRegister, {}, early, "early");
-    merge_into(state, name, {crdt::set_value(state, Tag::kRegister, {}, late, "late")}, dropped);
-    const KeyChange change = merge_into(state, name, {lost}, dropped);
+    merge_into(state, name, {crdt::set_value(state, Tag::kRegister, {}, late, "late")});
+    const KeyChange change = merge_into(state, name, {lost});
     EXPECT_EQ(change.effects.size(), 1U);
-    ASSERT_EQ(dropped.size(), 1U);
-    EXPECT_EQ(dropped.front().rule, crdt::Rule::kLastWriter);
-    EXPECT_EQ(dropped.front().loser.value, "early");
+    EXPECT_EQ(state.group(Tag::kRegister).front().cell.value, "late");
 }
 
 }  // namespace

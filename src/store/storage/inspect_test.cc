@@ -15,10 +15,9 @@ std::map<base::Bytes, base::Bytes> rows(std::uint64_t seed) {
     const versions::Plan plan = versions::make_plan(seed, 200);
     std::map<model::KeyName, crdt::KeyState> states;
     std::map<base::Bytes, base::Bytes> entries;
-    std::vector<crdt::Dropped> dropped;
     for (const versions::Arrival& arrival : plan.arrivals) {
         Batch batch;
-        add_to(batch, merge_into(states[arrival.name], arrival.name, arrival.effects, dropped));
+        add_to(batch, merge_into(states[arrival.name], arrival.name, arrival.effects));
         conformance::apply_to(entries, batch);
     }
     entries[applied_key({7})] = encode_mark({200});

@@ -30,8 +30,7 @@ public:
         take(key, state, {crdt::set_value(state, tag, element, writer(), std::move(value))});
     }
     void take(const KeyName& key, KeyState& state, const crdt::Effects& effects) {
-        std::vector<crdt::Dropped> dropped;
-        tier_.apply(merge_into(state, key, effects, dropped));
+        tier_.apply(merge_into(state, key, effects));
         for (const crdt::Effect& effect : effects) {
             seen_.raise(effect.cell.dot);
         }

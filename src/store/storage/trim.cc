@@ -65,10 +65,10 @@ bool is_one_value(const KeyState& state) {
 }  // namespace
 
 KeyChange merge_and_trim(KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                         const VersionVector& settled, std::vector<crdt::Dropped>& dropped) {
+                         const VersionVector& settled) {
     const crdt::Summary before = state.summary;
     std::vector<RowName> present = present_versions(state, effects);
-    KeyChange change = merge_into(state, name, std::move(effects), dropped);
+    KeyChange change = merge_into(state, name, std::move(effects));
     for (RowName& row : present) {
         const crdt::Cell& newest = *std::as_const(state).find(row.field);
         if (newest.dot != row.dot && !MUTANT(trim_keeps_what_was_replaced)) {

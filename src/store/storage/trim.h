@@ -17,6 +17,6 @@ namespace distkv::storage {
 // cells that no longer show anything; those also leave `state`. `settled` is as in crdt::garbage().
 // It must cover the state and the effects, so this is for keys that only one region writes.
 KeyChange merge_and_trim(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                         const model::VersionVector& settled, std::vector<crdt::Dropped>& dropped);
+                         const model::VersionVector& settled);
 
 }  // namespace distkv::storage

@@ -30,10 +30,8 @@ const model::KeyName kName{{1}, {7}, "k"};
 class Key {
 public:
     void write(const Effects& effects) {
-        std::vector<crdt::Dropped> dropped;
-        merge_into(whole_, kName, effects, dropped);
-        const KeyChange change = merge_and_trim(trimmed_, kName, effects, seen_, dropped);
-        EXPECT_TRUE(dropped.empty());
+        merge_into(whole_, kName, effects);
+        const KeyChange change = merge_and_trim(trimmed_, kName, effects, seen_);
         Batch kept;
         add_to(kept, change);
         conformance::apply_to(with_past_, kept);

@@ -195,9 +195,8 @@ private:
         if (!cached && !want.whole) {
             tier_->keep(arrival.name, want, state);
         }
-        std::vector<crdt::Dropped> dropped;
         ChangeSet changes;
-        changes.keys.push_back(merge_into(state, arrival.name, arrival.effects, dropped));
+        changes.keys.push_back(merge_into(state, arrival.name, arrival.effects));
         const auto decoded = decode_change_set(encode_change_set(changes), arrival.name.space);
         if (!decoded || *decoded != changes) {
             problem("a change set does not survive encoding");
@@ -209,7 +208,7 @@ private:
         for (const crdt::Effect& effect : arrival.effects) {
             static_cast<void>(crdt::merge(truth_[arrival.name], effect));
         }
-        count(dropped.empty() ? "applied" : "applied, something dropped");
+        count("applied");
     }
 
     // Writes the batch with the mark of the next arrival.

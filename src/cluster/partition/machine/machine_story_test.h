@@ -80,13 +80,11 @@ private:
         const std::uint64_t sequence = entries_.size() + 1;
         const model::Dot dot{{now_.word + sequence}, kOrigin};
         crdt::KeyState& state = states_[name];
-        std::vector<crdt::Dropped> dropped;
         KeyCounts adds;
         adds -= counted(name.key, state);
         crdt::Effects effects = command(state, {dot, seen_});
         seen_.raise(dot);
-        storage::ChangeSet set{
-            {storage::merge_and_trim(state, name, std::move(effects), seen_, dropped)}};
+        storage::ChangeSet set{{storage::merge_and_trim(state, name, std::move(effects), seen_)}};
         adds += counted(name.key, state);
         Outcome outcome{.request = {1, 1, sequence},
                         .needs_from = 0,

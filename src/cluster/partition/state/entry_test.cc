@@ -14,10 +14,8 @@ storage::ChangeSet one_register() {
     crdt::KeyState state;
     const model::VersionVector seen;
     const crdt::Writer writer{{time::Hlc{0x1000}, {{1}, 3}}, seen};
-    std::vector<crdt::Dropped> dropped;
     return {{storage::merge_into(state, {{1}, {2}, "k"},
-                                 {crdt::set_value(state, crdt::Tag::kRegister, {}, writer, "v")},
-                                 dropped)}};
+                                 {crdt::set_value(state, crdt::Tag::kRegister, {}, writer, "v")})}};
 }
 
 Outcome outcome() {

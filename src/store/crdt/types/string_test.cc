@@ -91,18 +91,11 @@ TEST_F(StringTest, AShareThatWouldOverflowBecomesAValue) {
     EXPECT_EQ(shown(a), std::to_string(INT64_MAX - 1));
 }
 
-TEST_F(StringTest, TheLastWriterWinsAndALoserIsReported) {
-    const auto first = a.run(setting("a"));
+TEST_F(StringTest, TheLastWriterWins) {
+    ASSERT_TRUE(a.run(setting("a")));
     b.wait_ms(1);
-    const auto second = b.run(setting("b"));
-    const Merged at_a = merge(a.state, second->effects[0]);
-    const Merged at_b = merge(b.state, first->effects[0]);
-    for (const Merged& merged : {at_a, at_b}) {
-        ASSERT_EQ(merged.dropped.size(), 1U);
-        EXPECT_EQ(merged.dropped[0].rule, Rule::kLastWriter);
-        EXPECT_EQ(merged.dropped[0].loser.value, "a");
-        EXPECT_EQ(merged.dropped[0].winner, second->effects[0].cell.dot);
-    }
+    ASSERT_TRUE(b.run(setting("b")));
+    exchange();
     EXPECT_EQ(shown(a), "b");
 }
 
@@ -116,18 +109,12 @@ TEST_F(StringTest, ASetOverAnotherTypeDeletesIt) {
     EXPECT_EQ(shown(b), "x");
 }
 
-TEST_F(StringTest, OfConcurrentTypesTheGreaterShowsAndTheOtherIsReported) {
-    const auto string = a.run(setting("x"));
-    const auto member = b.run(putting(Tag::kMember, "m"));
-    const Merged at_a = merge(a.state, member->effects[0]);
-    const Merged at_b = merge(b.state, string->effects[0]);
+TEST_F(StringTest, OfConcurrentTypesTheGreaterShows) {
+    ASSERT_TRUE(a.run(setting("x")));
+    ASSERT_TRUE(b.run(putting(Tag::kMember, "m")));
+    exchange();
     EXPECT_EQ(type_at(a.state, a.now()), Type::kAddWinsSet);
     EXPECT_EQ(type_at(b.state, b.now()), Type::kAddWinsSet);
-    for (const Merged& merged : {at_a, at_b}) {
-        ASSERT_EQ(merged.dropped.size(), 1U);
-        EXPECT_EQ(merged.dropped[0].rule, Rule::kGreaterType);
-        EXPECT_EQ(merged.dropped[0].loser.value, "x");
-    }
 }
 
 TEST_F(StringTest, OverDeadCellsAnotherTypeJustBegins) {
