@@ -90,10 +90,20 @@ Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
     });
 }
 
-std::optional<base::ByteView> plain_value(base::ByteView bytes) {
-    const bool is_plain =
-        bytes.size() >= 2 && bytes[0] == kVersion && bytes[1] == static_cast<char>(Kind::kValue);
-    return is_plain ? std::optional(bytes.substr(2)) : std::nullopt;
+std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVector* clears) {
+    if (bytes.size() < 2 || bytes[0] != kVersion ||
+        (bytes[1] & ~kHasClears) != static_cast<char>(Kind::kValue)) {
+        return std::nullopt;
+    }
+    if ((bytes[1] & kHasClears) == 0) {
+        return bytes.substr(2);
+    }
+    base::Decoder in(bytes.substr(2));
+    Result<model::VersionVector> named = model::VersionVector::decode(in);
+    if (named && clears != nullptr) {
+        *clears = *std::move(named);
+    }
+    return named ? std::optional(in.rest()) : std::nullopt;
 }
 
 void join(Absorptions& into, const Absorptions& other) {

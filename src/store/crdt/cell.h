@@ -82,8 +82,10 @@ void encode_cell(const Cell& cell, base::Encoder& out);
 base::Bytes encode_cell(const Cell& cell);
 base::Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot);
 
-// Returns the value of an encoded cell that holds nothing else; otherwise nullopt.
-std::optional<base::ByteView> plain_value(base::ByteView bytes);
+// Returns the value of an encoded cell that holds nothing else but its `clears`; otherwise nullopt.
+// A caller that wants those passes an empty vector.
+std::optional<base::ByteView> plain_value(base::ByteView bytes,
+                                          model::VersionVector* clears = nullptr);
 
 // Keeps the newer of both for each origin.
 void join(Absorptions& into, const Absorptions& other);

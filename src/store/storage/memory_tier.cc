@@ -259,9 +259,10 @@ std::optional<KeyState> MemoryTier::find(const KeyName& name, const Want& want) 
 }
 
 std::optional<model::ValueView> MemoryTier::find_lone_value(model::SpaceId space,
-                                                            model::SlotId slot, ByteView key) {
+                                                            model::SlotId slot, ByteView key,
+                                                            model::VersionVector* clears) {
     Parts::Part* const core = parts_->find(parts_->name_of(space, slot, key));
-    const auto value = core == nullptr ? std::nullopt : lone_value(core->cells());
+    const auto value = core == nullptr ? std::nullopt : lone_value(core->cells(), clears);
     parts_->counts.hits += value ? 1 : 0;
     return value;
 }

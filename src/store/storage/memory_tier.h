@@ -41,7 +41,8 @@ public:
 
     // Returns a key's value if it is here and is its only cell (packed_state.h). Else try find().
     std::optional<model::ValueView> find_lone_value(model::SpaceId space, model::SlotId slot,
-                                                    base::ByteView key);
+                                                    base::ByteView key,
+                                                    model::VersionVector* clears = nullptr);
 
     // Keeps what load_key() returned for that want. A part that is larger than an eighth of the
     // budget is not kept.

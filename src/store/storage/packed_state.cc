@@ -130,7 +130,7 @@ void put_summary(ByteView packed, const crdt::Summary& summary, base::Encoder& o
     out.raw(in.rest());
 }
 
-std::optional<model::ValueView> lone_value(ByteView packed) {
+std::optional<model::ValueView> lone_value(ByteView packed, model::VersionVector* clears) {
     base::Decoder in(packed);
     if (!sure(in.bytes(kFrameBytesMax)).empty() || in.rest().empty()) {
         return std::nullopt;
@@ -138,7 +138,7 @@ std::optional<model::ValueView> lone_value(ByteView packed) {
     const PackedCell first = take_cell(in);
     const bool is_alone =
         in.rest().empty() && (first.tag == crdt::Tag::kRegister || crdt::has_element(first.tag));
-    const auto value = is_alone ? crdt::plain_value(first.cell) : std::nullopt;
+    const auto value = is_alone ? crdt::plain_value(first.cell, clears) : std::nullopt;
     return value ? std::optional(model::ValueView{*value, first.dot}) : std::nullopt;
 }
 

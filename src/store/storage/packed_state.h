@@ -26,7 +26,8 @@ bool drop(base::ByteView packed, const RowName& row, base::Encoder& out);
 void put_summary(base::ByteView packed, const crdt::Summary& summary, base::Encoder& out);
 
 // Returns the value if its cell is the only one, as in most strings and elements; else nullopt.
-// Such a string is visible at any time.
-std::optional<model::ValueView> lone_value(base::ByteView packed);
+// Such a string is visible at any time. `clears` is as in crdt::plain_value().
+std::optional<model::ValueView> lone_value(base::ByteView packed,
+                                           model::VersionVector* clears = nullptr);
 
 }  // namespace distkv::storage

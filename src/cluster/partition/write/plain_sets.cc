@@ -46,16 +46,21 @@ bool PlainSets::take(const model::Request& request, const GroupState& state, con
         name.slot = model::slot_of(ops[i].key);
         name.key = ops[i].key;
         const auto pending = overlay.find(prefix_of(name));
-        const auto old = pending ? storage::lone_value(*pending)
-                                 : tier.find_lone_value(name.space, name.slot, name.key);
-        if (!old || old->version.origin != state.origin || !state.holds(name.slot) ||
+        model::VersionVector clears;
+        const auto old = pending ? storage::lone_value(*pending, &clears)
+                                 : tier.find_lone_value(name.space, name.slot, name.key, &clears);
+        if (!old || !state.holds(name.slot) ||
             std::ranges::count(ops.first(i), name.key, &model::Op::key) > 0) {
             return false;
+        }
+        if (old->version.origin != state.origin) {
+            clears.raise(old->version);
         }
         change.effects.resize(1, {.field = {.tag = crdt::Tag::kRegister}});
         crdt::Effect& effect = change.effects[0];
         effect.cell.kind = crdt::Kind::kValue;
         effect.cell.value = std::get<model::Set>(ops[i].action).value;
+        effect.cell.clears = std::move(clears);
         change.superseded.assign(1, {effect.field, old->version});
         adds_.bytes += std::ssize(effect.cell.value) - std::ssize(old->bytes);
     }

@@ -1,7 +1,6 @@
-// The fast path of the most common write: SET without options, over a string that has no lifetime,
-// that this origin wrote, and that is in memory. It makes the same changes and the same reply as an
-// Evaluation would; a test checks that. One object is reused for all requests, and allocates almost
-// nothing.
+// The fast path of the most common write: SET without options, over a string that has no lifetime
+// and is in memory. It makes the same changes and the same reply as an Evaluation would; a test
+// checks that. One object is reused for all requests, and allocates almost nothing.
 #pragma once
 
 #include "model/request.h"

@@ -60,6 +60,15 @@ TEST(PlainSets, DoWhatAnEvaluationDoesOrLeaveItToThat) {
         EXPECT_TRUE(takes({{"a", plain}}));
         EXPECT_TRUE(takes({{"b", Set{}}, {"a", Set{.value = "again"}}, {"c", plain}}));
         EXPECT_TRUE(takes({{"b", plain}})) << "over what is on the way";
+        crdt::Cell far{.dot = {stamp, {{7}, 2}}, .kind = crdt::Kind::kValue, .value = "far"};
+        far.clears.raise(
+            {replies.front()->at, leader.store.find(test::kGroup)->now().state.origin});
+        far.clears.raise({replies.front()->at, {{8}, 2}});
+        overlay.put(1, storage::key_prefix(sets.changes().keys[0].name),
+                    crdt::Effect{{.tag = crdt::Tag::kRegister}, far});
+        EXPECT_TRUE(takes({{"b", plain}})) << "over the value of another origin";
+        EXPECT_TRUE(takes({{"b", plain}})) << "over its own, which clears others";
+        EXPECT_TRUE(takes({{"a", plain}})) << "no clears are left from the last request";
         takes({{"was-hash", plain}});
         for (const char* key : {"absent", "mortal", "counted", "hash", "gone"}) {
             EXPECT_FALSE(takes({{"a", plain}, {key, plain}})) << key;
