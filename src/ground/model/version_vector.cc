@@ -43,6 +43,7 @@ void VersionVector::raise(const Dot& dot) {
         return;
     }
     if (several_.empty()) {
+        several_.reserve(4);  // Three regions, and the origin of merges.
         several_.push_back(std::exchange(one_, {}));
     }
     auto place = std::ranges::lower_bound(several_, dot.origin, {}, &Entry::origin);
