@@ -24,6 +24,9 @@ constexpr time::Duration kDifferencePieceTimeout = 10s;
 constexpr time::Duration kSilentPeerAfter = 3s;
 constexpr time::Duration kStuckAfter = 6s;
 static_assert(kOfferTimeout < kStuckAfter, "a lost offer is sent again before a difference is");
+// A healthy peer confirms a write within a round trip and one status.
+constexpr time::Duration kRelayOffersAfter = 500ms;
+constexpr time::Duration kRelayOffersFor = 10s;
 constexpr std::size_t kOfferBytes = std::size_t{128} << 10;  // Unless one entry is larger.
 constexpr std::size_t kOffersBytes = std::size_t{1} << 20;
 constexpr std::size_t kWindowBytes = std::size_t{8} << 20;
@@ -63,6 +66,21 @@ void Exchange::Stream::confirm(const partition::Record& source, time::MonoTime n
     if (!paid.covers(common)) {
         paid.join(common);
         paid_at = now;
+    }
+}
+
+// A silent peer is stuck too. It then catches up from one log, and no write waits for another
+// region's stream to bring its dependencies.
+void Exchange::Stream::relay_if_stuck(const partition::Record& source, const model::Origin& peer,
+                                      time::MonoTime now) {
+    const auto is_to_relay = [&](const VersionVector::Entry& each) {
+        return each.origin.is_active() && each.origin.region != source.state.origin.region &&
+               each.origin != peer && each.stamp > paid.of(each.origin);
+    };
+    if (now > paid_at + kRelayOffersAfter &&
+        std::ranges::any_of(source.seen.entries(), is_to_relay) &&
+        now >= std::exchange(relays_until, now + kRelayOffersFor)) {
+        resume_at(taken);  // It has passed over writes since.
     }
 }
 
@@ -160,9 +178,11 @@ Task<bool> Exchange::round() {
     // A full window must not always stop the same streams.
     std::vector<std::pair<time::MonoTime, Way>> due;
     const time::MonoTime now = parts_.world.mono_now();
-    for (const auto& [way, stream] : streams_) {
+    for (auto& [way, stream] : streams_) {
+        const partition::Record& source = parts_.store.find(way.source)->now();
+        stream.relay_if_stuck(source, way.peer, now);
         const bool lags = stream.status && stream.status->is_whole && !stream.sends_difference &&
-                          stream.sent < parts_.store.find(way.source)->now().mark.at.index;
+                          stream.sent < source.mark.at.index;
         has_more = has_more || lags;
         if (lags || now >= stream.said_at + kStatusEvery) {
             due.emplace_back(stream.said_at, way);
@@ -219,6 +239,8 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
     if (!stream->status || !stream->status->is_whole || stream->sends_difference) {
         co_return entries;
     }
+    const model::RegionId own = parts_.store.find(way.source)->now().state.origin.region;
+    const bool relays = parts_.world.mono_now() < stream->relays_until;
     const std::uint64_t sent = stream->sent;
     const std::uint64_t after =
         std::max(sent, parts_.host.find(way.source)->core.log().cut().index);
@@ -241,7 +263,9 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
             const model::Dot dot = CO_TRY(partition::write_in(one));
             if (dot.origin != way.peer && !stream->status->seen.covers(dot)) {
                 dots.raise(dot);
-                entries.emplace_back(one);
+                if (relays || dot.origin.region == own) {
+                    entries.emplace_back(one);
+                }
             }
         }
         stream->sent = entry.index;

@@ -1,6 +1,6 @@
-// Replication between the branches of active keyspaces. Each leader offers each peer all writes in
-// its log, whoever made them, unless the peer's last status covers them. So a write also gets
-// around a cut link.
+// Replication between the branches of active keyspaces. Each leader offers each peer the writes of
+// its own region, unless the peer's last status covers them. If the peer gets no closer for half a
+// second, the leader also *relays* the other writes in its log. So a write gets around a cut link.
 //
 // A peer that answers, and still gets no closer to this branch, lacks something that the log cannot
 // give. It gets a difference (partition/active/merger.h).
@@ -52,10 +52,13 @@ private:
         model::VersionVector owed;  // What the source had some time ago,
         model::VersionVector paid;  // how much of it the peer has,
         time::MonoTime paid_at{};   // and when that last grew.
+        time::MonoTime relays_until{};
         bool sends_difference = false;
 
         void resume_at(std::uint64_t index);
         void confirm(const partition::Record& source, time::MonoTime now);
+        void relay_if_stuck(const partition::Record& source, const model::Origin& peer,
+                            time::MonoTime now);
     };
     struct Batch {
         std::vector<Offer> offers;
