@@ -91,8 +91,9 @@ struct Collector::Walk {
         if (model::is_hidden(key)) {
             counters.push_back(key);
         }
-        is_clean = is_clean && !crdt::has_debris(core) &&
-                   (!remains.has_elements || !core.summary.nothing_lives() || settled != seen);
+        is_clean =
+            is_clean && !crdt::has_debris(core) &&
+            (!remains.has_elements || !core.summary.nothing_lives() || !settled.covers(littered));
         core = {};
         remains = {};
     }
@@ -100,6 +101,7 @@ struct Collector::Walk {
     GroupState state;
     VersionVector seen;
     VersionVector settled;
+    VersionVector littered = {};
     base::Bytes key = {};
     crdt::KeyState core = {};
     crdt::Effects group = {};
@@ -123,16 +125,22 @@ Task<void> Collector::run() {
 }
 
 Task<Result<void>> Collector::collect(GroupId id) {
-    const ActiveLead& before = CO_TRY(replicas_.lead_now(id))->active;
+    ActiveLead& before = CO_TRY(replicas_.lead_now(id))->active;
     const Record& record = replicas_.store().find(id)->now();
     Walk walk{record.state, shared_part(record.seen),
               before.news.settled(record.state, record.seen)};
     if (MUTANT(active_collects_too_early)) {
         walk.settled = walk.seen;
     }
+    if (!before.clean_at) {
+        before.littered.join(walk.seen);  // An earlier leader may have left anything.
+    }
+    walk.littered = shared_part(before.littered);
+    const bool is_clean =
+        before.clean_at && (before.clean_at == std::pair(walk.seen, walk.settled) ||
+                            before.clean_at->second.covers(walk.littered));
     const std::pair members(record.state.policy_version, record.state.is_paused);
-    if (!record.state.is_active() || (before.clean_at == std::pair(walk.seen, walk.settled) &&
-                                      before.counters_found == members)) {
+    if (!record.state.is_active() || (is_clean && before.counters_found == members)) {
         co_return Result<void>();
     }
     CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),

@@ -1,7 +1,8 @@
 // Frees the space of dead cells in active keyspaces, once all regions have seen them.
 //
-// The leader walks over a snapshot of each partition that has changed, and drops what it finds by
-// entries that do not travel. A header goes one walk later than the cells that it hides.
+// The leader walks over a snapshot of each partition in which a write may have left dead cells. It
+// drops what it finds by entries that do not travel. A header goes one walk later than the cells
+// that it hides.
 #pragma once
 
 #include "partition/upkeep/upkeep.h"

@@ -105,7 +105,8 @@ private:
     model::RegionStamps closed_;
 };
 
-// A leader's part of an active branch. Owner: Merger; Collector from `clean_at` on.
+// A leader's part of an active branch. Owner: Merger; Writes for `littered`; Collector from
+// `clean_at` on.
 struct ActiveLead {
     Peering proposed;  // As it will be when all entries are applied.
     PeerNews news = {};
@@ -115,6 +116,7 @@ struct ActiveLead {
     commands::Treasury treasury = {};
     std::uint64_t backlog_attempt = 0;       // Whose pieces are arriving,
     time::MonoTime backlog_held_until = {};  // and when another sender may begin.
+    model::VersionVector littered = {};      // No later write has left anything to collect.
     // The `seen` and `settled` of the last walk, if that found nothing to collect.
     std::optional<std::pair<model::VersionVector, model::VersionVector>> clean_at = {};
     std::uint64_t held_bytes = 0;    // Dead cells that are not settled yet.

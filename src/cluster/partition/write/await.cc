@@ -1,4 +1,5 @@
 // What happens to a write between its append and its answer.
+#include "commands/active/merge.h"
 #include "model/hidden.h"
 #include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
@@ -65,6 +66,9 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
         leading.reaping.note_expiry(key.reap_at_ms());
         if (key.is_active && model::is_hidden(name)) {
             leading.active.treasury.open.try_emplace(name);
+        }
+        if (key.is_active && commands::may_have_litter(key)) {
+            leading.active.littered.join(leading.writes.seen_);
         }
         if (key.is_gone()) {
             leading.writes.gone_.add(name, key.written);

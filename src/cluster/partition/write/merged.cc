@@ -58,6 +58,7 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     const std::uint64_t index = TRY(append(id, leading, entry, {}));
     leading.writes.seen_.raise(merged.write);
     leading.writes.seen_.join(merged.adds_to_seen);
+    leading.active.littered.join(merged.adds_to_seen);  // A backlog's cells came before their dots.
     if (merged.peering) {
         leading.active.proposed = *merged.peering;
     }

@@ -27,7 +27,29 @@ void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& ch
     cells.erase(field);
 }
 
+// Of several values, one may be covered. Amounts go only together.
+bool has_litter(const KeyState& cells) {
+    for (KeyState::Group rest = cells.all(); !rest.empty();) {
+        const KeyState::Group group = crdt::first_group(rest);
+        rest = rest.subspan(group.size());
+        const Tag tag = group.front().field.tag;
+        if (tag == Tag::kHeader || tag == Tag::kDebris || tag == Tag::kSiblings ||
+            (group.size() > 1 && !crdt::is_amount(tag)) || !crdt::shows(group, {})) {
+            return true;
+        }
+    }
+    return false;
+}
+
 }  // namespace
+
+bool may_have_litter(const OpenKey& key) {
+    return key.core.summary.merged != time::Hlc{} || has_litter(key.core) ||
+           std::ranges::any_of(key.parts, [](const auto& each) {
+               return each.second.changed && each.first.first != Tag::kIndex &&
+                      has_litter(each.second.cells);
+           });
+}
 
 Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
                      const VersionVector& settled) {

@@ -32,6 +32,10 @@ base::Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect&
 base::Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effect& effect,
                                 const model::VersionVector& known);
 
+// Whether the changes to the key may have left something to collect. Most writes only add values,
+// or replace those of their own origin, and leave nothing.
+bool may_have_litter(const OpenKey& key);
+
 // All regions have the writes in `settled`, and each write still to come was made after them.
 //
 // Drops the dead cells under one tag and element.

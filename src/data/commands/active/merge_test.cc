@@ -54,6 +54,7 @@ struct MergingRegion {
     VersionVector seen = {};
     std::map<base::Bytes, crdt::KeyState> keys = {};
     std::vector<TravellingWrite> log = {};
+    bool expects_litter = false;
 
     TravellingWrite with_workspace(const model::Origin& as,
                                    const std::function<void(Workspace&)>& act) {
@@ -66,6 +67,9 @@ struct MergingRegion {
         act(workspace);
         const Written written = workspace.finish().value();
         clock = workspace.writer().dot.hlc;
+        for (const auto& [name, key] : workspace.keys()) {
+            expects_litter |= name == "k" && key.changed && may_have_litter(key);
+        }
         TravellingWrite write{{clock, as}, seen};
         for (const storage::KeyChange& change : written.changes.keys) {
             crdt::KeyState& state = keys[change.name.key];
@@ -137,6 +141,14 @@ struct MergingRegion {
         });
     }
 
+    // The collector makes no walk unless a write has announced that it may find something.
+    void check_litter() {
+        MergingRegion collected{origin, merge, clock, seen, keys};
+        collected.collect_all(seen);
+        const bool has_litter = collected.keys["k"] != keys["k"];
+        EXPECT_TRUE(std::exchange(expects_litter, has_litter) || !has_litter);
+    }
+
     std::string shown() {
         std::string all;
         for (const char* const read :
@@ -161,6 +173,7 @@ void merge_at_random(std::uint64_t seed) {
         const std::size_t here = rng.below(3);
         const std::size_t other = (here + 1 + rng.below(2)) % 3;
         MergingRegion& region = regions[here];
+        region.check_litter();
         if (rng.below(3) == 0) {
             std::string line(
                 rng.below(4) == 0
