@@ -131,7 +131,12 @@ TEST(Active, AWriteGoesAroundACutLink) {
         cut 1 3
         1: INCR n
         wait 2
-        3: GET n => 1)");
+        3: GET n => 1
+        wait 12
+        1: INCR n, SESSION
+        2: SESSION $, INCR n => 3
+        wait 2
+        3: GET n => 3)");
 }
 
 TEST(Active, ASessionWaitsOnlyWhereItHasNotBeen) {
