@@ -9,6 +9,7 @@ median of N runs that alternate between the two. The last row is about time: how
 us-east was begun asia-pac shows it, less what light and cables need. Exit code 1 when a target is missed.
 """
 import json
+import multiprocessing
 import random
 import socket
 import subprocess
@@ -141,18 +142,30 @@ def write_numbers(port, keyspace, until):
         time.sleep(0.01)
 
 
+def write_steadily(port, keyspace, until):
+    """Twenty clients take turns, at 2,000 writes a second. Each waits for its answer in its next turn."""
+    clients = [Client(port) for _ in range(20)]
+    for client in clients:
+        client.send(["SELECT", keyspace])
+    began = time.monotonic()
+    for turn in range(int(2000 * (until - began))):
+        time.sleep(max(0, began + turn / 2000 - time.monotonic()))
+        client = clients[turn % len(clients)]
+        assert client.read() == "+OK"
+        client.send(["SET", f"key:{random.randrange(100_000):012}", random.randbytes(100).decode("latin-1")])
+
+
 def how_late(table, keyspace="default"):
     """Of writes under load: from when each was begun to when it is first seen far away."""
     what = ("" if keyspace == "default" else "active: ") + "visible in asia-pac, 2,000 writes a second"
     if table.options.only not in what:
         return
-    planet = Dev("--wan", "real").at("us-east")
+    planet = Dev("--wan", "real")
     try:
         ports = [int(each.rsplit(":", 1)[1]) for each in planet.all]
         seconds = table.options.seconds * table.options.repeat
         until = time.monotonic() + seconds
-        load = threading.Thread(target=planet.load, args=(
-            "--workload", "set", "--rate", 2000, "--clients", 20, "--for", f"{seconds}s"))
+        load = multiprocessing.Process(target=write_steadily, args=(ports[0], keyspace, until))
         writer = threading.Thread(target=write_numbers, args=(ports[0], keyspace, until))
         far = Client(ports[2])
         far.ask(["SELECT", keyspace])
@@ -168,6 +181,7 @@ def how_late(table, keyspace="default"):
             time.sleep(0.0005)
         load.join()
         writer.join()
+        assert load.exitcode == 0, "the load has failed"
     finally:
         planet.end()
     late.sort()
@@ -189,7 +203,7 @@ def main():
     levels.measure(table)
     active.measure(table, Dev("--wan", "none"))
     how_late(table)
-    how_late(table, "shared")  # The load stays in `default`, on the same nodes and links.
+    how_late(table, "shared")
     active.measure_far(table, Dev("--wan", "real"))
     return 1 if table.missed else 0
 
