@@ -122,7 +122,7 @@ class Node:
 
     def __init__(self, number, folder, data, ports, joins, faults=(), host="127.0.0.1", enter=(),
                  visit=(), region="local", more=""):
-        self.number, self.region = number, region
+        self.number, self.region, self.data = number, region, pathlib.Path(data)
         self.peer, self.resp, self.http = ports[:3]
         self.cluster = ports[3] if ports[3:] else None  # For clients of Redis Cluster.
         for_cluster = f'cluster = "{host}:{self.cluster}"\n' if self.cluster else ""
@@ -169,6 +169,14 @@ class Node:
     def kill(self):
         self.process.kill()
         self.process.wait()
+
+    def stop_and_count(self):
+        """Stops the node, which flushes its store. Returns the census of all its partitions."""
+        self.process.terminate()
+        must(self.process.wait(PATIENCE) == 0, f"node {self.number} did not stop well: see its log")
+        said = subprocess.check_output([PROGRAM, "store", "stats", self.data / "store", "--json"])
+        groups = [each for each in json.loads(said)["keyspaces"] if "group" in each]
+        return {name: sum(each[name] for each in groups) for name in ("keys", "cells", "versions", "bytes")}
 
 
 def start_nodes(stack, count):

@@ -1,15 +1,25 @@
 """The rows of bench_planet.py on active keyspaces. Redis databases stand for the keyspaces, so
 each has one partition."""
+import contextlib
+import json
+import pathlib
 import statistics
 import subprocess
+import tempfile
 import time
 
-from real_nodes import Redis
+from real_nodes import Redis, distkv, start_regions
 
 REQUESTS = 60_000
 ACTIVE, PRIMARY = 1, 2
 COMMANDS = ("SET key:__rand_int__ value", "INCR count:__rand_int__",
             "HSET hash:__rand_int__ field value", "SADD set:__rand_int__ member")
+
+TICKS = 10  # A second. The regions take turns.
+LIVES_FOR_TICKS = 100  # No multiple of three, so an item is removed in another region.
+SAMPLES = 6
+GROWTH_MAX = 1.5  # Dead cells wait 5 to 15 s, so samples differ. Without collecting, rows grow threefold.
+DISK_BYTES_MAX = 1 << 30  # The log is cut at 256 MiB. Until then the disk fills with the writes.
 
 
 class Writes:
@@ -100,3 +110,77 @@ def measure(table, planet):
                               Writes(planet, ACTIVE, regions, command), Writes(planet, PRIMARY, 1, command))
     finally:
         planet.end()
+
+
+def add_options(parser):
+    parser.add_argument("--space-for", type=int, default=120, metavar="SECONDS",
+                        help="how long the row on space adds and removes; at least 120")
+    parser.add_argument("--space-rate", type=int, default=2000, metavar="N",
+                        help="its commands a second")
+
+
+def item(number):
+    """Returns the commands that add and remove an item. Its name is never used again."""
+    name, value, among = f"item:{number:012}", "v" * 100, number // 6 % 10
+    return ((["SET", name, value], ["DEL", name]),
+            (["INCR", name], ["DEL", name]),
+            (["HSET", name, "field", value], ["DEL", name]),
+            (["HSET", f"hash:{among}", name, value], ["HDEL", f"hash:{among}", name]),
+            (["SADD", f"set:{among}", name], ["SREM", f"set:{among}", name]),
+            (["ZADD", f"ranks:{among}", str(number), name], ["ZREM", f"ranks:{among}", name]))[number % 6]
+
+
+def add_and_remove(nodes, ticks, each):
+    clients = [Redis(node.resp) for node in nodes]
+    for client in clients:
+        assert client.ask(["SELECT", str(ACTIVE)]) == "+OK"
+    began = time.monotonic()
+    for tick in ticks:
+        time.sleep(max(0, began + (tick - ticks.start) / TICKS - time.monotonic()))
+        new = range(tick * each, (tick + 1) * each)
+        old = [number - LIVES_FOR_TICKS * each for number in new if tick >= LIVES_FOR_TICKS]
+        commands = [item(number)[0] for number in new] + [item(number)[1] for number in old]
+        client = clients[tick % len(clients)]
+        client.send(*commands)
+        for command in commands:
+            assert (said := client.read()) in ("+OK", ":1"), f"{command[:2]} was answered {said}"
+
+
+def space_of(node):
+    rows = node.stop_and_count()["bytes"]
+    return {"rows": rows, "disk": sum(file.stat().st_blocks * 512 for file in node.data.rglob("*"))}
+
+
+def measure_space(table):
+    """Three processes add items, and remove each ten seconds later. Only a stopped node can count its
+    rows. Tokyo is restarted for each sample; the last one is of the largest of all three."""
+    what, options = "active: space after adding and removing", table.options
+    if options.only not in what:
+        return
+    each, ticks = max(1, options.space_rate // TICKS // 2), max(120, options.space_for) * TICKS // SAMPLES
+    live = sum(len(word) for number in range(LIVES_FOR_TICKS * each) for word in item(number)[0][1:])
+    samples = []
+    with contextlib.ExitStack() as stack:
+        nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
+        distkv(f"127.0.0.1:{nodes[0].http}", f"keyspace create db{ACTIVE} mode=active")
+        for sample in range(1, SAMPLES + 1):
+            add_and_remove(nodes, range((sample - 1) * ticks, sample * ticks), each)
+            spaces = [space_of(node) for node in (nodes if sample == SAMPLES else nodes[-1:])]
+            seconds = sample * ticks // TICKS
+            rows, disk = (max(space[name] for space in spaces) for name in ("rows", "disk"))
+            samples.append({"seconds": seconds, "rows": rows, "disk": disk})
+            if not options.json:
+                print(f"active: after {seconds:5} s, {live:,} bytes live, {rows:,} in rows "
+                      f"({rows / live:.1f} times), {disk:,} on disk with the log", flush=True)
+            if sample < SAMPLES:
+                nodes[-1].start()
+                nodes[-1].wait_until_ready()
+    growth = max(one["rows"] for one in samples[-2:]) / max(one["rows"] for one in samples[:2])
+    table.missed |= growth > GROWTH_MAX or max(one["disk"] for one in samples) > DISK_BYTES_MAX
+    if options.json:
+        print(json.dumps({"what": what, "per_second": 2 * each * TICKS, "live": live, "samples": samples,
+                          "growth": round(growth, 2), "target": GROWTH_MAX, "target_disk": DISK_BYTES_MAX}))
+        return
+    print(f"{what} for {samples[-1]['seconds']} s, {2 * each * TICKS:,} commands a second: the rows of the "
+          f"last third are {growth:.2f} of the first (wanted: at most {GROWTH_MAX}, and "
+          f"{DISK_BYTES_MAX >> 20} MiB on disk)")

@@ -222,13 +222,14 @@ def beside_etcd(table):
         bare.end()
 
 
-def options(what):
+def options(what, add_more=lambda parser: None):
     parser = argparse.ArgumentParser(description=what,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--for", dest="seconds", type=int, default=5, metavar="SECONDS")
     parser.add_argument("--repeat", type=int, default=3, metavar="N")
     parser.add_argument("--only", default="", metavar="TEXT", help="rows whose name contains TEXT")
     parser.add_argument("--json", action="store_true", help="a line for each row")
+    add_more(parser)
     return parser.parse_args()
 
 

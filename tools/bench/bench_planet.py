@@ -2,11 +2,13 @@
 """A planet on this machine, beside what it is measured by: what `./dev bench planet` prints.
 
     tools/bench/bench_planet.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
+                                [--space-for SECONDS] [--space-rate N]
 
 Three regions in one process (`distkv dev`), with distances where the row says so. The rows on
 levels and caches use three nodes of one region (levels.py). Every figure is the
-median of N runs that alternate between the two. The last row is about time: how long after a write in
-us-east was begun asia-pac shows it, less what light and cables need. Exit code 1 when a target is missed.
+median of N runs that alternate between the two. The rows on visibility are about time: how long after
+a write in us-east was begun asia-pac shows it, less what light and cables need. The last row is about
+space (active.py). Exit code 1 when a target is missed.
 """
 import json
 import multiprocessing
@@ -197,7 +199,7 @@ def how_late(table, keyspace="default"):
 
 
 def main():
-    table = Table(options(__doc__))
+    table = Table(options(__doc__, active.add_options))
     beside_redis(table)
     beside_one_region(table)
     levels.measure(table)
@@ -205,6 +207,7 @@ def main():
     how_late(table)
     how_late(table, "shared")
     active.measure_far(table, Dev("--wan", "real"))
+    active.measure_space(table)
     return 1 if table.missed else 0
 
 
