@@ -66,6 +66,7 @@ DEEP_STEPS=(
     "planted       | cores | build the program with planted bugs               | tests"
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
+    "wan_active    | waits | an active keyspace, all links cut for ten minutes | release"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
@@ -283,6 +284,10 @@ step_wan() {
     local death=(--kills 1 --power 0)
     ! tools/faults/powercut.sh possible || death=(--kills 0 --power 1)
     timeout 240 tests/system/wan_failover.py "${death[@]}" --cuts 1 --seed 1
+}
+step_wan_active() {
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 1200 tests/system/wan_active.py --seed 1
 }
 step_lost_nodes() { timeout 300 tests/system/lost_nodes.py; }
 step_lost_writes() { timeout 180 tests/system/lost_writes.py; }

@@ -357,7 +357,7 @@ class Planet:
 
     # ---- The verdict
 
-    def judge(self):
+    def stop_clients(self):
         healed = time.monotonic()
         for client in self.clients:
             while client.answered < healed and not self.book.violations:
@@ -375,6 +375,9 @@ class Planet:
                 raise Violation(f"{client.name} has no answer though all is well; it asks {client.asks}")
         if self.book.violations:
             raise Violation("; ".join(self.book.violations))
+
+    def judge(self):
+        self.stop_clients()
         if self.book.counts["SET answered"] < 100:
             raise Violation("too little was written to say anything")
         truth = self.check_home()
