@@ -120,7 +120,37 @@ private:
             co_await world.sleep_for(25s);
             co_await expect_no_rows();
         } else {
-            planet_.at(0s, [this, verb = words[0], &its = planet_.planet().node(node(1))](
+            co_await disturb(words);
+        }
+    }
+
+    Task<void> disturb(TxnWords words) {
+        const base::NodeId node{std::stoull(words.at(1))};
+        world::World& world = visitor_.node.world;
+        if (words[0] == "skew") {
+            planet_.planet().node(node).clock().jump(1s * std::stoi(words[2]));
+        } else if (words[0] == "mute") {
+            for (const base::NodeId to :
+                 {base::NodeId{node.value % 3 + 1}, base::NodeId{(node.value + 1) % 3 + 1}}) {
+                planet_.planet().fabric().cut(node, to);
+                planet_.at(1s * std::stoi(words[2]),
+                           [=](ThreeNodes& its) { its.planet().fabric().mend(node, to); });
+            }
+        } else if (words[0] == "reap") {
+            planet_.spawn(node.value, reap(*planet_.running(node.value), words[2]));
+        } else if (words[0] == "interrupt") {
+            const auto has_piece = [](const auto& at) {
+                const partition::Peering::Backlog& backlog = at.second->now().peering.backlog;
+                return backlog.first < backlog.end;
+            };
+            const base::NodeId sender{std::stoull(words[2])};
+            planet_.mend(node, sender);
+            while (std::ranges::none_of(planet_.running(node.value)->store.machines(), has_piece)) {
+                co_await world.sleep_for(10ms);
+            }
+            planet_.cut(node, sender);
+        } else {
+            planet_.at(0s, [this, verb = words[0], &its = planet_.planet().node(node)](
                                ThreeNodes&) { handle(verb, its); });
             co_await world.sleep_for(words[0] == "backup" ? 1s : 8s);
         }
@@ -128,6 +158,20 @@ private:
 
     static std::string joined(const TxnWords& words, std::size_t from) {
         return words.at(from) + (from + 1 < words.size() ? " " + joined(words, from + 1) : "");
+    }
+
+    static Task<void> reap(node::Running& running, std::string key) {
+        for (const auto until = running.world.mono_now() + 10s; running.world.mono_now() < until;
+             co_await running.world.sleep_for(50us)) {
+            for (const base::GroupId group : running.host.groups()) {
+                const partition::StoreMachine* const machine = running.store.find(group);
+                if (machine != nullptr && machine->now().state.is_active() &&
+                    machine->now().state.holds(model::slot_of(key))) {
+                    static_cast<void>(co_await running.partitions.upkeep.remove_keys(
+                        group, machine->now().state, std::vector(1, key)));
+                }
+            }
+        }
     }
 
     static Task<void> rot(partition::Store& store, std::string key) {
@@ -194,7 +238,8 @@ void tell_active(std::string_view story) {
     ThreeNodes planet(1, 900s, regions_of(1), true);
     planet.keep_defaults();
     planet.configure = [story](node::AssemblyOptions& options) {
-        if (story.contains("differences")) {
+        if (story.contains("differences") ||
+            (story.contains("interrupt") && options.enrolment.region == "asia-pac")) {
             options.host.flush_bytes = 16 << 10;
             options.host.laggard_bytes_max = 16 << 10;
         }

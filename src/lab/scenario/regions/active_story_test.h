@@ -6,6 +6,10 @@
 //     wait 10, regions a,b, restart 2, backup 2, restore 2, set merge siblings, pause asia-pac
 //     get /v1/lag drained      node 1 answers so over HTTP
 //     rot 2 key                a byte of that key changes on the disk of node 2
+//     skew 2 60                the wall clock of node 2 jumps ahead by so many seconds
+//     mute 2 20                all that node 2 sends is lost for so many seconds
+//     reap 2 key               its upkeep visits that key all the time, for the next 10 s
+//     interrupt 1 3            the cut link works until node 1 has one piece of a difference
 //     clean, differences 3     no row is left; that node has needed more than its first copies
 #pragma once
 

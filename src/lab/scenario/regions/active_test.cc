@@ -402,5 +402,45 @@ TEST(Active, ARegionWritesAfterARestartWhileItIsCutOff) {
         *: GET n => 3)");
 }
 
+TEST(Active, AStampFromTheFutureWaitsWithAnAlarm) {
+    tell_active(R"(
+        3: DBSIZE
+        cut
+        skew 3 120
+        restart 3
+        3: INCR n
+        heal
+        1: EXISTS n => 0
+        get /v1/cluster stamped over a minute ahead
+        wait 60
+        *: GET n => 1)");
+}
+
+// Node 3 asks node 2, whose answers are lost. Node 1 would count the increment again.
+TEST(Active, ARetryStaysAtItsBranch) {
+    tell_active(R"(
+        regions us-east,eu-west
+        3: INCR n => 1
+        mute 2 40
+        3: INCR n ~> may have happened
+        wait 30
+        *: GET n => 2)");
+}
+
+// The merges come while BLPOP waits. Their dots are older than those that the keys have.
+TEST(Active, WatchNoticesAMergedWrite) {
+    tell_active(R"(
+        cut
+        2: INCR n
+        3: SADD s far
+        wait 1
+        1: INCR n, SADD s near
+        mend 1 2
+        1: WATCH n, BLPOP none 10, MULTI, INCR n, EXEC => (nil)
+        mend 1 3
+        1: WATCH s, BLPOP none 10, MULTI, SCARD s, EXEC => (nil)
+        1: WATCH n, BLPOP none 10, MULTI, INCR n, EXEC => [3])");
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
