@@ -11,8 +11,9 @@ using Group = KeyState::Group;
 
 bool is_covered(const Effect& cell, Group group, const Header& header) {
     // A strict removal goes on hiding concurrent members: to delete a key never makes one show.
+    // A collected cell looks like a removal until it is trimmed, so it clears itself.
     const bool outlives = cell.field.tag == Tag::kStrictMember && cell.cell.kind == Kind::kGone;
-    if (!outlives && header.cleared.covers(cell.cell.dot)) {
+    if ((outlives ? cell.cell.clears : header.cleared).covers(cell.cell.dot)) {
         return true;
     }
     return group.size() > 1 && std::ranges::any_of(group, [&](const Effect& other) {

@@ -21,6 +21,8 @@ void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& ch
     if (crdt::is_amount(field.tag)) {
         empty.kind = crdt::Kind::kAmount;
         empty.absorbed[field.owner].at = empty.dot.hlc;
+    } else if (field.tag == Tag::kStrictMember) {
+        empty.clears.raise(empty.dot);  // Or it would hide the members that were added beside it.
     }
     change.superseded.push_back({field, empty.dot});
     change.effects.push_back({field, std::move(empty)});

@@ -55,6 +55,7 @@ struct MergingRegion {
     std::map<base::Bytes, crdt::KeyState> keys = {};
     std::vector<TravellingWrite> log = {};
     bool expects_litter = false;
+    std::vector<std::pair<base::Bytes, storage::RowName>> superseded = {};
 
     TravellingWrite with_workspace(const model::Origin& as,
                                    const std::function<void(Workspace&)>& act) {
@@ -83,13 +84,21 @@ struct MergingRegion {
                     write.cells.push_back(effect);
                 }
             }
-            for (const auto& [field, dot] : change.superseded) {
-                if (const auto* there = state.find(field); there != nullptr && there->dot == dot) {
-                    state.erase(field);
-                }
+            for (const storage::RowName& row : change.superseded) {
+                superseded.emplace_back(change.name.key, row);
             }
         }
         return write;
+    }
+
+    // Until then, superseded rows can be read.
+    void trim() {
+        for (const auto& [key, row] : std::exchange(superseded, {})) {
+            if (const auto* there = keys[key].find(row.field);
+                there != nullptr && there->dot == row.dot) {
+                keys[key].erase(row.field);
+            }
+        }
     }
 
     std::string run(std::string_view line) {
@@ -174,6 +183,9 @@ void merge_at_random(std::uint64_t seed) {
         const std::size_t other = (here + 1 + rng.below(2)) % 3;
         MergingRegion& region = regions[here];
         region.check_litter();
+        if (rng.below(2) == 0) {
+            region.trim();
+        }
         if (rng.below(3) == 0) {
             std::string line(
                 rng.below(4) == 0
@@ -204,8 +216,10 @@ void merge_at_random(std::uint64_t seed) {
         ASSERT_EQ(region.keys["k"].summary.live, crdt::summarize(region.keys["k"]).live) << seed;
         region.run("SET k 1");
         region.run("DEL k");
-        region.collect_all(region.seen);
-        region.collect_all(region.seen);
+        for (int walk = 0; walk < 2; ++walk) {
+            region.collect_all(region.seen);
+            region.trim();
+        }
         ASSERT_EQ(region.keys["k"], crdt::KeyState()) << "seed " << seed;
     }
 }
@@ -214,6 +228,17 @@ TEST(Merges, RegionsAgreeWheneverTheyCollect) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(1000) && !HasFailure(); ++seed) {
         merge_at_random(seed);
     }
+}
+
+TEST(Merges, ACollectedMemberIsNoRemoval) {
+    MergingRegion here{{{1}, 2}};
+    MergingRegion there{{{2}, 3}};
+    here.run("RWSET ADD k x");
+    here.run("DEL k");
+    there.run("RWSET ADD k x");
+    here.merge_from(there, SIZE_MAX);
+    here.collect_all(here.seen);
+    EXPECT_EQ(here.run("RWSET ISMEMBER k x"), ":1\r\n");
 }
 
 }  // namespace
