@@ -52,7 +52,8 @@ void Summer::end_element() {
     base::Encoder digest;
     if (!element_.empty() && crdt::digest(element_, crdt::header_of(core_), digest)) {
         sum_.add(hash_of(std::move(digest), key_, 0));
-        has_element_ = true;
+        // No header clears the index of an active key. It outlives a deletion until it is swept.
+        has_element_ = has_element_ || element_.front().field.tag != crdt::Tag::kIndex;
     }
     element_.clear();
 }

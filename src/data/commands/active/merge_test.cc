@@ -9,6 +9,7 @@
 #include "base/slowness.h"
 #include "crdt/liveness.h"
 #include "model/slot.h"
+#include "storage/checksum.h"
 
 namespace distkv::commands {
 namespace {
@@ -239,6 +240,18 @@ TEST(Merges, ACollectedMemberIsNoRemoval) {
     here.merge_from(there, SIZE_MAX);
     here.collect_all(here.seen);
     EXPECT_EQ(here.run("RWSET ISMEMBER k x"), ":1\r\n");
+}
+
+TEST(Merges, AnIndexThatIsNotSweptYetIsNoKey) {
+    const model::KeyName name{.space = {1}, .key = "k"};
+    MergingRegion region{{{1}, 2}};
+    for (int member = 0; member < 1000; ++member) {
+        region.run("SADD k " + std::to_string(member));
+    }
+    EXPECT_EQ(storage::checksum_of(name, region.keys["k"]).keys, 1U);
+    region.run("DEL k");
+    ASSERT_TRUE(crdt::has_debris(region.keys["k"]));
+    EXPECT_EQ(storage::checksum_of(name, region.keys["k"]).keys, 0U);
 }
 
 }  // namespace
