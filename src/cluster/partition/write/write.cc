@@ -212,6 +212,9 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     if (state.is_active() && request.id.sequence != 0) {
         TRY(check_serves(replica.machine.now(), &leading->active, request.context,
                          world_.mono_now()));
+    } else if (state.is_active() && !leading->active.proposed.is_whole(state)) {
+        // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
+        return base::fail(Errc::kRetry, "the branch has no copy yet");
     }
     TRY(check_request_id(*leading, request));
     if (follows_true_time(state, request)) {

@@ -187,6 +187,16 @@ TEST(Active, RegionsAreDroppedAndAdded) {
         clean)");
 }
 
+TEST(Active, ANewRegionWritesNothingBeforeItHasItsCopy) {
+    tell_active(R"(
+        1: SADD s MANY, SREM s 1
+        regions us-east,eu-west
+        wait 10
+        reap 3 s
+        regions us-east,eu-west,asia-pac
+        3: SCARD s => 2999)");
+}
+
 TEST(Active, ARegionOnAnOldDiskStopsUntilItIsAddedAgain) {
     tell_active(R"(
         3: INCR n
