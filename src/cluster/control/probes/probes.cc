@@ -31,6 +31,41 @@ constexpr time::Duration kGathers = 10ms;
 constexpr time::Duration kAsksEvery = 50ms;
 constexpr time::Duration kAsksFor = 2s;
 
+// This empty file exists while the node does not go by its wall clock.
+constexpr const char* kWallIsOffFile = "clock.off";
+
+bool is_an_active_region(const multiraft::Host& host, const directory::State& directory) {
+    return std::ranges::any_of(host.groups(), [&](GroupId id) {
+        const multiraft::GroupView& group = *host.find(id);
+        const directory::Branch* const branch = directory.find(id);
+        return branch != nullptr && directory.find(branch->keyspace)->is_active &&
+               group.core.membership().is_quorum([&](auto one) { return one == group.replica; });
+    });
+}
+
+// An active region must take writes while it is cut off, even if it has only this node. So if the
+// time is not known at `due`, the node goes by its wall. If that was off before the node stopped,
+// it goes on from the time that it had reached, and lags until it hears another node.
+Task<void> keep_time_alone(world::World& world, clock::DurableClock& clock, time::MonoTime due) {
+    world::Disk& disk = world.disk();
+    const auto found = co_await disk.read_all(kWallIsOffFile, 0);
+    bool was_off = found || found.error().code != base::Errc::kNotFound;
+    for (;; co_await world.sleep_for(clock.asks() ? kAsksEvery : kProbeEvery)) {
+        const time::Duration goes_by = facts_of(clock).goes_by;
+        if (clock.asks() && world.mono_now() >= due && was_off) {
+            // It counts from its ceiling, which may have been a whole window ahead.
+            clock.use_cluster_time(time::Standing::kAlone,
+                                   time::HlcClockOptions{}.ceiling_window - goes_by);
+        } else if (clock.asks() && world.mono_now() >= due) {
+            clock.go_by_wall(time::Standing::kAlone);
+        } else if (!clock.asks() && was_off != (goes_by != 0ns)) {
+            const auto noted =
+                co_await (was_off ? disk.remove(kWallIsOffFile) : disk.replace(kWallIsOffFile, {}));
+            was_off = noted ? !was_off : was_off;
+        }
+    }
+}
+
 }  // namespace
 
 Task<void> Probes::run(DirectoryClient& client) {
@@ -41,12 +76,18 @@ Task<void> Probes::run(DirectoryClient& client) {
     under_way_.spawn("gossip", gossip_.run());
     under_way_.spawn("watch_elections", watch_elections());
     bool has_news = false;
+    bool keeps_time_alone = false;
     for (time::MonoTime due{};;) {
         const time::MonoTime now = world_.mono_now();
         const bool is_due = now >= due;
         due = is_due ? now + kProbeEvery : due;
         count(is_due);
         judge_clocks(client);
+        if (!keeps_time_alone && is_an_active_region(host_, client.state())) {
+            keeps_time_alone = true;  // It is due after the last round that has waited for others.
+            under_way_.spawn("time_alone", keep_time_alone(world_, partitions_.replicas.clock(),
+                                                           began_ + kAsksFor + 2 * kAsksEvery));
+        }
         for (const NodeId node : client.addresses().others()) {
             if (asked_.insert(node).second || has_news) {
                 under_way_.spawn("probe", probe(client, node));
@@ -126,13 +167,6 @@ void Probes::judge_clocks(DirectoryClient& client) {
     }
     round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host_.find(id);
-        // An active region must take writes while it is cut off, even if it has only this node.
-        const directory::Branch* const branch = client.state().find(id);
-        if (!round.patient && branch != nullptr &&
-            client.state().find(branch->keyspace)->is_active &&
-            group.core.membership().is_quorum([&](auto one) { return one == group.replica; })) {
-            return true;
-        }
         return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
             const auto at = addresses.address_of(id, replica);
             return at && clocks_.offset_of(at->node);

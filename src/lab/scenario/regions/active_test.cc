@@ -412,6 +412,20 @@ TEST(Active, ARegionWritesAfterARestartWhileItIsCutOff) {
         *: GET n => 3)");
 }
 
+TEST(Active, ANodeThatStartsAloneRemembersThatItsClockIsWrong) {
+    tell_active(R"(
+        3: SET k kept EX 600
+        skew 3 3600
+        cut
+        wait 2
+        restart 3
+        restart 3
+        3: GET k => kept
+        3: INCR n
+        heal
+        *: GET n => 1)");
+}
+
 TEST(Active, AStampFromTheFutureWaitsWithAnAlarm) {
     tell_active(R"(
         3: DBSIZE

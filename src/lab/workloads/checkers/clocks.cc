@@ -62,8 +62,7 @@ public:
 
 private:
     // Two nodes of a region are a majority of its groups. If they start and hear only each other,
-    // and both clocks are wrong, they cannot know the time (docs/limits.md). Nor can the only node
-    // of an active region.
+    // and both clocks are wrong, they cannot know the time (docs/limits.md).
     void note_comparison(node::Running& running) {
         const NodeId node = running.world.node();
         const auto has_heard = [&](NodeId good) {
@@ -72,10 +71,17 @@ private:
         if (run_.branches && running.clock.asks()) {
             asking_.insert(node);
         } else if (asking_.erase(node) > 0 &&
-                   (run_.active || !running.probes.clocks().off().empty())) {
+                   (has_guessed_wrong(running) || !running.probes.clocks().off().empty())) {
             bed_.facts.clocks_misled = bed_.facts.clocks_misled ||
                                        std::ranges::none_of(bed_.layout.good_clocks, has_heard);
         }
+    }
+
+    // The only node of an active region chooses a time even if it hears nobody.
+    [[nodiscard]] bool has_guessed_wrong(node::Running& running) const {
+        const time::WallTime truth = sim::true_wall(bed_.planet.stage().now());
+        return run_.active && running.clock.standing() == time::Standing::kAlone &&
+               std::chrono::abs(running.clock.stamping_wall() - truth) > kRightWithin;
     }
 
     void check_monotonic(const node::Running& running) {
