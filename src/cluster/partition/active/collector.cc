@@ -28,6 +28,13 @@ constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a secon
 constexpr time::Duration kTendEvery = std::chrono::milliseconds(25);
 constexpr std::size_t kTendedAtOnce = 16;
 
+// Whether the pieces of a difference lie aside, although their writes have come another way.
+bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, time::MonoTime now) {
+    const Peering& peering = lead.proposed;
+    return peering.backlog.first < peering.backlog.end && !peering.is_busy() &&
+           lead.news.current_at(state, now) > lead.backlog_held_until;
+}
+
 }  // namespace
 
 // Takes cells in their order, and notes where there is something to drop.
@@ -127,6 +134,14 @@ Task<void> Collector::run() {
 Task<Result<void>> Collector::collect(GroupId id) {
     ActiveLead& before = CO_TRY(replicas_.lead_now(id))->active;
     const Record& record = replicas_.store().find(id)->now();
+    if (has_needless_pieces(before, record.state, world_.mono_now())) {
+        const auto give_up = [&](commands::Workspace&, Merged& merged) {
+            Peering::Backlog& backlog = merged.peering.emplace(before.proposed).backlog;
+            backlog.first = backlog.end;
+            return Result<void>();
+        };
+        static_cast<void>(CO_TRY(writes_.try_merged(id, {}, give_up)));
+    }
     Walk walk{record.state, shared_part(record.seen),
               before.news.settled(record.state, record.seen)};
     if (MUTANT(active_collects_too_early)) {

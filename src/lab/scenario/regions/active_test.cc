@@ -169,6 +169,27 @@ TEST(Active, ARegionThatWasLongAwayCatchesUp) {
         *: GET n => 2)");
 }
 
+// Only node 3 has a short log. It begins a difference, and the writes come from node 2 in the end.
+TEST(Active, AHalfSentDifferenceShowsNothingAndLeavesNothing) {
+    tell_active(R"(
+        3: DBSIZE
+        cut 1 2
+        cut 1 3
+        2: SETRANGE {a}1 300000 x, SETRANGE {a}2 300000 x, SETRANGE {a}3 300000 x
+        2: SETRANGE {a}4 300000 x, SETRANGE {a}5 300000 x, SETRANGE {a}6 300000 x
+        wait 60
+        interrupt 1 3
+        wait 15
+        1: DBSIZE => 0
+        mute 3 9
+        mend 1 2
+        wait 10
+        1: DBSIZE => 6
+        mend 1 3
+        1: FLUSHDB
+        clean)");
+}
+
 TEST(Active, RegionsAreDroppedAndAdded) {
     tell_active(R"(
         *: INCR n, SADD s MANY
