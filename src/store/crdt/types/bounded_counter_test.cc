@@ -110,6 +110,25 @@ TEST(Escrow, RightsSpreadAndComeToRest) {
     EXPECT_EQ(books.value(), 250);
 }
 
+// Rows are stored: never change this expectation.
+TEST(Escrow, GoldenBytes) {
+    const EscrowRow row{.granted = 300,
+                        .spent = 2,
+                        .given = {{{{2}, 7}, 3}},
+                        .taken = {{{{3}, 9}, 4}},
+                        .slice = 20,
+                        .next_slice = 30,
+                        .raised_at = {5},
+                        .witnesses = {{{2}, 7}},
+                        .has_new_witnesses = true,
+                        .wants = 6,
+                        .leaves = true};
+    EXPECT_EQ(encode_row(row), base::Bytes("\1\xac\2\2\x14\x1e\6\1\2\7\3\1\3\x09\4"
+                                           "\5\0\0\0\0\0\0\0\1\1\1\2\7",
+                                           28));
+    EXPECT_EQ(decode_row(encode_row(row)).value(), row);
+}
+
 #if DISTKV_MUTANTS
 TEST(Escrow, AnHeirThatTakesTheSliceOversells) {
     const base::PlantedBug planted("crdt_reclaims_slice");
