@@ -26,6 +26,9 @@ namespace distkv::workloads {
     X(listeners, run.applications)                   \
     X(revocations, run.applications)                 \
     X(merges, run.active)                            \
+    X(causes, run.active)                            \
+    X(escrow, run.active)                            \
+    X(dead_cells, run.active)                        \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

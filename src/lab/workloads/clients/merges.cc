@@ -3,16 +3,18 @@
 //     converged   after the healing, all servers show the same keys
 //     explained   an acknowledged value shows, was seen and removed, or is in a conflict log; what
 //                 was removed or refused does not show; counters add up
-//     sessions    a client that takes its token to another region finds its last write there
-//     causal      a client that reads an effect finds its cause, in another partition
-//     escrow      no more is sold than was granted, and the rest is still there
+//
+// A third of the runs keep siblings, so no value of a string may lose. In half of them an operator
+// drains one region after the other, drops it, and adds it again.
 //
 // The servers compare their regions all the time, and must never find a difference.
 #include <set>
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "base/format.h"
-#include "workloads/support/transactions.h"
+#include "commands/active/conflicts.h"
+#include "commands/workspace.h"
+#include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
 
@@ -23,7 +25,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr const char* kMergedKeyspace = "merged";
 constexpr std::uint64_t kMergedKeys = 6;  // Of each kind.
 
 // K is a key, E one of a few elements, V a new value. Only their convergence is checked.
@@ -66,11 +67,12 @@ constexpr std::string_view kAnyReads[] = {
     "TYPE K",        "PEXPIRETIME K", "GET K",
     "PFCOUNT K",     "HLEN K",        "HGETALL K",
     "SCARD K",       "SMEMBERS K",    "ZRANGE K 0 -1 WITHSCORES",
-    "LRANGE K 0 -1", "XRANGE K - +",  "RWSET MEMBERS K"};
+    "LRANGE K 0 -1", "XRANGE K - +",  "RWSET MEMBERS K",
+    "SIBLINGS GET K"};
 
-class Merges final : public Application {
+class Merges final : public MergingApplication {
 public:
-    explicit Merges(Testbed& bed) : Application(bed) {
+    explicit Merges(Testbed& bed) : MergingApplication(bed) {
         base::Rng rng = bed.rng.fork("merges");
         bed.on.stop.emplace_back([this](const node::Running& running) { judge_rounds(running); });
         const time::Duration heals = bed.planet.heals_at().time_since_epoch();
@@ -100,13 +102,14 @@ public:
     }
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("create", create(running));
+        if (run_.seed % 4 < 2) {
+            tasks.spawn("operator", operate(running));
+        }
     }
     void start_on_client(world::Scope& tasks, World& world) override {
         for (std::uint64_t i = 0; i < 3; ++i) {
-            tasks.spawn("merger", write(world, i == 0));
+            tasks.spawn("merger", write(world));
         }
-        tasks.spawn("seller", sell(world));
-        tasks.spawn("causes", follow_causes(world));
         tasks.spawn("reader", read_all(world));
     }
 
@@ -115,7 +118,8 @@ private:
     struct Known {
         std::map<std::string, Outcome> added;
         std::set<std::string> removed;
-        std::uint64_t unanswered = 0;  // Removals that may have taken something.
+        std::multiset<std::string> named;  // By contexts of writes that have no answer.
+        std::uint64_t unanswered = 0;      // Removals that may have taken something.
     };
 
     // It begins with the regions that have joined, and spreads to the others.
@@ -128,10 +132,81 @@ private:
                 running.clock, running.directory.state(), running.probes);
             if (command && running.directory.leads_in_term() != 0) {
                 command->policy.is_active = true;
+                command->policy.merge = keeps_siblings_ ? "siblings" : "";
                 command->policy.protection.acknowledge = directory::Acknowledge::kAsync;
                 static_cast<void>(co_await submit(running, *std::move(command), 2s));
             }
         }
+    }
+
+    Task<void> operate(node::Running& running) {
+        for (;; co_await running.world.sleep_for(200ms)) {
+            for (const base::GroupId group : running.host.groups()) {
+                if (!drained_.contains(group) && running.partitions.merger.is_drained(group) &&
+                    co_await save_losers(running.store, running.store.find(group)->now().state)) {
+                    drained_.insert(group);
+                }
+            }
+            if (running.directory.leads_in_term() != 0) {
+                if (auto step = next_step(running.directory.state(), running.world.rng())) {
+                    const bool changed = co_await submit(running, *std::move(step), 2s);
+                    count("active regions paused, dropped or added", changed ? 1 : 0);
+                }
+            }
+        }
+    }
+
+    // Nothing is begun after the healing, but all that was begun must end.
+    std::optional<directory::Command> next_step(const directory::State& state, base::Rng& rng) {
+        const auto id = state.keyspace_named(kMergedKeyspace);
+        if (!id || bed_.now() < next_step_at_) {
+            return std::nullopt;
+        }
+        const directory::Keyspace& keyspace = *state.find(*id);
+        directory::SetRegions set{*id, keyspace.policy_version, keyspace.regions};
+        if (!keyspace.paused.empty()) {
+            if (!std::ranges::all_of(state.branches_in(*id, keyspace.paused[0]),
+                                     [this](auto group) { return drained_.contains(group); })) {
+                return std::nullopt;
+            }
+            std::erase(set.regions, keyspace.paused[0]);
+            // A pause that seemed lost may have come late. The first region must not be paused.
+            const auto is_paused = [&keyspace](directory::RegionId region) {
+                return std::ranges::count(keyspace.paused, region) > 0;
+            };
+            std::ranges::rotate(set.regions, std::ranges::find_if_not(set.regions, is_paused));
+            next_step_at_ = bed_.now() + up_to(rng, 6s);
+            return set;
+        }
+        for (const auto& [region, its] : state.cluster().regions) {
+            if (!keyspace.spreads && std::ranges::count(set.regions, region) == 0) {
+                set.regions.push_back(region);
+                next_step_at_ = bed_.now() + up_to(rng, 10s);
+                return set;
+            }
+        }
+        if (set.regions.size() < run_.regions.size() ||
+            bed_.planet.stage().now() > bed_.planet.heals_at()) {
+            return std::nullopt;
+        }
+        return directory::PauseRegion{*id, set.regions[rng.below(set.regions.size())], true};
+    }
+
+    // The conflict log of a region goes with it, and no client can read that of a paused one.
+    Task<base::Result<void>> save_losers(partition::Store& store, partition::GroupState state) {
+        KeyStates keys = CO_TRY(co_await all_keys_of(store, state));
+        commands::WholeKeys source([&keys](base::ByteView key) {
+            return base::Result<const crdt::KeyState*>(&keys[base::Bytes(key)]);
+        });
+        commands::Workspace workspace(source);
+        workspace.set_active({.slots = state.slots});
+        const model::Op list = commands::read_conflicts(state.slots, "", INT32_MAX, false);
+        const model::OpReply reply = CO_TRY(workspace.run(list));
+        const commands::ConflictPage page = CO_TRY(commands::conflicts_in(reply));
+        for (const commands::Conflict& row : page.rows) {
+            losers_.insert(row.loser.value);
+        }
+        co_return base::Result<void>();
     }
 
     void judge_rounds(const node::Running& running) {
@@ -187,6 +262,30 @@ private:
         }
     }
 
+    // The context replaces just the values that were read, also in another region.
+    Task<void> replace_siblings(RespClient& client, std::string key, base::Rng& rng) {
+        std::vector<Words> requests{{"SIBLINGS", "GET", key}};
+        const auto read = (co_await ask(client, requests)).back();
+        if (!read || (rng.below(2) == 0 && !co_await enter(client, rng.next()))) {
+            co_return;
+        }
+        std::set<std::string> values;
+        add_values(read->items.at(1), values);
+        count("reads of several siblings", values.size() > 1 ? 1 : 0);
+        Known& known = known_[key];
+        known.named.insert(values.begin(), values.end());
+        const Words adds{fresh()};
+        requests = {{"SIBLINGS", "SET", key, adds[0], read->items.at(3).text}};
+        const Outcome outcome = co_await change(client, key, requests, adds, false);
+        for (const std::string& value : values) {
+            if (outcome == Outcome::kAnswered) {
+                known.removed.insert(value);
+            } else if (outcome == Outcome::kRefused) {
+                known.named.erase(known.named.find(value));
+            }
+        }
+    }
+
     Task<void> write_once(RespClient& client, base::Rng& rng) {
         const std::uint64_t kind = rng.below(20);
         const std::string key = fmt::format("{}{}",
@@ -194,6 +293,9 @@ private:
                                             : kind < 9 ? "set"
                                                        : "count",
                                             rng.below(kMergedKeys));
+        if (kind < 4 && keeps_siblings_) {
+            co_return co_await replace_siblings(client, key, rng);
+        }
         Words adds{fresh()};
         std::vector<Words> requests{{"INCR", key}};
         if (kind < 3) {
@@ -216,100 +318,25 @@ private:
             co_await change(client, key, std::move(requests), std::move(adds), kind < 6));
     }
 
-    Task<bool> enter(RespClient& client, std::uint64_t server, Words greeting) {
-        return connect(client, server, {{"SELECT", kMergedKeyspace}, std::move(greeting)});
-    }
-
-    Task<void> hop(World& world, RespClient& client) {
-        const std::string value = fresh();
-        std::vector<Words> requests{{"SADD", "hops", value}, {"SESSION"}};
-        const Replies left = co_await ask(client, requests);
-        if (!left[0] || !left[1] ||
-            !co_await enter(client, world.rng().next(), split("SESSION " + left[1]->text))) {
-            co_return;
-        }
-        requests = {
-            {world.rng().below(2) == 0 || bed_.is_quiet() ? "SISMEMBER" : "SREM", "hops", value}};
-        if (const auto found = (co_await ask(client, requests)).back()) {
-            count("hops between active regions");
-            if (integer_of(*found) != 1) {
-                violate("a session misses its own write " + value);
-            }
-        }
-    }
-
-    Task<void> write(World& world, bool hops) {
+    Task<void> write(World& world) {
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, 600ms)) {
+        for (; !has_ended(); co_await pause(world, 600ms)) {
             if (!client.is_connected() || world.rng().below(20) == 0) {
-                static_cast<void>(co_await enter(client, world.rng().next(), split("PING")));
+                static_cast<void>(co_await enter(client, world.rng().next()));
             } else {
-                co_await (hops ? hop(world, client) : write_once(client, world.rng()));
-            }
-        }
-    }
-
-    // Stock is scarce, so that regions compete for the last units.
-    Task<void> sell(World& world) {
-        RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, 600ms)) {
-            if (!co_await enter(client, world.rng().next(), split("PING"))) {
-                continue;
-            }
-            const bool grants = world.rng().below(6) == 0;
-            const std::int64_t units = world.rng().between(1, grants ? 12 : 3);
-            std::vector<Words> requests{
-                {"BCOUNTER", grants ? "INCRBY" : "DECRBY", "stock", std::to_string(units)}};
-            const std::int64_t change = grants ? units : -units;
-            std::int64_t& widened = grants ? stock_max_ : stock_min_;
-            widened += change;
-            const auto reply = (co_await ask(client, requests)).back();
-            if (reply) {
-                (grants ? stock_min_ : stock_max_) += change;
-                count("units sold from escrow", grants ? 0 : units);
-            } else if (outcome_of(reply) != Outcome::kUnknown) {
-                widened -= change;
-            }
-            if (stock_max_ < 0) {
-                violate("an escrow counter has sold more than it had");
-            }
-        }
-    }
-
-    // Each new session reads the effect, then the cause. It then raises the cause, and perhaps
-    // moves to another region before it writes that number as the effect.
-    Task<void> follow_causes(World& world) {
-        const std::string cause = key_on(0, "cause");
-        const std::string effect = key_on(1, "effect");
-        RespClient client(world);
-        for (; !bed_.is_quiet(); co_await pause(world, 300ms)) {
-            if (!co_await enter(client, world.rng().next(), split("CONSISTENCY causal"))) {
-                continue;
-            }
-            std::vector<Words> requests{
-                {"GET", effect}, {"GET", cause}, {"INCR", cause}, {"SESSION"}};
-            const Replies read = co_await ask(client, requests);
-            count("causal reads of active keys", read[0] && read[1] ? 1 : 0);
-            if (read[0] && read[1] && integer_of(*read[0]) > integer_of(*read[1])) {
-                violate("a causal read shows an effect without its cause");
-            }
-            if (read[2] && read[3] &&
-                (world.rng().below(2) == 0 ||
-                 co_await enter(client, world.rng().next(), split("SESSION " + read[3]->text)))) {
-                requests = {{"SET", effect, std::to_string(integer_of(*read[2]))}};
-                static_cast<void>(co_await ask(client, requests));
+                co_await write_once(client, world.rng());
             }
         }
     }
 
     Task<void> read_server(World& world, std::uint64_t server) {
         RespClient client(world);
-        if (!co_await enter(client, server, split("PING"))) {
+        if (!co_await enter(client, server)) {
             co_return;
         }
-        std::vector<Words> reads{{"CONFLICTS", "LIST"}, {"BCOUNTER", "GET", "stock"}};
+        std::vector<Words> reads{{"CONFLICTS", "LIST"}};
         for (std::uint64_t i = 0; i < kMergedKeys; ++i) {
-            for (const char* const read : {"GET string", "SMEMBERS set", "GET count"}) {
+            for (const char* const read : {"SIBLINGS GET string", "SMEMBERS set", "GET count"}) {
                 reads.push_back(split(read + std::to_string(i)));
             }
             for (const std::string_view read : kAnyReads) {
@@ -317,9 +344,12 @@ private:
                 std::ranges::replace(words, "K", fmt::format("{{a}}{}", i));
             }
         }
-        const Replies replies = co_await ask(client, reads);
+        Replies replies = co_await ask(client, reads);
         for (std::size_t i = 1; i < reads.size() && outcome_of(replies[i]) == Outcome::kAnswered;
              ++i) {
+            if (reads[i][0] == "SIBLINGS" && replies[i]) {  // Contexts differ.
+                replies[i] = RespValue(replies[i]->items.at(1));
+            }
             shown_[reads[i]].insert(replies[i] ? to_string(*replies[i])
                                                : replies[i].error().detail);
             last_[reads[i].back()] = replies[i].value_or(RespValue());
@@ -357,7 +387,7 @@ private:
             if (there.contains(value) && is_gone) {
                 violate(fmt::format("{} shows {}, which was removed or refused", key, value));
             } else if (outcome == Outcome::kAnswered && !is_gone && !there.contains(value) &&
-                       !losers_.contains(value)) {
+                       !known.named.contains(value) && !losers_.contains(value)) {
                 missing.push_back(value);
             }
         }
@@ -374,10 +404,8 @@ private:
         count("active writes explained", known.added.size());
     }
 
-    [[nodiscard]] bool is_excused() const override { return false; }
-
-    void check_at_end(bool all_healed) override {
-        if (!all_healed || known_.empty()) {
+    void check_at_end(bool /*all_healed*/) override {
+        if (!must_converge(bed_) || known_.empty()) {
             return;
         }
         if (read_in_.size() < run_.regions.size()) {
@@ -393,10 +421,11 @@ private:
         for (const auto& [key, known] : known_) {
             explain(key, known, last_[key]);
         }
-        if (const std::int64_t left = integer_of(last_["stock"]);
-            left < stock_min_ || left > stock_max_) {
-            violate(fmt::format("an escrow counter has {}, not {} to {}", left, stock_min_,
-                                stock_max_));
+        const directory::State& state = *bed_.newest_directory();
+        const directory::Keyspace& keyspace = *state.find(*state.keyspace_named(kMergedKeyspace));
+        if (!keyspace.paused.empty() || keyspace.regions.size() < run_.regions.size()) {
+            violate(fmt::format("the active keyspace ends with {} regions, of which {} are paused",
+                                keyspace.regions.size(), keyspace.paused.size()));
         }
         count("losers of conflicts", losers_.size());
         for (const auto& [node, running] : bed_.up) {
@@ -405,13 +434,14 @@ private:
         }
     }
 
+    const bool keeps_siblings_ = run_.seed % 3 == 0;
+    std::set<base::GroupId> drained_;
+    time::Duration next_step_at_ = 10s;
     std::uint64_t values_ = 0;
-    std::int64_t stock_min_ = 0;
-    std::int64_t stock_max_ = 0;
     std::map<std::string, Known> known_;
-    std::map<Words, std::set<std::string>> shown_;  // The last four are filled at the end.
-    std::map<std::string, RespValue> last_;
     std::set<std::string> losers_;
+    std::map<Words, std::set<std::string>> shown_;  // The last three are filled at the end.
+    std::map<std::string, RespValue> last_;
     std::set<std::string> read_in_;
 };
 

@@ -1,0 +1,46 @@
+#include "workloads/support/merged_keyspace.h"
+
+#include "storage/version_walk.h"
+
+namespace distkv::workloads {
+
+bool must_converge(const Testbed& bed) {
+    const time::Hlc now = time::Hlc::at(sim::true_wall(bed.planet.stage().now()));
+    for (const auto& [node, running] : bed.up) {
+        for (const auto& [group, machine] : running->store.machines()) {
+            if (bed.facts.clocks_misled && machine->now().state.is_active() &&
+                machine->now().seen.newest() > now) {
+                return false;
+            }
+        }
+    }
+    return bed.is_all_healed();
+}
+
+world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
+                                                 partition::GroupState state) {
+    using Place = storage::VersionWalk::Place;
+    constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
+    storage::Engine& engine = store.engine();
+    const storage::Range rows = storage::slots(state.space(), state.slots);
+    const auto at = engine.snapshot();
+    auto walk = CO_TRY(storage::VersionWalk::over(engine, rows, at.get(), nullptr));
+    KeyStates keys;
+    for (Place place = CO_TRY(walk.seek(rows.from)); place != Place::kEnd;) {
+        if (place == Place::kWouldBlock) {
+            CO_TRY(co_await engine.prefetch_ranges({walk.missing()}, kBytesAtOnce, at.get()));
+            place = CO_TRY(walk.resume());
+            continue;
+        }
+        crdt::KeyState& key = keys[CO_TRY(walk.key()).name.key];
+        if (place == Place::kAtCell) {
+            key.put(CO_TRY(walk.cell()));
+        } else {
+            key.summary = CO_TRY(crdt::decode_summary(walk.raw_value()));
+        }
+        place = CO_TRY(walk.next());
+    }
+    co_return keys;
+}
+
+}  // namespace distkv::workloads

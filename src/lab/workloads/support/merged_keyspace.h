@@ -1,0 +1,38 @@
+// What the workloads of the active keyspace share. clients/merges.cc creates it.
+#pragma once
+
+#include "workloads/support/transactions.h"
+
+namespace distkv::workloads {
+
+inline constexpr const char* kMergedKeyspace = "merged";
+
+// Nothing is written after this time, so that all that is dead can be collected.
+inline time::Duration merges_end_at(const ClusterRun& run) {
+    return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
+}
+
+// Whether the keyspace must have converged at the end. A node that starts alone with a wrong clock
+// may stamp so far ahead that the others still wait with its writes (docs/limits.md).
+bool must_converge(const Testbed& bed);
+
+// Returns all cells and summaries of a replica, by key.
+using KeyStates = std::map<base::Bytes, crdt::KeyState>;
+world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
+                                                 partition::GroupState state);
+
+class MergingApplication : public Application {
+public:
+    using Application::Application;
+
+protected:
+    [[nodiscard]] bool is_excused() const final { return false; }
+    [[nodiscard]] bool has_ended() const { return bed_.now() > merges_end_at(run_); }
+
+    world::Task<bool> enter(RespClient& client, std::uint64_t server,
+                            std::string_view greeting = "PING") {
+        return connect(client, server, {{"SELECT", kMergedKeyspace}, split(greeting)});
+    }
+};
+
+}  // namespace distkv::workloads
