@@ -24,6 +24,7 @@
     X(active_collects_too_early, "dead cells are collected before all regions have seen them")     \
     X(active_forgets_causes, "a causal read does not tell the session what its value rests on")    \
     X(active_ignores_the_token, "a region answers a session whose writes it lacks")                \
+    X(active_keeps_headers, "the header and summary of a deleted key are never collected")         \
     X(active_logs_no_loser, "a merge hides a value, and leaves no row in the conflict log")        \
     X(active_sells_anothers_rights, "a region sells all that an escrow counter shows")             \
     X(log_skips_sync, "the shared log acknowledges what was not synced")                           \

@@ -85,7 +85,7 @@ struct Collector::Walk {
         if (!group.empty()) {
             end_group();
         }
-        if (core.summary != crdt::Summary() &&
+        if (core.summary != crdt::Summary() && !MUTANT(active_keeps_headers) &&
             commands::bare_core(core, remains, settled) != core) {
             found.push_back({key, remains});
         }

@@ -24,6 +24,10 @@ TEST(PlantedBugs, CollectingTooEarlyIsNoticed) {
     expect_caught("active_collects_too_early", "regions differ", kActiveSeedsMax, write_everywhere);
 }
 
+TEST(PlantedBugs, AHeaderThatIsNeverCollectedIsNoticed) {
+    expect_caught("active_keeps_headers", "is not clean", kActiveSeedsMax, write_everywhere);
+}
+
 TEST(PlantedBugs, ALoserThatIsNotLoggedIsNoticed) {
     expect_caught("active_logs_no_loser", "without a trace", kActiveSeedsMax, write_everywhere);
 }
