@@ -175,7 +175,8 @@ private:
     // sessions.cc
     // Checks the session before an attempt. Returns the last loss that it was checked against.
     base::Result<std::uint64_t> admit(const model::Context& context);
-    // Adds the answer of that attempt to the session.
+    // Adds the answer of that attempt to the session. Call add_region() first: the region may have
+    // been dropped since the attempt was admitted.
     void add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
                     bool writes);
     static void add_snapshot(const model::Context& context, const model::Reply& reply);

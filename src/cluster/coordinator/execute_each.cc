@@ -298,9 +298,9 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
         if (written) {
             retries_.succeeded();
             ++counts_.local;
-            add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
             add_region(batch.context, part.route(), part.pending->reply.at,
                        part.pending->reply.vector);
+            add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
             batch.settle(part, std::move(part.pending->reply));
         } else {
             ++counts_.retries;

@@ -257,12 +257,12 @@ struct Coordinator::Errand {
         if (request != nullptr) {
             const auto& reply = std::get<model::Reply>(answer);
             owner.certify(*request, where.group, node, reply);
+            add_region(*context, where, reply.at, reply.vector);
             owner.add_answer(*context, admitted, reply.at, request->writes());
             add_snapshot(*context, reply);
-            add_region(*context, where, reply.at, reply.vector);
         } else {
-            owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
             add_region(*context, where, std::get<model::ScanPage>(answer).at);
+            owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
         }
         owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
         owner.counts_.downgrades +=

@@ -10,6 +10,14 @@ using base::Result;
 
 namespace {
 
+bool writes_elsewhere(const directory::State& directory, model::RegionId region,
+                      model::KeyspaceId but) {
+    return std::ranges::any_of(directory.contents().keyspaces, [&](const auto& at) {
+        return at.first != but && at.second.is_active &&
+               std::ranges::count(at.second.regions, region) > 0;
+    });
+}
+
 // A failover counts before it has finished, because the partitions that have a home answer again.
 model::Losses losses_in(const directory::State& directory) {
     model::Losses losses{.keyspaces = directory.contents().keyspaces.size()};
@@ -28,6 +36,15 @@ model::Losses losses_in(const directory::State& directory) {
                                       .only_quorum = true});
             }
             losses.latest = std::max(losses.latest, failover.loss_revision);
+        }
+        for (const directory::Drop& drop : keyspace.drops) {
+            losses.all.push_back(
+                {.revision = drop.revision,
+                 .keyspace = keyspace.name,
+                 .kept_until = drop.kept_until,
+                 .region = drop.region,
+                 .writes_elsewhere = writes_elsewhere(directory, drop.region, id)});
+            losses.latest = std::max(losses.latest, drop.revision);
         }
     }
     return losses;

@@ -32,6 +32,17 @@ bool only_votes(const Contents& contents, RegionId region) {
     return has_nodes;
 }
 
+// Sessions that have seen more of that region are told (model/losses.h).
+void note_drop(Keyspace& keyspace, const Drop& drop) {
+    if (!keyspace.is_active || drop.kept_until == time::kHlcMax) {
+        return;
+    }
+    if (keyspace.drops.size() == kDropsMax) {
+        keyspace.drops.erase(keyspace.drops.begin());
+    }
+    keyspace.drops.push_back(drop);
+}
+
 }  // namespace
 
 std::uint64_t State::replicas_wanted(const Branch& branch) const {
@@ -227,6 +238,10 @@ base::Result<Answer> State::run(const SetRegions& command) {
             std::erase(keyspace.paused, region);
             RegionId& standby = keyspace.protection.standby;
             standby = standby == region ? RegionId{} : standby;
+            const auto kept = command.kept_until.find(region);
+            note_drop(keyspace,
+                      {region, kept == command.kept_until.end() ? time::Hlc{} : kept->second,
+                       revision() + 1});
             for (const GroupId group : branches_in(command.keyspace, region)) {
                 forget_branch(group);
             }

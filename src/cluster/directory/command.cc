@@ -92,6 +92,10 @@ void fields(auto& f, Like<SetRegions> auto& command) {
     f(command.keyspace, command.expected_version);
     f.list(command.regions, kRegionsMax, "region");
     f(command.spreads);
+    if (f.goes_on(!command.kept_until.empty())) {
+        f.table(command.kept_until, kRegionsMax, "region");
+        f.check(!command.kept_until.empty(), "the command ends with no stamps of regions");
+    }
 }
 
 void fields(auto& f, Like<OpenBranches> auto& command) {

@@ -136,6 +136,8 @@ struct SetRegions {
     std::uint64_t expected_version = 0;
     std::vector<RegionId> regions;
     bool spreads = false;  // As in Keyspace.
+    // Drop::kept_until of the regions that leave; 0 unless it is named. kHlcMax: it is drained.
+    std::map<RegionId, time::Hlc> kept_until = {};
     bool operator==(const SetRegions&) const = default;
 };
 

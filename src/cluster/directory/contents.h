@@ -162,6 +162,16 @@ enum class KeyspaceState : std::uint8_t {
     kDropping = 1,  // The keyspace is erased together with its last replica.
 };
 
+// A region has left an active keyspace, or was rebuilt, and may have had writes that others lack.
+struct Drop {
+    RegionId region;
+    time::Hlc kept_until;  // Each other region has all that its logs had up to this stamp.
+    std::uint64_t revision = 0;
+
+    bool operator==(const Drop&) const = default;
+};
+inline constexpr std::size_t kDropsMax = kRegionsMax;  // A keyspace remembers the latest ones.
+
 struct Keyspace : Policy {
     std::string name;
     std::uint64_t partitions = 1;      // A power of two.
@@ -176,6 +186,7 @@ struct Keyspace : Policy {
     std::vector<Failover> failovers;  // Oldest first.
     // No user has named its regions, so it gets a branch in each region that appears (spread.h).
     bool spreads = true;
+    std::vector<Drop> drops = {};  // Oldest first.
 
     Policy& policy() { return *this; }
     [[nodiscard]] const Policy& policy() const { return *this; }

@@ -53,7 +53,13 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     kRegions(f, keyspace.regions);
     kRegions(f, keyspace.paused);
     f.list(keyspace.failovers, kFailoversMax, "failover");
-    f(keyspace.spreads);
+    bool has_drops = !keyspace.drops.empty();
+    f.bits(keyspace.spreads, has_drops);
+    if (has_drops) {
+        f.list(keyspace.drops, kDropsMax, "drop",
+               [](auto& f, auto& drop) { f(drop.region, drop.kept_until, drop.revision); });
+        f.check(!keyspace.drops.empty(), "drops are announced, and none follow");
+    }
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

@@ -167,6 +167,15 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     EXPECT_TRUE(bytes.ends_with("030405060a070108010902000000"));
 }
 
+TEST(DirectoryBytes, OfDrops) {
+    Contents contents;
+    contents.keyspaces[KeyspaceId{1}].drops = {{{3}, {4}, 5}};
+    EXPECT_TRUE(base::hex(contents.encode()).contains("030103040000000000000005"));
+    const SetRegions drop{{1}, 2, {RegionId{6}}, false, {{RegionId{3}, time::Hlc{4}}}};
+    EXPECT_EQ(base::hex(encode(drop)), "0112010201060001030400000000000000");
+    EXPECT_EQ(decode_command(encode(drop)).value(), Command(drop));
+}
+
 TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     const Contents contents = full_contents();
     const base::Bytes bytes = contents.encode();

@@ -12,8 +12,10 @@ namespace {
 constexpr std::string_view kLostCode = "LOST ";
 
 bool concerns(const Losses::Loss& loss, const SessionToken& session) {
-    return loss.revision > session.checked &&
-           (loss.only_quorum ? session.unprotected : session.seen) > loss.kept_until;
+    const time::Hlc at_stake = loss.region != RegionId{} ? session.regions.of(loss.region)
+                               : loss.only_quorum        ? session.unprotected
+                                                         : session.seen;
+    return loss.revision > session.checked && at_stake > loss.kept_until;
 }
 
 }  // namespace
@@ -46,11 +48,17 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
     }
     std::map<std::string_view, time::Hlc> cuts;
     bool keeps_later_writes = false;
+    bool has_failed_over = false;
+    RegionStamps regions = session.regions;
     for (const Loss& loss : all) {
         if (concerns(loss, session)) {
             time::Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
             cut = std::min(cut, loss.kept_until);
-            keeps_later_writes = keeps_later_writes || loss.only_quorum;
+            const bool is_drop = loss.region != RegionId{};
+            keeps_later_writes = keeps_later_writes || loss.only_quorum || is_drop;
+            has_failed_over = has_failed_over || !is_drop;
+            // With that stamp, the session would wait for the region once it is added again.
+            regions = is_drop && !loss.writes_elsewhere ? regions.without(loss.region) : regions;
         }
     }
     if (!cuts.contains(keyspace)) {
@@ -70,9 +78,11 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         session.snapshot = std::min(session.snapshot, kept);
     }
     session.checked = latest;
-    return "data that this session wrote or read " + where +
-           " may be lost in failover; this request was not executed, and the session remains "
-           "usable";
+    session.regions = std::move(regions);
+    return fmt::format(
+        "data that this session wrote or read {} may be lost {}; this request was not executed, "
+        "and the session remains usable",
+        where, has_failed_over ? "in failover" : "with a dropped region");
 }
 
 base::Error lost_in_failover(std::string_view text) {

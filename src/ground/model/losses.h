@@ -5,6 +5,9 @@
 // cut below the session's stamp. The stamp does not say which keys the session has seen, so it may
 // be told although none of them was lost.
 //
+// A region that leaves an active keyspace is a loss too. It concerns the session's stamp of that
+// region.
+//
 // The front checks when a request arrives, and the coordinator before each attempt. A replica
 // refuses an attempt if its data comes from a home that the coordinator does not know yet
 // (Request::epoch). So no request is carried out on a loss that was not checked.
@@ -26,7 +29,9 @@ struct Losses {
         std::uint64_t revision = 0;
         std::string keyspace;
         time::Hlc kept_until;
-        bool only_quorum = false;  // Only writes at the level quorum may be lost.
+        bool only_quorum = false;       // Only writes at the level quorum may be lost.
+        RegionId region = {};           // If not 0, this region was dropped.
+        bool writes_elsewhere = false;  // That region is in another active keyspace.
     };
     std::vector<Loss> all;
     std::uint64_t latest = 0;   // The greatest revision among them.

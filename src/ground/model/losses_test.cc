@@ -17,6 +17,24 @@ TEST(Losses, OnlyASessionBeyondTheCutoffIsToldAndCutBack) {
     }
 }
 
+TEST(Losses, ADroppedRegionIsForgottenUnlessAnotherKeyspaceHasIt) {
+    for (const bool writes_elsewhere : {false, true}) {
+        Losses losses = loss_of_default();
+        losses.all[0].region = {3};
+        losses.all[0].writes_elsewhere = writes_elsewhere;
+        SessionToken session{{200}, 0};
+        session.regions.raise({2}, {200});
+        session.regions.raise({3}, {100});
+        EXPECT_EQ(losses.checked_for(session), 9U);
+        session.regions.raise({3}, {101});
+        EXPECT_TRUE(losses.check(session, "default"));
+        EXPECT_EQ(session.seen, time::Hlc{200});
+        EXPECT_EQ(session.regions.of({2}), time::Hlc{200});
+        EXPECT_EQ(session.regions.of({3}), time::Hlc{writes_elsewhere ? 101U : 0U});
+        EXPECT_FALSE(losses.check(session, "default"));
+    }
+}
+
 TEST(Losses, OtherKeyspacesKeepTheirPromise) {
     SessionToken session{{200}, 0};
     EXPECT_FALSE(loss_of_default(2).check(session, "bank"));

@@ -302,8 +302,9 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
     }
     co_return co_await submit(parts, call, [&]() -> Result<Commands> {
         directory::Command command = TRY(command_for(parts.state(), request));
-        if (const auto* const regions = std::get_if<directory::SetRegions>(&command)) {
+        if (auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
+            regions->kept_until = kept_by_survivors(parts.state(), *regions, answered);
         }
         if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
             TRY(check_scripts(parts, set->policy));

@@ -137,7 +137,41 @@ RegionLag region_lag(const directory::State& directory, directory::KeyspaceId ke
     return all;
 }
 
+// Returns 0 if the group's leader has not answered.
+time::Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
+    time::Hlc has;
+    for (const auto& [node, report] : reports) {
+        if (const auto led = report.active.find(group); led != report.active.end()) {
+            has = std::max(has, led->second.has.of(region));
+        }
+    }
+    return has;
+}
+
 }  // namespace
+
+// The survivors may get more before they fence the region, but never have less.
+std::map<RegionId, time::Hlc> kept_by_survivors(const directory::State& directory,
+                                                const directory::SetRegions& command,
+                                                const RegionReports& reports) {
+    const directory::Keyspace& keyspace = *directory.find(command.keyspace);
+    std::map<RegionId, time::Hlc> kept;
+    for (const RegionId region : keyspace.regions) {
+        if (!keyspace.is_active || std::ranges::count(command.regions, region) > 0) {
+            continue;
+        }
+        time::Hlc& until = kept[region] = time::kHlcMax;
+        if (region_lag(directory, command.keyspace, region, reports).state == LagState::kDrained) {
+            continue;
+        }
+        for (const RegionId survivor : command.regions) {
+            for (const GroupId group : directory.branches_in(command.keyspace, survivor)) {
+                until = std::min(until, has_of(group, region, reports));
+            }
+        }
+    }
+    return kept;
+}
 
 RegionList region_list(const directory::State& directory, const RegionReports& reports,
                        const std::function<bool(NodeId)>& is_up) {

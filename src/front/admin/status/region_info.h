@@ -12,6 +12,10 @@ namespace distkv::admin {
 RegionList region_list(const directory::State& directory, const RegionReports& reports,
                        const std::function<bool(base::NodeId)>& is_up);
 LagList lag_list(const directory::State& directory, const RegionReports& reports);
+// Returns SetRegions::kept_until for that command.
+std::map<directory::RegionId, time::Hlc> kept_by_survivors(const directory::State& directory,
+                                                           const directory::SetRegions& command,
+                                                           const RegionReports& reports);
 
 std::vector<std::string> region_names(const directory::State& directory,
                                       const std::vector<directory::RegionId>& regions);

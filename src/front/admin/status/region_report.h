@@ -13,7 +13,7 @@
 //             in microseconds, varint 1 + writes, or 0: they were not counted
 //     varint  count, then of each home, ascending: varint group, closed stamp
 //     varint  only if there are any: count, then of each active branch that it leads, ascending:
-//             varint group, bytes held, crowded keys; byte 1 drained, else 0
+//             varint group, bytes held, crowded keys; byte 1 drained, else 0; region stamps
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
+#include "model/region_stamps.h"
 
 namespace distkv::admin {
 
@@ -44,6 +45,7 @@ struct RegionReport {
         std::uint64_t held_bytes = 0;
         std::uint64_t crowded_keys = 0;
         bool is_drained = false;
+        model::RegionStamps has = {};  // It has each region's log up to that stamp.
 
         bool operator==(const Active&) const = default;
     };

@@ -130,8 +130,12 @@ RegionReport RegionWatch::own() const {
         }
         if (const auto* const led = parts_.partitions.replicas.last_led(group);
             led != nullptr && machine->now().state.is_active()) {
+            model::RegionStamps has = led->active.news.closed();
+            for (const model::Origin& peer : machine->now().state.peers) {
+                has.raise(peer.region, machine->now().seen.of(peer));
+            }
             report.active[group] = {led->active.held_bytes, led->active.crowded_keys,
-                                    parts_.partitions.merger.is_drained(group)};
+                                    parts_.partitions.merger.is_drained(group), std::move(has)};
         }
         if (const bool is_active = directory.find(branch->keyspace)->is_active;
             is_active || !branch->is_home()) {
