@@ -154,7 +154,9 @@ private:
     // that region has no branch, routes to the nearest one.
     [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
                                                    model::SlotId slot) const;
-    [[nodiscard]] base::GroupId nearest_branch(base::GroupId home) const;
+    // Returns nullopt if no branch is in reach, or the partition has only one.
+    [[nodiscard]] std::optional<base::GroupId> nearest_branch(
+        base::GroupId home, const std::set<base::GroupId>& but = {}) const;
     // Whether the request names a key outside of the partition of that slot.
     [[nodiscard]] bool spans_partitions(const model::Request& request, model::SlotId slot) const;
     [[nodiscard]] base::NodeId likely_leader(base::GroupId group);

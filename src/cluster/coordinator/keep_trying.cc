@@ -236,6 +236,23 @@ struct Coordinator::Errand {
         }
     }
 
+    // An active branch that has no copy yet says kNotFound. The nearest other one then serves,
+    // unless an attempt may have taken effect. Returns whether there is one to ask.
+    bool avoids_copying(const Route& where, model::SlotId slot, Errc refusal) {
+        if (refusal != Errc::kNotFound || !where.is_active() || came_with_branch ||
+            (request != nullptr && request->is_repeated)) {
+            return false;
+        }
+        copying.insert(where.group);
+        const Result<Route> first = owner.route(context->keyspace, slot);
+        const auto other = first ? owner.nearest_branch(first->group, copying) : std::nullopt;
+        context->branch = other.value_or(GroupId{});
+        if (!other) {
+            copying.clear();
+        }
+        return other.has_value();
+    }
+
     // A follower may come first. Its refusal decides nothing.
     NodeId pick(const consistency::Need& need, GroupId group) {
         const bool is_first = !is_at_follower && failures == 0 && (is_nearby || need.needs_home());
@@ -273,6 +290,8 @@ struct Coordinator::Errand {
     model::Request* const request;  // Null for other questions.
     model::Context* const context;  // Null for a question without a level.
     const model::Level level = context == nullptr ? model::Level() : context->level;  // As asked.
+    const bool came_with_branch = context != nullptr && context->branch != GroupId{};
+    std::set<GroupId> copying;
     bool needs_homes = false;  // One command reads a snapshot of several partitions.
     bool is_nearby = false;    // Else it goes to the home.
     bool is_at_follower = false;
@@ -318,7 +337,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (is_final(last.code)) {
             break;
         }
-        if (errand.is_at_follower) {
+        if (errand.is_at_follower || errand.avoids_copying(where, slot, last.code)) {
             continue;
         }
         may_have_happened = note_doubt(asked, last);

@@ -48,7 +48,7 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
         const auto there = directory.branch_of(context.keyspace, slot, region_of(context));
         const bool is_near = there && !directory.is_paused(*directory.find(*there)) &&
                              (parts_.host.find(*there) != nullptr || !is_out_of_reach(*there));
-        group = is_near ? *there : nearest_branch(first.group);
+        group = is_near ? *there : nearest_branch(first.group).value_or(first.group);
     }
     const directory::Branch* const branch = directory.find(group);
     if (branch == nullptr) {
@@ -76,23 +76,25 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
         return route_active(context, slot, route);
     }
     const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
-    route.group = there ? *there : nearest_branch(route.group);
+    route.group = there ? *there : nearest_branch(route.group).value_or(route.group);
     return route;
 }
 
 // The answer passes through this node, so the round trips from here count.
-GroupId Coordinator::nearest_branch(GroupId home) const {
+std::optional<GroupId> Coordinator::nearest_branch(GroupId home,
+                                                   const std::set<GroupId>& but) const {
     const directory::State& directory = parts_.directory();
     const directory::Branch* const found = directory.find(home);
     CHECK(found != nullptr && found->is_home());
     const directory::Keyspace& keyspace = *directory.find(found->keyspace);
     if (keyspace.regions.size() < 2) {
-        return home;
+        return std::nullopt;
     }
     std::vector<GroupId> branches = {home};
     std::ranges::copy(directory.followers_of(home), std::back_inserter(branches));
     std::ranges::copy(directory.peers_of(home), std::back_inserter(branches));
-    GroupId best = home;
+    std::erase_if(branches, [&but](GroupId group) { return but.contains(group); });
+    std::optional<GroupId> best;
     time::Duration shortest = time::Duration::max();
     for (const GroupId group : branches) {
         const directory::Branch& branch = *directory.find(group);

@@ -265,6 +265,9 @@ async function changes() {
 async function conflicts() {
   const key = {keyspace: 'carts', key: 'colour'};
   await call('createKeyspace', {body: {name: 'carts', mode: 'active', partitions: 1}});
+  await until('all regions have their copy', async () =>
+    (await call('getLag')).body.keyspaces.find(({keyspace}) => keyspace === 'carts')?.regions
+      .every(({state}) => state === 'following'));
   await call('getKey', {...key, 'X-Region': 'asia-pac'}, 404);
   await call('injectFault', {body: {fault: 'cut', regions: ['asia-pac']}});
   for (const region of ['us-east', 'asia-pac']) {

@@ -144,7 +144,7 @@ Result<void> check_serves(const Record& record, const ActiveLead* lead,
                           "see `distkv cluster status`");
     }
     if (!record.peering.is_whole(state)) {
-        return base::fail(Errc::kRetry, "this region has not finished its initial sync");
+        return base::fail(Errc::kNotFound, "this region has not finished its initial sync");
     }
     if (record.peering.is_busy() || (lead != nullptr && lead->proposed.is_busy())) {
         return base::fail(Errc::kRetry, "this region is merging a large batch of writes");
