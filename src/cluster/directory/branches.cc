@@ -56,10 +56,19 @@ std::uint64_t State::replicas_wanted(const Branch& branch) const {
     return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(there), 1, factor);
 }
 
+std::vector<GroupId> State::sources_of(const Branch& branch) const {
+    const auto group = branch_of(branch.keyspace, branch.slots.from, branch.region);
+    std::vector<GroupId> sources =
+        group && find(branch.keyspace)->is_active ? peers_of(*group) : std::vector{branch.follows};
+    std::erase_if(sources, [this](GroupId one) {
+        const Branch* const source = find(one);
+        return source == nullptr || source->deposed != Deposed::kNo || has_lost_majority(*source);
+    });
+    return sources;
+}
+
 bool State::needs_rebuilding(const Branch& branch) const {
-    const Branch* const home = find(branch.follows);
-    return home != nullptr && home->deposed == Deposed::kNo && !has_lost_majority(*home) &&
-           has_lost_majority(branch);
+    return has_lost_majority(branch) && !sources_of(branch).empty();
 }
 
 std::vector<GroupId> State::peers_of(GroupId group) const {
@@ -266,6 +275,30 @@ void State::forget_branch(GroupId group) {
     forget(group, branch);
 }
 
+GroupId State::open_branch(GroupId home, RegionId region, const std::vector<NodeId>& nodes) {
+    const Branch& like = contents_.branches.at(home);
+    return add_branch({.keyspace = like.keyspace,
+                       .slots = like.slots,
+                       .epoch = like.epoch,
+                       .region = region,
+                       .follows = home},
+                      nodes);
+}
+
+// The "home" of an active partition only stands for it. A peer does that until the new one exists.
+void State::rebuild_branch(GroupId lost, const std::vector<NodeId>& nodes) {
+    const Branch was = contents_.branches.at(lost);
+    const GroupId home = was.is_home() ? sources_of(was).front() : was.follows;
+    if (was.is_home()) {
+        begin_epoch(lost, home);
+    }
+    forget_branch(lost);
+    const GroupId fresh = open_branch(home, was.region, nodes);
+    if (was.is_home()) {
+        begin_epoch(home, fresh);
+    }
+}
+
 base::Result<Answer> State::run(const OpenBranches& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     const std::vector<GroupId> old = branches_in(command.keyspace, command.region);
@@ -285,19 +318,15 @@ base::Result<Answer> State::run(const OpenBranches& command) {
     TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));
     for (std::size_t i = 0; i < homes.size(); ++i) {
-        if (!old.empty()) {
-            if (!is_lost(old[i])) {
-                continue;
-            }
-            forget_branch(old[i]);
+        if (old.empty()) {
+            open_branch(homes[i], command.region, command.placement[i]);
+        } else if (is_lost(old[i])) {
+            rebuild_branch(old[i], command.placement[i]);
         }
-        const Branch& home = contents_.branches.at(homes[i]);
-        add_branch({.keyspace = command.keyspace,
-                    .slots = home.slots,
-                    .epoch = home.epoch,
-                    .region = command.region,
-                    .follows = homes[i]},
-                   command.placement[i]);
+    }
+    if (!old.empty()) {
+        note_drop(keyspace,
+                  {.region = command.region, .kept_until = {}, .revision = revision() + 1});
     }
     // An empty branch may succeed the home only at version 1, when no branch can have had more.
     keyspace.policy_version += old.empty() ? 0 : 1;

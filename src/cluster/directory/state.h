@@ -72,7 +72,9 @@ public:
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Branch& home) const;
 
-    // Whether it follows a home that can give it a copy, and has lost its own majority for good.
+    // Returns the branches that can give it a copy: its home or its peers, unless they are lost.
+    [[nodiscard]] std::vector<GroupId> sources_of(const Branch& branch) const;
+    // Whether it has such a source, and has lost its own majority for good.
     [[nodiscard]] bool needs_rebuilding(const Branch& branch) const;
 
     // Whether streaming to this branch is paused.
@@ -125,6 +127,8 @@ private:
     base::Result<Answer> run(const OpenBranches& command);
     base::Result<Answer> run(const AddRegion& command);
     base::Result<Answer> run(const PauseRegion& command);
+    GroupId open_branch(GroupId home, RegionId region, const std::vector<NodeId>& nodes);
+    void rebuild_branch(GroupId lost, const std::vector<NodeId>& nodes);
     [[nodiscard]] bool has_home_in(KeyspaceId keyspace, RegionId region) const;
     base::Result<RegionId> add_region(const std::string& name);
     base::Result<void> name_first_peers(KeyspaceId keyspace, RegionId region);

@@ -168,15 +168,18 @@ Task<Result<void>> Planner::spread_keyspaces() {
     co_return Result<void>();
 }
 
-// The remains of a lost branch are given up only while its home is there to give a copy.
+// The remains of a lost branch are given up only while another is there to give a copy.
 bool Planner::lacks_branches(directory::KeyspaceId id, directory::RegionId region) const {
     const directory::State& state = client_.state();
     const std::vector<base::GroupId> groups = state.branches_in(id, region);
+    const auto has_leader = [this](base::GroupId one) {
+        return probes_.leader_of(one) != NodeId{};
+    };
     bool lacks = groups.empty();
     for (const base::GroupId group : groups) {
         if (state.needs_rebuilding(*state.find(group))) {
-            if (probes_.leader_of(group) != NodeId{} ||
-                probes_.leader_of(state.find(group)->follows) == NodeId{}) {
+            if (has_leader(group) ||
+                std::ranges::none_of(state.sources_of(*state.find(group)), has_leader)) {
                 return false;
             }
             lacks = true;

@@ -162,13 +162,12 @@ std::string lost_branches(const directory::State& state) {
             const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
                 return directory::has_lost_majority(*state.find(group));
             });
-            if (std::ranges::any_of(groups, [&](base::GroupId group) {
+            if (!keyspace.is_active && std::ranges::any_of(groups, [&](base::GroupId group) {
                     const directory::Branch& branch = *state.find(group);
                     return branch.is_home() && directory::has_lost_majority(branch);
                 })) {
-                first = keyspace.is_active ? "another region comes first in `regions`, and "
-                                           : "its home has moved (distkv failover run " +
-                                                 state.cluster().regions.at(region).name + ") and ";
+                first = "its home has moved (distkv failover run " +
+                        state.cluster().regions.at(region).name + ") and ";
             }
             if (!groups.empty()) {
                 std::string& names = is_lost ? lost : whole;
