@@ -264,8 +264,8 @@ base::Result<Answer> State::run(const SetRegions& command) {
     return Answer{.changed = true, .number = ++keyspace.policy_version};
 }
 
-// Nodes destroy the replicas of unknown partitions (duty.h, may_destroy). If the keyspace returns
-// to that region, it gets new groups.
+// Nodes destroy the replicas of unknown partitions (duty.h, may_destroy); active ones list their
+// orphans first. If the keyspace returns to that region, it gets new groups.
 void State::forget_branch(GroupId group) {
     const Branch branch = std::move(contents_.branches.at(group));
     contents_.branches.erase(group);

@@ -50,18 +50,42 @@ Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::
     co_return answer;
 }
 
-Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes question) {
+// A status counts once this branch has all writes in it. So when all peers have fenced a region,
+// the branch has all that any of them will ever have of it.
+Task<Result<base::Bytes>> answer_kept(partition::LocalReplicas& replicas, base::Bytes question) {
+    base::Decoder in(question);
+    static_cast<void>(CO_TRY(in.version(kQuestionVersion)));
+    const GroupId home{CO_TRY(in.varint())};
+    const std::uint64_t policy_version = CO_TRY(in.varint());
+    CO_TRY(in.finish());
+    const partition::ActiveLead& lead = CO_TRY(replicas.lead_now(home))->active;
+    const partition::Record& record = replicas.store().find(home)->now();
+    if (record.state.policy_version < policy_version || !record.state.is_home() ||
+        (record.state.is_active() &&
+         (record.peering.is_busy() || !lead.news.is_fenced(record.state)))) {
+        co_return base::fail(Errc::kRetry,
+                             "the remaining regions have not all heard of the drop yet");
+    }
+    base::Encoder out;
+    record.seen.encode(out);
+    co_return std::move(out).take();
+}
+
+Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, peer::Service service,
+                                   base::Bytes question) {
     const base::NodeId leader = parts.probes.leader_of(home);
     if (leader == base::NodeId{}) {
         co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
     }
     if (leader == parts.world.node()) {
-        co_return co_await answer_fates(parts.partitions, std::move(question));
+        co_return co_await (service == peer::Service::kFates
+                                ? answer_fates(parts.partitions, std::move(question))
+                                : answer_kept(parts.partitions.replicas, std::move(question)));
     }
     // All homes are asked at once, so the outbox towards a node may be full for a moment.
     for (int attempt = 1;; ++attempt) {
-        auto answer = co_await parts.calls.ask(world::data_address(leader), peer::Service::kFates,
-                                               question, Parts::kTimeout);
+        auto answer = co_await parts.calls.ask(world::data_address(leader), service, question,
+                                               Parts::kTimeout);
         if (answer || answer.error().code != Errc::kRetry || attempt == kAskAttempts) {
             co_return answer;
         }
@@ -76,6 +100,22 @@ void serve_fates(const Parts& parts) {
                                                  world::Address, base::Bytes asked, time::Budget) {
         return answer_fates(partitions, std::move(asked));
     });
+    parts.calls.serve(peer::Service::kKept, [&partitions = parts.partitions](
+                                                world::Address, base::Bytes asked, time::Budget) {
+        return answer_kept(partitions.replicas, std::move(asked));
+    });
+}
+
+Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home) {
+    const directory::State& directory = parts.directory.state();
+    base::Encoder out;
+    out.fixed(kQuestionVersion);
+    out.varint(home.value);
+    out.varint(directory.find(directory.find(home)->keyspace)->policy_version);
+    const base::Bytes answer =
+        CO_TRY(co_await ask_home(parts, home, peer::Service::kKept, std::move(out).take()));
+    base::Decoder in(answer);
+    co_return model::VersionVector::decode(in);
 }
 
 Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,
@@ -86,7 +126,9 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
         if (!home) {
             co_return base::fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
         }
-        places[*home].push_back(i);
+        if (!orphans[i].was_dropped) {
+            places[*home].push_back(i);
+        }
     }
     Result<std::vector<Fate>> fates = std::vector<Fate>(orphans.size());
     const auto ask = [&](GroupId home, std::span<const std::size_t> rest) -> Task<void> {
@@ -102,7 +144,8 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
                     out.varint(*field);
                 }
             }
-            const auto answer = co_await ask_home(parts, home, std::move(out).take());
+            const auto answer =
+                co_await ask_home(parts, home, peer::Service::kFates, std::move(out).take());
             if (!answer || answer->size() != some.size()) {
                 fates = base::fail(Errc::kRetry,
                                    answer ? "the reply of a home does not match the request"

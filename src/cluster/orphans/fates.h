@@ -3,6 +3,11 @@
 //     question: byte version, 1; varint group; then of each write, as varints: coordinator,
 //               incarnation, sequence, reign, stamp, cutoff
 //     answer:   one byte for each write (partition::Fate)
+//
+// A region that was dropped from an active keyspace asks instead what the others have kept.
+//
+//     question: byte version, 1; varint group; varint a policy version that has the drop
+//     answer:   a version vector
 #pragma once
 
 #include <span>
@@ -19,5 +24,8 @@ void serve_fates(const Parts& parts);
 world::Task<base::Result<std::vector<partition::Fate>>> ask_fates(const Parts& parts,
                                                                   model::KeyspaceId keyspace,
                                                                   std::span<const Orphan> orphans);
+
+// Returns the writes that the home's partition has. For dropped origins the answer is final.
+world::Task<base::Result<model::VersionVector>> ask_kept(const Parts& parts, base::GroupId home);
 
 }  // namespace distkv::orphans

@@ -62,7 +62,7 @@ std::vector<List> List::all(const Parts& parts) {
     return lists;
 }
 
-Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) {
+Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, bool is_strong) {
     const directory::State& state = parts.directory.state();
     const directory::Branch* const found = state.find(branch);
     const directory::Branch* const home =
@@ -71,7 +71,6 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) 
         co_return base::fail(Errc::kRetry, "the branch follows no home");
     }
     const KeyspaceId keyspace = home->keyspace;
-    const bool is_strong = home != found;
     directory::Keyspace wanted = *state.find(keyspace);
     wanted.name = std::string(kListPrefix) + to_string(keyspace);
     if (const auto own = state.keyspace_named(wanted.name)) {

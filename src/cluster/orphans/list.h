@@ -31,8 +31,9 @@ public:
     // Returns all lists in this node's copy of the directory. The parts must outlive the lists.
     static std::vector<List> all(const Parts& parts);
     // A new list gets its home where that branch has its home. If the branch is about to become the
-    // home, changes do not insist on a second region: none may be left.
-    static world::Task<base::Result<List>> find_or_make(const Parts& parts, base::GroupId branch);
+    // home, changes must not be strong: no second region may be left.
+    static world::Task<base::Result<List>> find_or_make(const Parts& parts, base::GroupId branch,
+                                                        bool is_strong);
 
     [[nodiscard]] model::KeyspaceId keyspace() const { return keyspace_; }
     [[nodiscard]] model::KeyspaceId own_keyspace() const { return own_; }

@@ -64,6 +64,11 @@ void fields(auto& f, base::Like<Orphan> auto& orphan) {
     if (auto& id = orphan.transaction; orphan.part != Part::kNone) {
         f(id.coordinator, id.incarnation, id.sequence);
     }
+    const auto is_active = [&] { return orphan.was_dropped || orphan.repair.branch.value > 0; };
+    if (f.goes_on(is_active())) {
+        f(orphan.was_dropped, orphan.repair.branch);
+        f.check(is_active(), "an orphan ends with empty fields");
+    }
 }
 
 base::Bytes encode(const Orphan& orphan) {

@@ -4,6 +4,7 @@
 //     varint  each number that numbers_of() in orphan.cc names, in that order
 //     bytes   key, value, name of the client, note
 //     byte    part; unless it is 0, the transaction: varint coordinator, incarnation, sequence
+//     byte    only if one of the two is set: 1 was dropped, else 0; varint branch of the repair
 #pragma once
 
 #include <cstdint>
@@ -46,8 +47,9 @@ struct Repair {
     Kind kind = Kind::kSet;
     std::int64_t by = 0;
     model::Lifetime lifetime;
-    model::Version watched;  // The key must still have this version, except for kIncrement.
-    time::Hlc source;        // The stamp of the orphan whose value is restored.
+    model::Version watched;     // The key must still have this version, except for kIncrement.
+    time::Hlc source;           // The stamp of the orphan whose value is restored.
+    base::GroupId branch = {};  // In an active keyspace, only this branch remembers the request.
 
     bool operator==(const Repair&) const = default;
 };
@@ -66,6 +68,7 @@ struct Orphan {
     model::Client client;
     bool never_acknowledged = false;  // If false, it may have been acknowledged.
     bool unsure = false;              // See partition::Fate.
+    bool was_dropped = false;         // Its region has left an active keyspace. No home judges it.
     Part part = Part::kNone;
     partition::AttemptId transaction = {};
 

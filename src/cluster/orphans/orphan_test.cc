@@ -44,14 +44,17 @@ TEST(Orphan, GoldenBytesOfEveryField) {
         .number = 12,
         .client = {"", {13}},
         .never_acknowledged = true,
+        .was_dropped = true,
         .part = Part::kPrepared,
         .transaction = {24, 25, 26},
         .state = State::kResolving,
-        .repair = {{14, 15, 16}, Kind::kExpire, 17, {Life::kUntil, 18}, {{19}, {{20}, 21}}, {22}},
+        .repair =
+            {{14, 15, 16}, Kind::kExpire, 17, {Life::kUntil, 18}, {{19}, {{20}, 21}}, {22}, {27}},
         .repaired_at = {23}};
     const base::Bytes bytes = "\1\1\2\3" + base::Bytes(9, '\xff') +
                               "\1\2\5\1\6\7\x08\x09\x0a\x0b\x0c\x0d\1\0\1"
-                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0\3\x18\x19\x1a"s;
+                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0\3\x18\x19\x1a"
+                              "\1\x1b"s;
     EXPECT_EQ(encode(orphan), bytes);
     EXPECT_EQ(decode_orphan(bytes).value(), orphan);
 }

@@ -131,9 +131,18 @@ private:
         co_return Result<void>();
     }
 
-    [[nodiscard]] model::Context context() const {
-        return {
-            .keyspace = list_.keyspace(), .client = {.name = "orphans"}, .budget = parts_.budget()};
+    [[nodiscard]] model::Context context(base::GroupId branch = {}) const {
+        return {.keyspace = list_.keyspace(),
+                .client = {.name = "orphans"},
+                .budget = parts_.budget(),
+                .branch = branch};
+    }
+
+    // All nodes repair a key of an active keyspace in its first region. Returns 0 for any other.
+    [[nodiscard]] base::GroupId branch_to_repair(model::SlotId slot) const {
+        const directory::State& state = parts_.directory.state();
+        const auto first = state.branch_of(list_.keyspace(), slot);
+        return first && state.find(list_.keyspace())->is_active ? *first : base::GroupId{};
     }
 
     Task<Result<void>> decide_on(std::span<Listed> some, const Key& key) {
@@ -156,8 +165,9 @@ private:
             co_return Result<void>();
         }
         std::vector<model::Op> get{{some.front().key, model::Get{}}};
-        auto reply = CO_TRY(
-            co_await parts_.coordinator.execute({.context = context(), .ops = std::move(get)}));
+        const base::GroupId branch = branch_to_repair(some.front().slot);
+        auto reply = CO_TRY(co_await parts_.coordinator.execute(
+            {.context = context(branch), .ops = std::move(get)}));
         auto* value = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
         Present present{
             .value = value != nullptr ? std::move(*value) : std::nullopt,
@@ -175,7 +185,10 @@ private:
             if (one.state == State::kResolving && rule_ == directory::OrphanRule::kSaga) {
                 CO_TRY(co_await begin_saga(one));
             }
-            one.repair.id = one.state == State::kResolving ? id : one.repair.id;
+            if (one.state == State::kResolving) {
+                one.repair.id = id;
+                one.repair.branch = branch;
+            }
         }
         co_return Result<void>();
     }
@@ -229,7 +242,7 @@ private:
         } else if (repair.kind == Kind::kExpire) {
             op.action = model::Expire{.lifetime = repair.lifetime};
         }
-        model::Request request{.context = context(), .id = repair.id};
+        model::Request request{.context = context(repair.branch), .id = repair.id};
         if (repair.kind == Kind::kIncrement) {
             op.action = model::Increment{repair.by};
         } else {

@@ -11,6 +11,7 @@
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/header.h"
+#include "crdt/types/sibling_values.h"
 #include "model/hidden.h"
 #include "storage/version_walk.h"
 #include "time/skew_guard.h"
@@ -33,7 +34,8 @@ bool has_added(const crdt::Cell& cell) {
 }
 
 bool is_of_elements(Tag tag) {
-    return tag == Tag::kSketch || (crdt::has_element(tag) && tag != Tag::kIndex);
+    return tag == Tag::kSketch || tag == Tag::kFlag ||
+           (crdt::has_element(tag) && tag != Tag::kIndex);
 }
 
 bool has_put(const crdt::Effect& effect) {
@@ -57,7 +59,9 @@ std::string tell_elements(const crdt::Effects& effects) {
         line += cell.kind == crdt::Kind::kValue ? ": set "
                 : has_added(cell)               ? ": add to "
                                                 : ": remove ";
-        line += field.tag == Tag::kSketch ? "registers" : base::quoted(field.element);
+        line += field.tag == Tag::kSketch ? "registers"
+                : field.tag == Tag::kFlag ? "enabled"
+                                          : base::quoted(field.element);
         if (cell.kind == crdt::Kind::kValue && field.tag == Tag::kScore) {
             char digits[32];
             const double score = crdt::decode_score(cell.value);
@@ -89,6 +93,10 @@ std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& 
         if (field.tag == Tag::kRegister && cell.kind == crdt::Kind::kValue) {
             sets = true;
             orphan.value = cell.value;
+        } else if (field.tag == Tag::kSiblings && cell.kind == crdt::Kind::kValue) {
+            const auto own = crdt::decode_siblings(cell);
+            sets = own.has_value();
+            orphan.value = sets ? own->back().value : "";
         } else if (field.tag == Tag::kCount) {
             adds = has_added(cell);
         } else if (field.tag == Tag::kHeader) {
@@ -161,6 +169,13 @@ Search::Search(const partition::Record& branch, time::Hlc cutoff,
       failovers_(std::move(failovers)),
       reached_(cutoff) {}
 
+Search::Search(partition::GroupState active, model::Dot cutoff, time::Hlc newest)
+    : state_(std::move(active)),
+      origin_(cutoff.origin),
+      cutoff_(cutoff.hlc),
+      newest_(newest),
+      reached_(cutoff.hlc) {}
+
 // A hidden key is listed once for each request, without its value. No rule applies to kElements.
 void Search::add(Orphan orphan) {
     if (const auto hidden = model::hidden_kind(orphan.key)) {
@@ -170,7 +185,8 @@ void Search::add(Orphan orphan) {
         orphan.kind = Kind::kElements;
         orphan.value.clear();
     }
-    orphan.write.reign = reigns_.at(orphan.write.at).epoch;
+    orphan.was_dropped = origin_.has_value();
+    orphan.write.reign = origin_ ? 0 : reigns_.at(orphan.write.at).epoch;
     orphan.write.cutoff = cutoff_;
     bytes_ += sizeof orphan + orphan.key.size() + orphan.value.size();
     found_.push_back(std::move(orphan));
@@ -238,10 +254,10 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
 // repetitions, and writes that an earlier copy has replaced.
 bool Search::reach(const model::EntryHeader& header) {
     if (header.hlc <= reached_ || header.hlc > newest_ ||
-        header.epoch < reigns_.at(header.hlc).epoch) {
+        (origin_ ? header.origin != origin_ : header.epoch < reigns_.at(header.hlc).epoch)) {
         return false;
     }
-    add_gap(header.dependencies.newest());
+    add_gap(origin_ ? header.dependencies.of(*origin_) : header.dependencies.newest());
     reached_ = header.hlc;
     return true;
 }
@@ -325,8 +341,12 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
     if (row.is_past) {
         return {};
     }
-    storage::VersionKey name =
-        TRY(storage::decode_version_key(storage::space_prefix(state_.space()) + row.name));
+    return add_cell(
+        TRY(storage::decode_version_key(storage::space_prefix(state_.space()) + row.name)),
+        row.value);
+}
+
+Result<void> Search::add_cell(storage::VersionKey name, base::ByteView bytes) {
     if (name.is_summary()) {
         return {};
     }
@@ -334,8 +354,8 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
         end_key();
         key_ = name.name;
     }
-    crdt::Effect effect = TRY(storage::decode_effect(std::move(name), row.value));
-    if (effect.cell.dot.hlc > cutoff_) {
+    crdt::Effect effect = TRY(storage::decode_effect(std::move(name), bytes));
+    if (effect.cell.dot.hlc > cutoff_ && (!origin_ || effect.cell.dot.origin == origin_)) {
         cells_[effect.cell.dot.hlc].push_back(effect);
     }
     if (present_.find(effect.field) == nullptr) {  // The newest version comes first.

@@ -1,4 +1,5 @@
-// Finds the writes that a branch holds beyond its cutoff. Pure.
+// Finds the writes that a branch holds beyond its cutoff. Pure. In an active keyspace, each origin
+// has a cutoff and a search of its own.
 //
 // It reads the branch's log first. Each write there names the stamp of the one before it, so gaps
 // are known exactly. For those it reads the store, which knows neither requests nor clients, and
@@ -9,6 +10,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "directory/contents.h"
 #include "orphans/orphan.h"
 #include "partition/state/entry.h"
+#include "storage/version_key.h"
 
 namespace distkv::orphans {
 
@@ -26,6 +29,8 @@ class Search {
 public:
     Search(const partition::Record& branch, time::Hlc cutoff,
            std::vector<directory::Failover> failovers);
+    // Finds the writes of the cutoff's origin, up to `newest`.
+    Search(partition::GroupState active, model::Dot cutoff, time::Hlc newest);
 
     // Takes the intents that the branch has neither finished nor aborted, however old they are.
     base::Result<void> add_intents(const partition::Transactions& transactions);
@@ -37,6 +42,7 @@ public:
 
     // Takes the rows of the store in their order.
     base::Result<void> add_row(const partition::Copied::Row& row);
+    base::Result<void> add_cell(storage::VersionKey name, base::ByteView bytes);
     void end_key();
 
     // Returns what was found since the last call.
@@ -54,6 +60,7 @@ private:
 
     partition::GroupState state_;
     partition::Reigns reigns_;
+    std::optional<model::Origin> origin_;
     time::Hlc cutoff_;
     time::Hlc newest_;
     std::vector<directory::Failover> failovers_;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "orphans/dropped.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"
 #include "orphans/search.h"
@@ -118,7 +119,9 @@ private:
             co_return Result<void>();
         }
         count_ += lost.size();
-        const List list = CO_TRY(co_await List::find_or_make(parts_, branch_));
+        const directory::Branch* const branch = parts_.directory.state().find(branch_);
+        const bool follows = branch != nullptr && !branch->is_home();
+        const List list = CO_TRY(co_await List::find_or_make(parts_, branch_, follows));
         co_return co_await list.add(lost);
     }
 
@@ -139,6 +142,8 @@ public:
         for (const GroupId group : parts_.host.groups()) {
             if (parts_.partitions.follower.unlisted(group) && busy_.insert(group).second) {
                 tasks_.spawn("list_orphans", list_branch(group));
+            } else if (was_dropped(parts_, group) && busy_.insert(group).second) {
+                tasks_.spawn("retire_replica", retire(group));
             }
         }
         const directory::State& state = parts_.directory.state();
@@ -190,6 +195,13 @@ private:
             }
         }
         busy_.erase(branch);
+    }
+
+    Task<void> retire(GroupId group) {
+        if (const Result<void> done = co_await list_and_destroy(parts_, group); !done) {
+            note_failure("orphans_not_listed", group, done.error());
+        }
+        busy_.erase(group);
     }
 
     // The report must stop promising a cut before the branch shows what it keeps.

@@ -40,8 +40,9 @@ enum class Service : std::uint8_t {
     kMerges = 14,
     kDifferences = 15,
     kComparisons = 16,
+    kKept = 17,
 };
-inline constexpr std::size_t kServices = 17;
+inline constexpr std::size_t kServices = 18;
 
 struct Question {
     std::uint64_t number = 0;

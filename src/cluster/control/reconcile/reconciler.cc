@@ -23,6 +23,18 @@ constexpr time::Duration kReconcileTimeout = 3s;
 
 }  // namespace
 
+bool may_have_orphans(const directory::State& directory, GroupId group,
+                      const partition::GroupState& state) {
+    if (group == kDirectoryGroup || group >= directory.cluster().next_group ||
+        directory.find(group) != nullptr) {
+        return false;
+    }
+    const directory::Keyspace* const keyspace = directory.find(state.keyspace);
+    return !state.is_decided() ||
+           (keyspace != nullptr && keyspace->state == directory::KeyspaceState::kActive &&
+            (keyspace->is_active || state.is_active()));
+}
+
 Reconciler::Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,
                        partition::Partitions& partitions, DirectoryClient& client,
                        const Probes& probes, clock::DurableClock& clock, FollowerPlaces place_of,
@@ -91,8 +103,8 @@ bool Reconciler::is_lost(GroupId group) const {
                                [group](const auto& lost) { return lost.group == group; });
 }
 
-// Nothing else creates or destroys replicas of partitions here, so what was to be created when the
-// duties were listed has not been destroyed since.
+// Nothing else creates or destroys replicas that the directory names, so what was to be created
+// when the duties were listed has not been destroyed since.
 Task<Result<void>> Reconciler::fulfil(Duty duty) {
     switch (duty.task) {
         case directory::Task::kFound:
@@ -180,7 +192,10 @@ Task<void> Reconciler::sweep() {
     }
     for (const GroupId group : host_.groups()) {
         const multiraft::GroupView* here = host_.find(group);
-        if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica)) {
+        const partition::StoreMachine* const machine = store_.find(group);
+        if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica) &&
+            (machine == nullptr ||
+             !may_have_orphans(client_.state(), group, machine->now().state))) {
             CHECK(group != kDirectoryGroup);
             const raft::ReplicaId replica = here->replica;
             if (co_await host_.destroy(group)) {

@@ -77,12 +77,14 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     if (state.is_active()) {
         entry.header.causes = request.context.elsewhere;
     }
-    if (state.has_branches) {
-        Hints& hints = outcome.hints;
-        hints.summaries = std::move(written.summaries);
+    Hints& hints = outcome.hints;
+    if (state.has_branches || state.is_active()) {
         for (const auto& [place, by, sum] : written.increments) {
             hints.increments.push_back({.place = place, .by = by, .sum = sum});
         }
+    }
+    if (state.has_branches) {
+        hints.summaries = std::move(written.summaries);
         hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
         hints.is_strong = request.context.write_level == model::WriteLevel::kStrong;
         hints.is_guarded = std::ranges::any_of(request.ops, commands::is_guarded);

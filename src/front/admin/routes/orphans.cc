@@ -49,6 +49,7 @@ OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one
                      : hidden == kStock     ? "stock"
                      : hidden == kSequence  ? "sequence"
                      : hidden == kSaga      ? "saga"
+                     : hidden == kCounter   ? "bcounter"
                                             : "reservation";
     }
     if (one.has_key()) {

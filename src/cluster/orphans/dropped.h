@@ -1,0 +1,19 @@
+// A replica of an active branch that the directory has dropped lists the writes of its region that
+// the remaining regions lack. Then it destroys itself (decision 41).
+//
+// Its group is unknown now, so it commits nothing more. Each replica therefore works alone, and
+// reads its whole log: it cannot know how much of that was acknowledged. Nothing is durable here.
+// After a crash it lists again, which changes nothing.
+#pragma once
+
+#include "orphans/parts.h"
+
+namespace distkv::orphans {
+
+// Whether the reconciler leaves the group's replica on this node to list_and_destroy().
+[[nodiscard]] bool was_dropped(const Parts& parts, base::GroupId group);
+
+// After an error, call it again.
+world::Task<base::Result<void>> list_and_destroy(const Parts& parts, base::GroupId group);
+
+}  // namespace distkv::orphans
