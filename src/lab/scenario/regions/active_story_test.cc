@@ -111,6 +111,17 @@ private:
             co_await administer("POST", "/v1/regions/" + words[1] + "/pause?keyspace=carts", "");
         } else if (words[0] == "get") {
             co_await administer("GET", words[1], "", joined(words, 2));
+        } else if (words[0] == "PUT" || words[0] == "POST" || words[0] == "DELETE") {
+            co_await administer(words[0], words[1], words.size() > 2 ? words[2] : "",
+                                words.size() > 3 ? joined(words, 3) : "");
+        } else if (words[0] == "away" || words[0] == "back" || words[0] == "crash" ||
+                   words[0] == "start") {
+            act_on_each(words[0], words[1]);
+            co_await world.sleep_for(words[0] == "back" ? 20s : 1s);
+        } else if (words[0] == "remains") {
+            EXPECT_EQ(remains_on(*planet_.running(node(1).value)), std::stoi(words[2]));
+        } else if (words[0] == "losses") {
+            EXPECT_EQ(visitor_.node.coordinator.losses().all.size(), std::stoull(words[1]));
         } else if (words[0] == "rot") {
             planet_.spawn(node(1).value, rot(planet_.running(node(1).value)->store, words[2]));
             co_await world.sleep_for(100ms);
@@ -154,6 +165,30 @@ private:
                                ThreeNodes&) { handle(verb, its); });
             co_await world.sleep_for(words[0] == "backup" ? 1s : 8s);
         }
+    }
+
+    void act_on_each(const std::string& verb, const std::string& digits) {
+        for (const char digit : digits) {
+            const base::NodeId one{static_cast<std::uint64_t>(digit - '0')};
+            if (verb == "crash" || verb == "start") {
+                planet_.at(0s, [verb, &its = planet_.planet().node(one)](ThreeNodes&) {
+                    verb == "crash" ? its.crash() : its.start();
+                });
+                continue;
+            }
+            for (const auto& [other, member] : visitor_.node.directory.state().contents().members) {
+                if (!digits.contains(to_string(other))) {
+                    verb == "away" ? planet_.cut(one, other) : planet_.mend(one, other);
+                }
+            }
+        }
+    }
+
+    static std::ptrdiff_t remains_on(node::Running& node) {
+        return std::ranges::count_if(node.host.groups(), [&node](base::GroupId group) {
+            return group != directory::kDirectoryGroup &&
+                   node.directory.state().find(group) == nullptr;
+        });
     }
 
     static std::string joined(const TxnWords& words, std::size_t from) {
@@ -235,17 +270,23 @@ private:
 }  // namespace
 
 void tell_active(std::string_view story) {
-    ThreeNodes planet(1, 900s, regions_of(1), true);
+    tell_active({}, story);
+}
+
+void tell_active(const Regions& more, std::string_view story) {
+    Regions regions = regions_of(1);
+    regions.insert(regions.end(), more.begin(), more.end());
+    ThreeNodes planet(1, 900s, regions, true);
     planet.keep_defaults();
     planet.configure = [story](node::AssemblyOptions& options) {
-        if (story.contains("differences") ||
+        if (story.contains("differences") || story.contains("gap") ||
             (story.contains("interrupt") && options.enrolment.region == "asia-pac")) {
             options.host.flush_bytes = 16 << 10;
             options.host.laggard_bytes_max = 16 << 10;
         }
         options.compare_regions_every = 20s;
     };
-    visit_from(planet, 3, 1, [story](Visitor& visitor) -> Task<void> {
+    visit_from(planet, regions.size(), 1, [story](Visitor& visitor) -> Task<void> {
         co_await ActiveStory(visitor).tell(story);
     });
 }

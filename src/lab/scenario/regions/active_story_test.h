@@ -11,12 +11,20 @@
 //     reap 2 key               its upkeep visits that key all the time, for the next 10 s
 //     interrupt 1 3            the cut link works until node 1 has one piece of a difference
 //     clean, differences 3     no row is left; that node has needed more than its first copies
+//     away 34, back 34         these nodes lose or regain their links to all others
+//     crash 34, start 3        all at one moment
+//     PUT /v1/a {} done        also POST and DELETE, with a body and what the answer must contain
+//     remains 3 1, losses 0    so many replicas of dropped branches; losses that sessions hear of
 #pragma once
 
 #include <string_view>
 
+#include "scenario/places.h"
+
 namespace distkv::scenario::test {
 
 void tell_active(std::string_view story);
+// Nodes 4 and so on are in these regions.
+void tell_active(const Regions& more, std::string_view story);
 
 }  // namespace distkv::scenario::test

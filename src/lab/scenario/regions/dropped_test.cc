@@ -1,0 +1,214 @@
+// Regions leave an active keyspace with writes that the others lack, come back, or are rebuilt.
+#include <gtest/gtest.h>
+
+#include "scenario/regions/active_story_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+TEST(Dropped, ASessionHearsOnceOfWhatItMayHaveLost) {
+    tell_active(R"(
+        wait 2
+        3: SET old 1, SESSION
+        wait 1
+        away 3
+        PUT /v1/keyspaces/carts/regions?forced=true {"regions":["us-east","eu-west"]}
+        1: SESSION $, GET old => 1
+        3: SET new 1, SESSION
+        1: SESSION $, GET old ~> LOST
+        2: SESSION $, SET unwritten 1 ~> with a dropped region
+        2: SESSION $, GET old, MGET old unwritten new ~> [1
+        2: EXISTS unwritten new => 0
+        back 3
+        regions us-east,eu-west,asia-pac
+        *: SESSION $, GET old ~> LOST
+        *: SESSION $, GET old, GET old => 1
+        3: SET newer 1, SESSION
+        1: SESSION $, GET newer => 1)");
+}
+
+TEST(Dropped, ADrainedRegionLosesNothing) {
+    tell_active(R"(
+        wait 2
+        3: INCR n, SESSION
+        pause asia-pac
+        wait 12
+        PUT /v1/keyspaces/carts/regions?forced=true {"regions":["us-east","eu-west"]}
+        *: SESSION $, GET n => 1
+        wait 5
+        losses 0
+        remains 3 0
+        get /v1/orphans "open":0)");
+}
+
+// The region cannot get its copy while another one is away.
+TEST(Dropped, ClientsOfARegionThatCopiesAreServedByAnother) {
+    tell_active(R"(
+        1: INCR n
+        regions us-east,eu-west
+        away 2
+        regions us-east,eu-west,asia-pac
+        get /v1/lag "copying"
+        3: INCR n => 2
+        3: INCR n, GET n => 3
+        3: WITH eventual GET n => 3
+        3: DBSIZE => 1
+        1: GET n => 3
+        back 2
+        away 3
+        3: INCR n => 4
+        1: GET n => 3)");
+}
+
+TEST(Dropped, ARegionThatReturnsListsWhatTheOthersLack) {
+    tell_active(R"(
+        wait 2
+        *: INCRBY n 10, SET gone 1
+        wait 1
+        cut 2 3
+        3: SET passed-on 1
+        wait 3
+        away 3
+        3: SET a 1, INCRBY n 5, DEL gone, HSET h f v, FLAG ENABLE alarm
+        regions us-east,eu-west
+        3: INCRBY n 2 => 37
+        restart 3
+        3: SET by-stand-in 1
+        1: INCRBY n 100
+        back 3
+        remains 3 0
+        get /v1/orphans "open":7
+        get /v1/orphans "write":"delete","key":"gone"
+        get /v1/orphans "write":"elements","key":"h","value":"hash: set
+        get /v1/orphans "write":"elements","key":"alarm"
+        POST /v1/orphans/resolve {"keyspace":"carts","rule":"sum"}
+        POST /v1/orphans/resolve {"keyspace":"carts","rule":"newest"} "open":2
+        wait 1
+        *: MGET n a by-stand-in => [137, 1, 1]
+        *: EXISTS gone => 0)");
+}
+
+TEST(Dropped, SiblingsAndEscrowAreListedToo) {
+    tell_active(R"(
+        set merge siblings
+        1: BCOUNTER INCRBY seats 300
+        wait 5
+        away 3
+        3: SET bid 50, BCOUNTER DECRBY seats 7
+        regions us-east,eu-west
+        back 3
+        get /v1/orphans "open":2
+        get /v1/orphans "write":"set","key":"bid","value":"50"
+        get /v1/orphans "write":"bcounter","key":"seats")");
+}
+
+// The list needs two regions, so it cannot be written while Ireland is away.
+TEST(Dropped, TheReplicaStaysUntilTheListIsSafe) {
+    tell_active(R"(
+        wait 2
+        away 3
+        3: SET a 1
+        regions us-east,eu-west
+        away 2
+        back 3
+        restart 3
+        wait 10
+        remains 3 1
+        regions us-east,eu-west,asia-pac
+        back 2
+        wait 10
+        remains 3 0
+        get /v1/orphans "open":1
+        away 3
+        3: SET b 1, EXISTS a b => 1)");
+}
+
+TEST(Dropped, TheReplicaGoesWithItsKeyspace) {
+    tell_active(R"(
+        wait 2
+        away 3
+        3: SET a 1
+        regions us-east,eu-west
+        away 2
+        back 3
+        remains 3 1
+        DELETE /v1/keyspaces/carts
+        wait 5
+        remains 3 0)");
+}
+
+TEST(Dropped, CellsStandInForALogThatIsTooShort) {
+    tell_active(R"(
+        wait 2
+        3: SET kept 1, SET gone 1
+        1: SET theirs 1
+        wait 1
+        away 3
+        3: SET {s}a 1, DEL gone
+        3: SADD s MANY
+        3: SADD {s}2 MANY
+        wait 40
+        3: SADD {s}3 MANY, SET {s}last 1
+        regions us-east,eu-west
+        back 3
+        get /v1/orphans "write":"gap"
+        get /v1/orphans "write":"set","key":"{s}a","value":"1"
+        get /v1/orphans "write":"elements","key":"s"
+        get /v1/orphans "write":"set","key":"{s}last","value":"1"
+        get /v1/orphans "open":7
+        remains 3 0)");
+}
+
+// Alone, the replica cannot learn that its last entry was committed.
+TEST(Dropped, OneReplicaOfThreeListsItsWholeLog) {
+    tell_active({"asia-pac", "asia-pac"}, R"(
+        wait 5
+        away 345
+        3: INCR n, INCR n => 2
+        crash 345
+        regions us-east,eu-west
+        start 4
+        back 345
+        remains 4 0
+        get /v1/orphans "open":2
+        start 35
+        wait 20
+        remains 3 0
+        remains 5 0
+        POST /v1/orphans/resolve {"keyspace":"carts","rule":"sum"} "applied":2
+        1: GET n => 2)");
+}
+
+// Ireland has nodes 2 and 4, and loses the disk of one. So its branches have no majority.
+void expect_rebuilt(const std::string& regions) {
+    tell_active({"eu-west"}, "wait 5\nregions " + regions + R"(
+        *: INCR n
+        wait 1
+        away 24
+        2: SET lost 1, SESSION
+        crash 4
+        wait 10
+        DELETE /v1/cluster/nodes/4?forced=true
+        back 24
+        wait 10
+        1: SESSION $, GET n ~> LOST
+        get /v1/orphans "key":"lost"
+        get /v1/cluster "healthy":true
+        away 2
+        2: INCR n => 4
+        back 2
+        *: GET n => 4
+        1: DEL n
+        clean)");
+}
+
+TEST(Dropped, ARegionThatHasLostItsDisksIsRebuilt) {
+    expect_rebuilt("us-east,eu-west,asia-pac");
+}
+
+TEST(Dropped, TheFirstRegionIsRebuiltToo) {
+    expect_rebuilt("eu-west,us-east,asia-pac");
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
