@@ -381,14 +381,20 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) 
     if (std::holds_alternative<model::Reap>(action)) {
         return reap(key);
     }
+    const auto* const increment = std::get_if<model::Increment>(&action);
     if (key.is_active && !branch().merge.empty()) {
-        return act_on_siblings(*this, key, action);
+        const std::size_t place = written_.changes.keys.size();
+        OpReply reply = TRY(act_on_siblings(*this, key, action));
+        if (increment != nullptr && written_.changes.keys.size() > place) {
+            written_.increments.push_back(
+                {.place = place, .by = increment->by, .sum = std::get<std::int64_t>(reply.answer)});
+        }
+        return reply;
     }
     if (!model::writes(action)) {
         return answer(action, key.core, now_);
     }
     Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
-    const auto* const increment = std::get_if<model::Increment>(&action);
     if (increment != nullptr && !done.effects.empty()) {
         written_.increments.push_back({.place = written_.changes.keys.size(),
                                        .by = increment->by,

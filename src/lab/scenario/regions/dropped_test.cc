@@ -94,10 +94,11 @@ TEST(Dropped, SiblingsAndEscrowAreListedToo) {
         1: BCOUNTER INCRBY seats 300
         wait 5
         away 3
-        3: SET bid 50, BCOUNTER DECRBY seats 7
+        3: SET bid 50, INCRBY n 5, BCOUNTER DECRBY seats 7
         regions us-east,eu-west
         back 3
-        get /v1/orphans "open":2
+        get /v1/orphans "open":3
+        get /v1/orphans "by":5
         get /v1/orphans "write":"set","key":"bid","value":"50"
         get /v1/orphans "write":"bcounter","key":"seats")");
 }
