@@ -55,7 +55,7 @@ struct PermissionWatch {
                 return led != nullptr && now < led->active.refuses_stamps_until;
             }));
         const bool merges = leads_active(running, [](const partition::Record& its) {
-            return its.peering.is_busy() || !its.peering.is_whole(its.state);
+            return its.state.sealed || its.peering.is_busy() || !its.peering.is_whole(its.state);
         });
         permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);

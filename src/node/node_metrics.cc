@@ -292,6 +292,11 @@ void write_merges(const Running& node, MetricsText& text) {
         crowded += leading ? (*leading)->active.crowded_keys : 0;
         counters += leading ? (*leading)->active.treasury.open.size() : 0;
     }
+    text.family("distkv_partitions_changing_mode", Kind::kGauge,
+                "Partitions that do not have the mode of their keyspace yet.");
+    for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
+        text.sample({{"keyspace", keyspace.name}}, keyspace.changing);
+    }
     one(text, "distkv_keys_with_many_siblings", Kind::kGauge,
         "Keys with 10 or more concurrent values.", crowded);
     one(text, "distkv_escrow_counters_waiting", Kind::kGauge,

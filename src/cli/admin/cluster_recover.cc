@@ -107,8 +107,7 @@ Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survi
     for (const auto& [group, branch] : recovery.directory.branches) {
         const bool is_whole = std::ranges::any_of(
             survivors, [&](const auto& at) { return at.second.whole.contains(group); });
-        const bool needs_no_copy =
-            branch.is_home() && !recovery.directory.keyspaces.at(branch.keyspace).is_active;
+        const bool needs_no_copy = branch.is_home() && !branch.is_active;
         if (!directory::has_lost_majority(branch) && (needs_no_copy || is_whole)) {
             usable.insert(group);
         }
@@ -157,7 +156,7 @@ KeyspaceFate keyspace_fate(const directory::Contents& contents, const Usable& us
         }
     }
     const directory::Keyspace& keyspace = contents.keyspaces.at(id);
-    stay = keyspace.is_active ? living.size() : stay;  // Each branch is a home.
+    stay = keyspace.has_primary() ? stay : living.size();  // Each branch is a home.
     const std::uint64_t move = living.size() - stay;
     const std::uint64_t lost = keyspace.partitions - living.size();
     return {.name = keyspace.name, .stay = stay, .fail_over = move, .lost = lost};

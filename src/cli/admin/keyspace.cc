@@ -8,6 +8,7 @@
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
+#include "cli/text/progress.h"
 #include "cli/text/table.h"
 #include "directory/contents.h"
 #include "directory/words.h"
@@ -72,7 +73,9 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                  {"protection"},
                  {"RPO"}});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
-        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
+        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)"
+                                       : each.changing > 0 ? " (becoming " + shown(each.mode) + ")"
+                                                           : ""),
                    each.mode == "active" ? "all" : shown(each.home), shown(each.regions),
                    Cell(shown(each.paused), Tone::kWarn), shown(each.partitions),
                    shown(each.policy.text("replication")), shown(each.policy.text("history")),
@@ -138,6 +141,38 @@ Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const
                : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
+// The cluster goes on by itself if this gives up.
+Task<Result<void>> await_mode(const AdminClient& client, std::string name, const Output& output) {
+    using namespace std::chrono_literals;
+    constexpr time::Duration kStalledAfter = 30s;
+    const time::MonoTime began = client.world().mono_now();
+    std::optional<Progress> progress;
+    std::uint64_t left = UINT64_MAX;
+    for (time::MonoTime due;; co_await client.world().sleep_for(200ms)) {
+        const admin::KeyspaceList list =
+            CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
+        const auto found = std::ranges::find_if(list.keyspaces, [&](const auto& each) {
+            return each.name == name && each.state != "dropping";
+        });
+        if (found == list.keyspaces.end() || found->changing == 0) {
+            co_return Result<void>();
+        }
+        const time::MonoTime now = client.world().mono_now();
+        due = std::exchange(left, found->changing) > found->changing ? now + kStalledAfter : due;
+        if (now > due) {
+            co_return base::fail(
+                Errc::kUnknown,
+                fmt::format("{} of {} still have the old mode. They change by themselves once all "
+                            "regions keep up: see `distkv region status`",
+                            counted(left, "partition"), name));
+        }
+        if (!progress) {
+            progress.emplace(output, "partitions", found->partitions);
+        }
+        progress->show(found->partitions - left, now - began);
+    }
+}
+
 Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
                                 const Output& output) {
     for (const std::string& word : options.settings) {
@@ -154,6 +189,9 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
             said = CO_TRY(co_await send());
         }
         const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
+        if (request.setting == "mode") {
+            CO_TRY(co_await await_mode(client, options.name, output));
+        }
         CO_TRY(report(to_json(done),
                       fmt::format("Keyspace {} {} {} {} {}.", options.name,
                                   done.changed ? "has" : "had", request.setting,

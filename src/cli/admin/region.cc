@@ -169,7 +169,8 @@ Task<Result<std::vector<admin::RegionLag>>> active_regions(const AdminClient& cl
     }
     co_return base::fail(base::Errc::kInvalid,
                          "name an active keyspace and one of its several regions, as `distkv "
-                         "region status` shows them");
+                         "region status` shows them; for one that still has a home, use `distkv "
+                         "keyspace set NAME regions=...`");
 }
 
 Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& options,
@@ -209,7 +210,8 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
     co_return report(to_json(done),
                      fmt::format("{} has left {}. {}", scope.region, request.name,
                                  is_drained ? "The other regions have all its writes."
-                                            : "Writes that had not left it are lost."),
+                                            : "Writes that had not left it are lost. If it "
+                                              "returns, `distkv orphans list` shows them."),
                      output);
 }
 

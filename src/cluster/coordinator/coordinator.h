@@ -184,8 +184,8 @@ private:
     static void add_snapshot(const model::Context& context, const model::Reply& reply);
     // For active keyspaces: what the branch must have of other regions, and what it has shown.
     static model::RegionStamps seen_elsewhere(const model::Context& context, const Route& where);
-    static void add_region(const model::Context& context, const Route& where, time::Hlc at,
-                           const model::RegionStamps& vector = {});
+    void add_region(const model::Context& context, const Route& where, time::Hlc at,
+                    const model::RegionStamps& vector = {}) const;
     void prepare_for_active(model::Context& context, const Route& where) const;
 
     // keep_trying.cc

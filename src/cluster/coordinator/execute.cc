@@ -198,7 +198,7 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
     }
     const auto value = parts_.partitions.reads.get_now(
         where->group, where->policy_version, where->epoch_for(context), context, slot, key);
-    if (value && where->is_active()) {
+    if (value && (where->is_active() || context.level == model::Level::kCausal)) {
         add_region(context, *where,
                    parts_.partitions.replicas.store().find(where->group)->now().seen.newest());
     }

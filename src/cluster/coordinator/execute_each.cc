@@ -273,8 +273,10 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     // keyspace none can.
     batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave) &&
                 !route(batch.context.keyspace, {}).value_or(Route()).is_active());
-    if (!batch.parts.empty() && batch.parts[0].route().is_active()) {
-        prepare_for_active(batch.context, batch.parts[0].route());
+    if (const auto active =
+            std::ranges::find_if(batch.places, &Route::is_active, &Batch::Place::route);
+        active != batch.places.end()) {
+        prepare_for_active(batch.context, active->route);
     }
     if (batch.parts.size() > 1 &&
         (batch.context.is_causal || consistency::need_of(batch.context).is_snapshot) &&

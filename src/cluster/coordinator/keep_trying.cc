@@ -198,6 +198,7 @@ struct Coordinator::Errand {
     Errand(Coordinator& coordinator, Asked& asked, model::SlotId slot)
         : owner(coordinator),
           request(std::get_if<model::Request>(&asked)),
+          step(std::get_if<partition::TxnCall>(&asked)),
           context(level_context_of(asked)) {
         const consistency::Need need = need_of(asked);
         needs_homes =
@@ -208,17 +209,36 @@ struct Coordinator::Errand {
     // In an active keyspace the client's own branch counts as the home.
     Result<Route> route_home(model::KeyspaceId keyspace, model::SlotId slot) {
         if (context == nullptr) {
-            Result<Route> home = owner.route(keyspace, slot);
-            return home && home->is_active() ? consistency::needs_primary("a read of the past")
-                                             : home;
+            return route_without_level(keyspace, slot);
         }
         if (request != nullptr && request->is_repeated && context->branch == GroupId{}) {
             context->branch = last_home;
         }
         const Route home = TRY(owner.route_write(*context, slot));
+        // The home of a partition that has become primary remembers only its own answers.
+        if (!home.is_active() && context->was_active && request != nullptr &&
+            request->is_repeated && context->branch != home.group) {
+            return base::fail(Errc::kInvalid, "the mode of the partition has changed");
+        }
         last_home = home.group;
         if (home.is_active()) {
             owner.prepare_for_active(*context, home);
+        }
+        return home;
+    }
+
+    // Transactions stop as soon as a keyspace is to become active, and those under way can end.
+    [[nodiscard]] Result<Route> route_without_level(model::KeyspaceId keyspace,
+                                                    model::SlotId slot) const {
+        const Route home = TRY(owner.route(keyspace, slot));
+        if (step == nullptr) {
+            return home.is_active() ? consistency::needs_primary("a read of the past")
+                                    : Result<Route>(home);
+        }
+        const bool begins = std::holds_alternative<partition::Fetch>(step->step) ||
+                            std::holds_alternative<partition::FetchPast>(step->step);
+        if (begins && (home.is_active() || owner.parts_.directory().find(keyspace)->is_active)) {
+            return consistency::needs_primary("a transaction over several partitions");
         }
         return home;
     }
@@ -274,11 +294,11 @@ struct Coordinator::Errand {
         if (request != nullptr) {
             const auto& reply = std::get<model::Reply>(answer);
             owner.certify(*request, where.group, node, reply);
-            add_region(*context, where, reply.at, reply.vector);
+            owner.add_region(*context, where, reply.at, reply.vector);
             owner.add_answer(*context, admitted, reply.at, request->writes());
             add_snapshot(*context, reply);
         } else {
-            add_region(*context, where, std::get<model::ScanPage>(answer).at);
+            owner.add_region(*context, where, std::get<model::ScanPage>(answer).at);
             owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
         }
         owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
@@ -287,8 +307,9 @@ struct Coordinator::Errand {
     }
 
     Coordinator& owner;
-    model::Request* const request;  // Null for other questions.
-    model::Context* const context;  // Null for a question without a level.
+    model::Request* const request;         // Null for other questions.
+    const partition::TxnCall* const step;  // Likewise.
+    model::Context* const context;         // Null for a question without a level.
     const model::Level level = context == nullptr ? model::Level() : context->level;  // As asked.
     const bool came_with_branch = context != nullptr && context->branch != GroupId{};
     std::set<GroupId> copying;

@@ -171,11 +171,10 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
     if (branch == nullptr) {
         co_return base::fail(Errc::kNotFound, "there is no partition " + to_string(group));
     }
-    const model::Scan scan{
-        .context = {.keyspace = branch->keyspace},
-        .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
-        .from = ScanPlace::at(branch->slots.from),
-        .keys_min = 0};
+    const model::Scan scan{.context = {.keyspace = branch->keyspace},
+                           .policy_version = parts_.directory().policy_version_of(*branch),
+                           .from = ScanPlace::at(branch->slots.from),
+                           .keys_min = 0};
     Result<Answered> page = co_await attempt(likely_leader(group), group, scan, budget);
     co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }

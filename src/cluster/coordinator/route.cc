@@ -22,11 +22,13 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
-    if (found->is_active) {
-        return Route{*group, found->policy_version, 0, found->regions.front()};
+    if (found->regions.empty()) {
+        return Route{*group, found->policy_version};
     }
-    return Route{*group, found->policy_version,
-                 found->regions.empty() ? 0 : directory.find(*group)->epoch};
+    const directory::Branch& home = *directory.find(*group);
+    const std::uint64_t version = found->policy_version + home.mode_changes;
+    return home.is_active ? Route{*group, version, 0, home.region}
+                          : Route{*group, version, home.epoch};
 }
 
 Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
@@ -135,8 +137,8 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
     consistency::add_part(*context.certificate,
                           consistency::certify(request, reply, std::move(witness)));
     // The leader of an active branch knows only its own region's writes for certain.
-    if (const directory::Keyspace* const keyspace = directory.find(context.keyspace);
-        keyspace != nullptr && keyspace->is_active &&
+    if (const directory::Branch* const branch = directory.find(group);
+        branch != nullptr && branch->is_active &&
         context.certificate->level == model::Level::kStrong) {
         context.certificate->level = model::Level::kSession;
         context.certificate->age_us = reply.age_us;

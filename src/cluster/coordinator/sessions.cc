@@ -13,7 +13,7 @@ namespace {
 bool writes_elsewhere(const directory::State& directory, model::RegionId region,
                       model::KeyspaceId but) {
     return std::ranges::any_of(directory.contents().keyspaces, [&](const auto& at) {
-        return at.first != but && at.second.is_active &&
+        return at.first != but && at.second.has_active() &&
                std::ranges::count(at.second.regions, region) > 0;
     });
 }
@@ -111,14 +111,27 @@ void Coordinator::prepare_for_active(model::Context& context, const Route& where
     context.level = context.level == kCausal ? kSession : context.level;
     context.wants_vector = context.is_causal || context.certificate != nullptr;
     context.elsewhere = seen_elsewhere(context, where);
+    context.was_active = true;
 }
 
 void Coordinator::add_region(const model::Context& context, const Route& where, time::Hlc at,
-                             const model::RegionStamps& vector) {
-    if (where.is_active() && context.session != nullptr) {
+                             const model::RegionStamps& vector) const {
+    if (context.session == nullptr) {
+        return;
+    }
+    if (where.is_active()) {
         context.session->regions.raise(where.active_in, at);
         if (context.is_causal && !MUTANT(active_forgets_causes)) {
             context.session->regions.join(vector);
+        }
+    } else if (context.is_causal || context.level == model::Level::kCausal) {
+        // A primary partition keeps no causes. While the mode changes, they may be in an active
+        // one, and be any write of any region that is stamped earlier.
+        const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
+        if (keyspace != nullptr && (keyspace->is_active || keyspace->has_active())) {
+            for (const model::RegionId region : keyspace->regions) {
+                context.session->regions.raise(region, at);
+            }
         }
     }
 }

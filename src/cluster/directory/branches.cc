@@ -34,7 +34,7 @@ bool only_votes(const Contents& contents, RegionId region) {
 
 // Sessions that have seen more of that region are told (model/losses.h).
 void note_drop(Keyspace& keyspace, const Drop& drop) {
-    if (!keyspace.is_active || drop.kept_until == time::kHlcMax) {
+    if (!keyspace.has_active() || drop.kept_until == time::kHlcMax) {
         return;
     }
     if (keyspace.drops.size() == kDropsMax) {
@@ -59,7 +59,7 @@ std::uint64_t State::replicas_wanted(const Branch& branch) const {
 std::vector<GroupId> State::sources_of(const Branch& branch) const {
     const auto group = branch_of(branch.keyspace, branch.slots.from, branch.region);
     std::vector<GroupId> sources =
-        group && find(branch.keyspace)->is_active ? peers_of(*group) : std::vector{branch.follows};
+        group && branch.is_active ? peers_of(*group) : std::vector{branch.follows};
     std::erase_if(sources, [this](GroupId one) {
         const Branch* const source = find(one);
         return source == nullptr || source->deposed != Deposed::kNo || has_lost_majority(*source);
@@ -76,8 +76,8 @@ std::vector<GroupId> State::peers_of(GroupId group) const {
     const Keyspace& keyspace = contents_.keyspaces.at(branch.keyspace);
     std::vector<GroupId> peers;
     for (const RegionId region : keyspace.regions) {
-        const auto peer = keyspace.is_active ? branch_of(branch.keyspace, branch.slots.from, region)
-                                             : std::nullopt;
+        const auto peer =
+            branch.is_active ? branch_of(branch.keyspace, branch.slots.from, region) : std::nullopt;
         if (peer && peer != group) {
             peers.push_back(*peer);
         }
@@ -106,7 +106,9 @@ base::Result<void> State::name_first_peers(KeyspaceId keyspace, RegionId region)
         return fail(Errc::kRetry, "the keyspace is still being created");
     }
     for (const GroupId first : firsts) {
-        begin_epoch(find(first)->follows, first);
+        if (find(first)->is_active && !find(first)->is_home()) {
+            begin_epoch(find(first)->follows, first);
+        }
     }
     return {};
 }
@@ -129,7 +131,7 @@ base::Result<RegionId> State::add_region(const std::string& name) {
 
 bool State::has_home_in(KeyspaceId keyspace, RegionId region) const {
     return std::ranges::any_of(branches_in(keyspace, region), [this](GroupId group) {
-        return contents_.branches.at(group).is_home();
+        return find(group)->is_home() && !find(group)->is_active;
     });
 }
 
@@ -159,11 +161,11 @@ base::Result<Answer> State::run(const PauseRegion& command) {
         return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
                                                 to_string(command.region)));
     }
-    if (keyspace.is_active && keyspace.paused.size() + 1 == keyspace.regions.size()) {
+    if (keyspace.has_active() && keyspace.paused.size() + 1 == keyspace.regions.size()) {
         return fail(Errc::kInvalid, "no other region of '" + keyspace.name + "' would take writes");
     }
-    if (!keyspace.is_active && (keyspace.regions.front() == command.region ||
-                                has_home_in(command.keyspace, command.region))) {
+    if ((!keyspace.has_active() && keyspace.regions.front() == command.region) ||
+        has_home_in(command.keyspace, command.region)) {
         return fail(Errc::kInvalid, "'" + keyspace.name + "' has its home in " +
                                         cluster().regions.at(command.region).name +
                                         ". The home cannot be paused; pause another region");
@@ -208,7 +210,7 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
     TRY(check_room((keyspace.regions.empty() ? more - 1 : more) * keyspace.partitions));
     for (const RegionId region : keyspace.regions) {
         const bool stays = std::ranges::find(command.regions, region) != command.regions.end();
-        if (!stays && !keyspace.is_active && has_home_in(command.keyspace, region)) {
+        if (!stays && has_home_in(command.keyspace, region)) {
             return fail(Errc::kInvalid, "the home of '" + keyspace.name + "' is in " +
                                             cluster().regions.at(region).name +
                                             ": move it first, by naming another region before it");
@@ -234,7 +236,10 @@ base::Result<Answer> State::run(const SetRegions& command) {
                     "the regions of '" + keyspace.name + "' were set meanwhile: try again");
     }
     TRY(check_regions(command, keyspace));
-    if (keyspace.is_active && command.regions.front() != keyspace.regions.front()) {
+    const auto stands_elsewhere = [&](GroupId home) {
+        return find(home)->is_active && find(home)->region != command.regions.front();
+    };
+    if (std::ranges::any_of(branches_in(command.keyspace), stands_elsewhere)) {
         TRY(name_first_peers(command.keyspace, command.regions.front()));
     }
     const bool had_none = keyspace.regions.empty();
@@ -281,7 +286,9 @@ GroupId State::open_branch(GroupId home, RegionId region, const std::vector<Node
                        .slots = like.slots,
                        .epoch = like.epoch,
                        .region = region,
-                       .follows = home},
+                       .follows = home,
+                       .is_active = like.is_active,
+                       .mode_changes = like.mode_changes},
                       nodes);
 }
 

@@ -118,6 +118,14 @@ private:
                         keyspace.replication_factor <= kReplicationFactorMax,
                     name + " has a replication factor outside 1 to 7");
             require(keyspace.policy_version >= 1, name + " has no policy");
+            const auto lacks_mode = [&](const auto& at) {
+                return at.second.keyspace == id && at.second.is_home() &&
+                       at.second.is_active != keyspace.is_active;
+            };
+            require(keyspace.state != KeyspaceState::kActive ||
+                        std::cmp_equal(std::ranges::count_if(contents_.branches, lacks_mode),
+                                       keyspace.changing),
+                    name + " miscounts the partitions whose mode is changing");
             for (const RegionId region : keyspace.regions) {
                 require(contents_.cluster.regions.contains(region),
                         name + " is in a region that there is not");
@@ -265,6 +273,7 @@ private:
                     (followed != contents_.branches.end() &&
                      followed->second.keyspace == branch.keyspace &&
                      followed->second.slots == branch.slots &&
+                     followed->second.is_active == branch.is_active &&
                      followed->second.region != branch.region),
                 name + " follows what is no branch of the same partition");
     }

@@ -136,6 +136,16 @@ void fields(auto& f, Like<GiveUpCut> auto& command) {
     f(command.keyspace, command.cut);
 }
 
+void fields(auto& f, Like<SealPartition> auto& command) {
+    f(command.group, command.epoch);
+}
+
+void fields(auto& f, Like<ChangeMode> auto& command) {
+    f(command.group, command.epoch);
+    f.list(command.level, kRegionsMax, "branch");
+    f(command.after.word, command.inherits.word);
+}
+
 void fields(auto& f, Like<Place> auto& command) {
     f(command.group, command.expected_change, command.add, command.remove);
 }
@@ -189,7 +199,9 @@ std::string_view name_of(const Command& command) {
         "fail over",
         "give up cut",
         "change settings",
-        "set directory voters"};
+        "set directory voters",
+        "seal partition",
+        "change mode"};
     return kNames[command.index()];
 }
 

@@ -218,6 +218,26 @@ struct GiveUpCut {
     bool operator==(const GiveUpCut&) const = default;
 };
 
+// ---- Modes --------------------------------------------------------------------------------------
+
+// Stops the writes of a partition that lacks its keyspace's mode, until its next epoch. MoveHome to
+// the home itself gives the change up.
+struct SealPartition {
+    GroupId group;  // The home.
+    std::uint64_t epoch = 0;
+    bool operator==(const SealPartition&) const = default;
+};
+
+// Opens a sealed partition in its keyspace's mode. All its branches have the same writes.
+struct ChangeMode {
+    GroupId group;  // The home.
+    std::uint64_t epoch = 0;
+    std::vector<GroupId> level;  // All its other branches.
+    time::Hlc after;             // No branch has stamped or promised anything above this.
+    time::Hlc inherits;          // The home's last stamp.
+    bool operator==(const ChangeMode&) const = default;
+};
+
 // ---- Replicas -----------------------------------------------------------------------------------
 
 // Adds a replica on a node (kNoNode: none), or removes one (kNobody: none), or both. Answers the
@@ -265,11 +285,12 @@ struct ReplicaLost {
 };
 
 // A command's position here is its number on the wire: add new ones at the end.
-using Command = std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain,
-                             Undrain, Remove, Rehearse, CreateKeyspace, DropKeyspace, SetPolicy,
-                             Place, PreferLeader, ReportMembers, ReplicaGone, ReplicaLost,
-                             SetRegions, OpenBranches, AddRegion, PauseRegion, MoveHome,
-                             SetStandbys, FailOver, GiveUpCut, ChangeSettings, SetDirectoryVoters>;
+using Command =
+    std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
+                 Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
+                 ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
+                 PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
+                 SetDirectoryVoters, SealPartition, ChangeMode>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

@@ -187,6 +187,15 @@ struct Keyspace : Policy {
     // No user has named its regions, so it gets a branch in each region that appears (spread.h).
     bool spreads = true;
     std::vector<Drop> drops = {};  // Oldest first.
+    std::uint64_t changing = 0;    // The partitions that do not have the policy's mode yet.
+    bool was_active = false;       // The policy has been active, and then primary.
+
+    [[nodiscard]] bool has_active() const {
+        return is_active ? changing < partitions : changing > 0;
+    }
+    [[nodiscard]] bool has_primary() const {
+        return is_active ? changing > 0 : changing < partitions;
+    }
 
     Policy& policy() { return *this; }
     [[nodiscard]] const Policy& policy() const { return *this; }
@@ -231,7 +240,10 @@ struct Branch {
     ReplicaId preferred_leader;      // A hint. kNobody: no preference.
     RegionId region;                 // The region for all its replicas; 0: anywhere.
     GroupId follows;                 // The home that it follows; 0: it is the home.
-    // Only a home has these.
+    bool is_active = false;          // The mode of its partition; the same in all branches.
+    std::uint64_t mode_changes = 0;  // Likewise.
+    bool is_sealed = false;          // It must not write in this epoch: the mode is changing.
+    // Only a home has these, but a change of mode gives all branches `after` and `inherits`.
     time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
     time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
     // The last write that it had when it was chosen. Without that, it does not become the home.

@@ -54,7 +54,8 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     kRegions(f, keyspace.paused);
     f.list(keyspace.failovers, kFailoversMax, "failover");
     bool has_drops = !keyspace.drops.empty();
-    f.bits(keyspace.spreads, has_drops);
+    f.bits(keyspace.spreads, has_drops, keyspace.was_active);
+    f(keyspace.changing);
     if (has_drops) {
         f.list(keyspace.drops, kDropsMax, "drop",
                [](auto& f, auto& drop) { f(drop.region, drop.kept_until, drop.revision); });
@@ -85,6 +86,8 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f(partition.region, partition.follows, partition.after.word, partition.cut.word);
     f(partition.inherits.word, partition.standbys);
     f.choice(partition.deposed, Deposed::kNo, Deposed::kAtAnyCost);
+    f.bits(partition.is_active, partition.is_sealed);
+    f(partition.mode_changes);
 }
 
 void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {

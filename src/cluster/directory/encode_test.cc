@@ -46,9 +46,10 @@ constexpr std::string_view kFullContents =
     "0000010103613a310003623a32000172c801017603010010000000000000010102aa000000000000000000000000"
     "0000020103613a310003623a32000172c801017603010020000000000000030003aa000000000000000000000000"
     "0000030103613a310003623a32000172c801017603030030000000000000000002010764656661756c740101ac02"
-    "020200100000000000000000000001020178020001010090000000000000010000000103020100808001010202ac"
-    "02020201010102000005020102010000010205000000000000000000030200804001020000010602020202000001"
-    "060000000000000000000004028040808001010200000107010202020000010700000000000000000000000000";
+    "02020010000000000000000000000100020178020001010090000000000000010000000100030201008080010102"
+    "02ac0202020101010200000502010201000001020500000000000000000000000302008040010200000106020202"
+    "02000001060000000000000000000000000402804080800101020000010701020202000001070000000000000000"
+    "00000000000000";
 
 TEST(DirectoryBytes, OfTheWholeState) {
     const Contents contents = full_contents();
@@ -114,6 +115,8 @@ TEST(DirectoryBytes, OfEachCommand) {
         {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
          "011a070201610101780001620002"},
         {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "011b020205"},
+        {SealPartition{GroupId{2}, 3}, "011c0203"},
+        {ChangeMode{GroupId{2}, 3, {GroupId{4}}, {5}, {6}}, "011d020301040506"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -160,17 +163,19 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     branch.inherits = {10};
     branch.standbys = {7, {GroupId{8}}, {GroupId{9}}};
     branch.deposed = Deposed::kAtAnyCost;
+    branch.is_active = branch.is_sealed = true;
+    branch.mode_changes = 11;
     const std::string bytes = base::hex(contents.encode());
     EXPECT_TRUE(
         bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"
                        "010d000000000000000e"));
-    EXPECT_TRUE(bytes.ends_with("030405060a070108010902000000"));
+    EXPECT_TRUE(bytes.ends_with("030405060a070108010902030b000000"));
 }
 
 TEST(DirectoryBytes, OfDrops) {
     Contents contents;
     contents.keyspaces[KeyspaceId{1}].drops = {{{3}, {4}, 5}};
-    EXPECT_TRUE(base::hex(contents.encode()).contains("030103040000000000000005"));
+    EXPECT_TRUE(base::hex(contents.encode()).contains("03000103040000000000000005"));
     const SetRegions drop{{1}, 2, {RegionId{6}}, false, {{RegionId{3}, time::Hlc{4}}}};
     EXPECT_EQ(base::hex(encode(drop)), "0112010201060001030400000000000000");
     EXPECT_EQ(decode_command(encode(drop)).value(), Command(drop));

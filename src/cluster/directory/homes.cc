@@ -124,6 +124,7 @@ void State::begin_epoch(GroupId home, GroupId next) {
     for (const GroupId branch : branches) {
         Branch& one = contents_.branches.at(branch);
         ++one.epoch;
+        one.is_sealed = false;
         one.follows = branch == next ? GroupId{} : next;
         index(branch, one);
     }

@@ -29,7 +29,8 @@ base::Result<void> check_factor(std::uint64_t factor) {
 // These settings need one order of all writes.
 base::Result<void> check_active(const Policy& policy) {
     if (!policy.is_active && !policy.merge.empty()) {
-        return fail(Errc::kInvalid, "only an active keyspace merges; use mode=active");
+        return fail(Errc::kInvalid,
+                    "only an active keyspace merges; set merge=last-writer before mode=primary");
     }
     const std::pair<bool, const char*> refused[] = {
         {policy.level != model::Level::kSession && policy.level != model::Level::kEventual &&
@@ -44,8 +45,10 @@ base::Result<void> check_active(const Policy& policy) {
         {policy.versions_behind > 0, "versions_behind"}};
     for (const auto& [is_set, what] : refused) {
         if (policy.is_active && is_set) {
-            return fail(Errc::kInvalid,
-                        fmt::format("an active keyspace has no {}; use mode=primary", what));
+            return fail(
+                Errc::kInvalid,
+                fmt::format("an active keyspace has no {}; give that up, or use mode=primary",
+                            what));
         }
     }
     return {};
@@ -164,7 +167,10 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
     contents_.keyspaces[id].policy() = command.policy;
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
-        add_branch({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
+        add_branch({.keyspace = id,
+                    .slots = model::slots_of({i}, partitions),
+                    .region = home,
+                    .is_active = command.policy.is_active},
                    command.placement[i]);
     }
     return id;
@@ -221,8 +227,9 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
     TRY(check_active(policy));
-    if (policy.is_active != keyspace.is_active) {
-        return fail(Errc::kInvalid, "the mode of a keyspace cannot change; create another one");
+    const bool changes_mode = policy.is_active != keyspace.is_active;
+    if (changes_mode) {
+        TRY(check_new_mode(keyspace));
     }
     // A connection keeps the level that it found, and would go on writing to the other set of keys.
     if ((policy.level == model::Level::kNone) != (keyspace.level == model::Level::kNone)) {
@@ -237,6 +244,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     const bool same = policy == keyspace.policy();
     if (!same || keyspace.policy_version != command.expected_version + 1) {  // Else it is a retry.
         TRY(check_version(keyspace, command.expected_version));
+    }
+    if (changes_mode) {
+        keyspace.changing = keyspace.partitions - keyspace.changing;
+        keyspace.was_active = keyspace.was_active || keyspace.is_active;
     }
     keyspace.policy() = policy;
     keyspace.level_is_named = was_named || is_named;

@@ -27,7 +27,8 @@ struct Policy {
     bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
-    bool is_active = false;  // Every region writes. It is fixed when the keyspace is created.
+    bool is_active =
+        false;  // Every region writes. Branch::is_active says where that is so already.
     // For its strings. Empty: the last writer wins. Else "siblings", or "lua:" and the code.
     base::Bytes merge = {};
     base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.

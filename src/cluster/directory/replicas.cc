@@ -106,7 +106,7 @@ void State::index(GroupId group, const Branch& branch) {
     };
     if (branch.is_home()) {
         put(by_slot_[branch.keyspace]);
-    } else if (!find(branch.keyspace)->is_active) {
+    } else if (!branch.is_active) {
         followers_[branch.follows].insert(group);
     }
     if (branch.region != RegionId{}) {

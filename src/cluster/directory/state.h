@@ -63,6 +63,8 @@ public:
     // In an active keyspace no branch follows another, and the "home" only stands for its
     // partition. Returns the other branches of such a partition; none for any other.
     [[nodiscard]] std::vector<GroupId> peers_of(GroupId group) const;
+    // Returns the other branches of a home's partition, in either mode; ascending.
+    [[nodiscard]] std::vector<GroupId> others_of(GroupId home) const;
     // Returns the peer in that node's region if there is one, and else the home.
     [[nodiscard]] GroupId writer_for(GroupId home, NodeId node) const;
 
@@ -76,6 +78,10 @@ public:
     [[nodiscard]] std::vector<GroupId> sources_of(const Branch& branch) const;
     // Whether it has such a source, and has lost its own majority for good.
     [[nodiscard]] bool needs_rebuilding(const Branch& branch) const;
+
+    // Returns the version that requests must name. A change of the partition's mode counts as one
+    // of its policy, so no request is routed for one mode and served in the other.
+    [[nodiscard]] std::uint64_t policy_version_of(const Branch& branch) const;
 
     // Whether streaming to this branch is paused.
     [[nodiscard]] bool is_paused(const Branch& branch) const;
@@ -146,6 +152,12 @@ private:
                                                     const std::vector<GroupId>& named) const;
     void begin_epoch(GroupId home, GroupId next);
     bool fail_over(GroupId group, const FailOver& command);
+
+    // modes.cc
+    base::Result<Answer> run(const SealPartition& command);
+    base::Result<Answer> run(const ChangeMode& command);
+    base::Result<Branch*> changing_home(GroupId group, std::uint64_t epoch);
+    static base::Result<void> check_new_mode(const Keyspace& keyspace);
 
     // place.cc
     base::Result<Answer> run(const Place& command);

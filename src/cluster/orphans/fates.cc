@@ -111,7 +111,7 @@ Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home) {
     base::Encoder out;
     out.fixed(kQuestionVersion);
     out.varint(home.value);
-    out.varint(directory.find(directory.find(home)->keyspace)->policy_version);
+    out.varint(directory.policy_version_of(*directory.find(home)));
     const base::Bytes answer =
         CO_TRY(co_await ask_home(parts, home, peer::Service::kKept, std::move(out).take()));
     base::Decoder in(answer);

@@ -142,7 +142,7 @@ private:
     [[nodiscard]] base::GroupId branch_to_repair(model::SlotId slot) const {
         const directory::State& state = parts_.directory.state();
         const auto first = state.branch_of(list_.keyspace(), slot);
-        return first && state.find(list_.keyspace())->is_active ? *first : base::GroupId{};
+        return first && state.find(*first)->is_active ? *first : base::GroupId{};
     }
 
     Task<Result<void>> decide_on(std::span<Listed> some, const Key& key) {

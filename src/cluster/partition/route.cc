@@ -40,7 +40,8 @@ Result<void> check_takes_writes(const GroupState& state) {
         return base::fail(Errc::kRedirect, "the group follows group " + to_string(state.follows));
     }
     if (state.sealed && !MUTANT(partition_ignores_the_seal)) {
-        return base::fail(Errc::kRetry, "the home of the partition is moving");
+        return base::fail(Errc::kRetry,
+                          "the home of the partition is moving, or its mode is changing");
     }
     return {};
 }

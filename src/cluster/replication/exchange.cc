@@ -95,7 +95,9 @@ Exchange::Exchange(const Parts& parts) : parts_(parts), tasks_(parts.world.sched
 }
 
 void Exchange::tick() {
-    const auto is_active = [](const auto& at) { return at.second.is_active; };
+    const auto is_active = [](const auto& at) {
+        return at.second.is_active || at.second.was_active;
+    };
     if (!is_running_ && std::ranges::any_of(parts_.directory().contents().keyspaces, is_active)) {
         is_running_ = true;
         tasks_.spawn("exchange", run());

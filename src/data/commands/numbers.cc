@@ -15,6 +15,16 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
+    if (key_view.has_siblings && !writer.is_active()) {  // They date from the active time.
+        auto sum = crdt::parse_integer(key_view.text().value());
+        if (!sum || __builtin_add_overflow(*sum, action.by, &*sum)) {
+            return Step{.answer = error(sum ? "ERR increment or decrement would overflow"
+                                            : "ERR value is not an integer or out of range")};
+        }
+        const base::Bytes text = std::to_string(*sum);
+        auto set = TRY(crdt::string_set(key_view.state, text, {.keeps_ttl = true}, writer));
+        return Step{.answer = *sum, .effects = std::move(set.effects)};
+    }
     auto done =
         MUTANT(commands_increment_sees_expired)
             ? crdt::add_to_counted(key_view.state, crdt::Tag::kRegister, {}, action.by, writer)

@@ -1,42 +1,29 @@
 #include "commands/source.h"
 
-#include "commands/collections/collection.h"
 #include "commands/collections/index.h"
+#include "commands/workspace.h"
 #include "crdt/liveness.h"
 
 namespace distkv::commands {
 
-// The type is the one under whose tag the first element shows.
+// A source that lacks a root fails, so all roots are asked for before any is used.
 base::Result<void> count_by_index(Source& source, const model::KeyName& name,
                                   crdt::KeyState& core) {
     using enum crdt::Type;
     Workspace keys(source);
-    OpenKey key{.name = name, .header = crdt::header_of(core), .had_elements = true};
-    Index index(keys, key);
-    const Index::Node root = TRY(index.read(Index::kRoot));
-    std::uint64_t count = 0;
-    for (const Index::Entry& entry : root.entries) {
-        count += entry.count;
-    }
-    if (count == 0) {
-        return {};
-    }
-    const base::ByteView first = TRY(index.range(0, 1)).front();
-    for (const crdt::Type type : {kAddWinsSet, kSortedSet, kList, kMap, kStream}) {
-        const base::ByteView element = element_of(type, first);
-        const Part& part = *TRY(keys.part(key, crdt::tag_of(type), element));
-        if (!crdt::shows(part.cells, crdt::tag_of(type), element, key.header)) {
-            continue;
+    OpenKey key{.name = name, .had_elements = true};
+    for (const crdt::Type type : {kRemoveWinsSet, kAddWinsSet, kSortedSet, kList, kMap, kStream}) {
+        const Index::Node root = Index(keys, key, type).read(Index::kRoot).value_or(Index::Node());
+        for (const Index::Entry& entry : root.entries) {
+            core.summary.live[static_cast<std::size_t>(type)] += entry.count;
         }
-        core.summary.live[static_cast<std::size_t>(type)] = count;
-        for (const auto& [field, loaded] : key.parts) {
-            for (const crdt::Effect& each : loaded.cells.all()) {
-                core.summary.written.raise(each.cell.dot);
-            }
-        }
-        return {};
     }
-    return base::fail(base::Errc::kCorrupt, "an element of an index is missing");
+    for (const auto& [field, loaded] : key.parts) {
+        for (const crdt::Effect& each : loaded.cells.all()) {
+            core.summary.written.raise(each.cell.dot);
+        }
+    }
+    return keys.check_unspoiled();
 }
 
 base::Result<crdt::KeyState> WholeKeys::core(model::KeyName& name) {

@@ -47,6 +47,10 @@ public:
         return needs_one_partition();
     }
     virtual base::Result<CountedKeys> count_keys() { return needs_one_partition(); }
+    // Returns the slots of the partition, if that is active or has been, and so has a conflict log.
+    [[nodiscard]] virtual std::optional<model::SlotRange> slots_of_conflicts() const {
+        return std::nullopt;
+    }
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.

@@ -1,12 +1,8 @@
 #include "commands/workspace.h"
 
 #include "base/limits.h"
-#include "commands/active/counters.h"
-#include "commands/active/merge.h"
-#include "commands/active/siblings.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/sweep.h"
-#include "commands/evaluate.h"
 #include "commands/words.h"
 #include "model/hidden.h"
 #include "storage/trim.h"
@@ -18,39 +14,13 @@ using base::ByteView;
 using base::Errc;
 using base::Result;
 using crdt::Tag;
-using model::OpReply;
 
 namespace {
 
 constexpr std::size_t kBesideCellBytes = 64;
 
-// Sends the keyspace notifications of an action that has written.
-void notify_of(const model::Op& op, bool exists, Workspace& keys) {
-    using Kind = model::Lifetime::Kind;
-    const auto lifetime = std::visit(
-        [](const auto& action) {
-            if constexpr (requires { action.lifetime; }) {
-                return action.lifetime.kind;
-            }
-            return Kind::kKeeps;
-        },
-        op.action);
-    const ByteView name = model::name_of(op.action);
-    const ByteView of_string = name == "set" || name == "append" ? name
-                               : name == "set_range"             ? "setrange"
-                               : name == "increment"             ? "incrby"
-                               : name == "increment_real"        ? "incrbyfloat"
-                                                                 : "";
-    if (!of_string.empty()) {
-        keys.notify('$', of_string, op.key);
-    }
-    if (!exists && name != "reap") {
-        keys.notify('g', "del", op.key);
-    } else if (lifetime == Kind::kFor || lifetime == Kind::kUntil) {
-        keys.notify('g', "expire", op.key);
-    } else if (lifetime == Kind::kStays && name != "set") {
-        keys.notify('g', "persist", op.key);
-    }
+bool is_of_active_region(const storage::RowName& row) {
+    return row.field.owner.is_active();
 }
 
 }  // namespace
@@ -68,6 +38,7 @@ void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen
     first_ = first.hlc;
     dot_ = first;
     seen_ = std::move(seen);
+    seen_.forget(model::kLocalOrigin);
 }
 
 crdt::Writer Workspace::next_writer() {
@@ -254,11 +225,37 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (key.header.expired(now_)) {
         notify('x', "expired", key.name.key);
     }
-    const model::VersionVector nothing;
-    note(key, storage::merge_and_trim(key.core, key.name, std::move(effects),
-                                      key.is_active ? nothing : std::as_const(seen_)));
+    note(key, merge_core(key, std::move(effects)));
     key.written = dot_.hlc;
     return before ? sweep_deleted(key, *before) : Result<void>();
+}
+
+storage::KeyChange Workspace::merge_core(OpenKey& key, crdt::Effects effects) {
+    const model::VersionVector nothing;
+    storage::KeyChange change = storage::merge_and_trim(
+        key.core, key.name, std::move(effects), key.is_active ? nothing : std::as_const(seen_));
+    if (!key.is_active && std::ranges::any_of(change.superseded, is_of_active_region)) {
+        std::vector<storage::RowName> dead = change.superseded;
+        std::erase_if(dead, [&](const storage::RowName& row) {
+            return std::ranges::count(change.effects, row.field, &crdt::Effect::field) > 0;
+        });
+        overwrite_dead(dead, change);
+    }
+    return change;
+}
+
+// A dead row stays until it is trimmed, and later writes no longer hide it. That does no harm if it
+// is a removal. But the cells of a key that has been active hide each other, so each gets a last,
+// empty version. The past still shows the one before.
+void Workspace::overwrite_dead(std::span<const storage::RowName> dead,
+                               storage::KeyChange& change) const {
+    for (const auto& [field, dot] : dead) {
+        if (dot.hlc < first_) {
+            const model::Dot last{dot_.hlc, dot.origin};
+            change.effects.push_back(crdt::empty_cell(field, last));
+            change.superseded.push_back({field, last});
+        }
+    }
 }
 
 Result<void> Workspace::sweep_deleted(OpenKey& key, const crdt::Summary& before) {
@@ -300,10 +297,13 @@ void Workspace::finish(OpenKey& key, Part& part, storage::KeyChange& change) con
         if (cell.cell.dot.hlc >= first_) {
             change.effects.push_back(cell);
         }
-        const bool is_settled = !key.is_active || cell.field.owner == model::kLocalOrigin;
+        const bool is_settled = !key.is_active || cell.cell.dot.origin == model::kLocalOrigin;
         if (is_settled && !crdt::shows(part.cells.group(cell.field.tag, cell.field.element), {})) {
             dead.push_back({cell.field, cell.cell.dot});
         }
+    }
+    if (std::ranges::any_of(dead, is_of_active_region)) {
+        overwrite_dead(dead, change);
     }
     for (storage::RowName& row : dead) {
         part.cells.erase(row.field);
@@ -333,168 +333,18 @@ Result<Written> Workspace::finish() {
                 finish(key, part, change);
             }
         }
-        if (!key.is_active && summary.nothing_lives() && !crdt::has_debris(key.core)) {
+        summary.has_strays = summary.has_strays || key.is_active;
+        if (!summary.has_strays && summary.nothing_lives() && !crdt::has_debris(key.core)) {
             summary.written = {};  // No element is left, so the header has nothing to hide.
-            std::ranges::move(storage::merge_and_trim(key.core, key.name, {}, seen_).superseded,
-                              std::back_inserter(change.superseded));
+            storage::KeyChange rest = merge_core(key, {});
+            std::ranges::move(rest.effects, std::back_inserter(change.effects));
+            std::ranges::move(rest.superseded, std::back_inserter(change.superseded));
         }
         if (!change.effects.empty() || summary != key.stored) {
             note(key, std::move(change));
         }
     }
     return std::move(written_);
-}
-
-// ---- Running
-
-Result<OpReply> Workspace::run(const model::Op& op) {
-    const auto* const words = std::get_if<model::Call>(&op.action);
-    const bool saw_hidden =
-        std::exchange(sees_hidden_, std::holds_alternative<model::Reap>(op.action));
-    Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate_and_notify(op);
-    sees_hidden_ = saw_hidden;
-    if (!reply) {
-        return spoil(std::move(reply).error());
-    }
-    TRY(check_unspoiled());
-    return reply;
-}
-
-Result<OpReply> Workspace::reap(OpenKey& key) {
-    if (key.is_active && model::is_hidden(key.name.key)) {
-        TRY(tend_counter(*this, key));
-        return OpReply{.answer = std::int64_t{0}};
-    }
-    Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
-    const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
-    TRY(merge(key, std::move(done.effects)));
-    TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
-    key.written = written;
-    if (crdt::has_debris(key.core)) {
-        done.reply.answer = model::Reap::kMore;
-    }
-    return std::move(done.reply);
-}
-
-Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
-    OpenKey& key = *TRY(open(name));
-    if (std::holds_alternative<model::Reap>(action)) {
-        return reap(key);
-    }
-    const auto* const increment = std::get_if<model::Increment>(&action);
-    if (key.is_active && !branch().merge.empty()) {
-        const std::size_t place = written_.changes.keys.size();
-        OpReply reply = TRY(act_on_siblings(*this, key, action));
-        if (increment != nullptr && written_.changes.keys.size() > place) {
-            written_.increments.push_back(
-                {.place = place, .by = increment->by, .sum = std::get<std::int64_t>(reply.answer)});
-        }
-        return reply;
-    }
-    if (!model::writes(action)) {
-        return answer(action, key.core, now_);
-    }
-    Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
-    if (increment != nullptr && !done.effects.empty()) {
-        written_.increments.push_back({.place = written_.changes.keys.size(),
-                                       .by = increment->by,
-                                       .sum = std::get<std::int64_t>(done.reply.answer)});
-    }
-    TRY(merge(key, std::move(done.effects)));
-    return std::move(done.reply);
-}
-
-Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
-    const std::uint64_t steps = steps_;
-    Result<OpReply> reply = evaluate(op.key, op.action);
-    if (reply && steps_ != steps && !notified_.empty()) {
-        notify_of(op, TRY(type_of(op.key)) != crdt::Type::kNone, *this);
-    }
-    return reply;
-}
-
-Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
-    OpReply reply = TRY(evaluate(key, action));
-    if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(std::move(*refusal));
-    }
-    TRY(count_read(model::bytes_max_of(reply)));
-    return reply;
-}
-
-Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
-    const std::vector<ByteView> words(call.words.begin(), call.words.end());
-    const Command* const command = row_for(words);
-    if (command == nullptr || !command->takes(words.size())) {
-        return refuse("ERR the node that holds the key does not support this command; upgrade it");
-    }
-    if (call.is_wide) {
-        for (const ByteView key : command->keys.in(words)) {
-            static_cast<void>(open(key));  // All that are missing are brought in together.
-        }
-        TRY(check_unspoiled());
-    }
-    Bytes encoded;
-    wire::RespWriter out(encoded,
-                         call.speaks_resp3 ? wire::RespVersion::k3 : wire::RespVersion::k2);
-    Invocation invocation{.keys = *this,
-                          .words = words,
-                          .out = out,
-                          .has_waited = call.has_waited,
-                          .audiences = call.audiences,
-                          .rights = call.rights};
-    Result<void> ran = run(*command, invocation);
-    if (encoded.size() > base::limits::kValueBytesMax) {
-        return refuse("ERR the reply is longer than " +
-                      std::to_string(base::limits::kValueBytesMax) +
-                      " bytes; ask for a range, or scan");
-    }
-    if (invocation.wait) {
-        encoded = encode(Blocked{*invocation.wait, encoded});
-    }
-    OpReply reply{.answer = std::move(encoded), .did_nothing = ran && invocation.wait};
-    if (!ran) {
-        reply.answer = std::move(ran).error();
-    }
-    // The key that has the name of a hidden one says nothing of its version.
-    if (!call.is_wide && (command->flags & flag::kHidden) == 0) {
-        reply.version = version_of(TRY(open(name))->core, now_);
-    }
-    return reply;
-}
-
-// A command that fails half-way cannot be taken back alone, so the whole request fails.
-Result<void> Workspace::run(const Command& command, Invocation& call) {
-    if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
-        TRY(check_mode(command, is_active()));
-    }
-    const std::uint64_t steps = steps_;
-    static_cast<void>(next_writer());
-    const auto* const make = std::get_if<MakePlan>(&command.how);
-    const bool saw_hidden = std::exchange(sees_hidden_, (command.flags & flag::kHidden) != 0);
-    Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
-    sees_hidden_ = saw_hidden;
-    if (spoiled_ || (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps))) {
-        source_.note_spoiled(call.words);
-        return spoil(ran ? *spoiled_ : std::move(ran).error());
-    }
-    return ran;
-}
-
-Result<void> Workspace::run_plan(MakePlan make, Invocation& call) {
-    Plan plan;
-    TRY(make(call.words, plan));
-    std::vector<OpReply> answers;
-    std::size_t bytes = 0;
-    for (const model::Op& op : plan.ops) {
-        answers.push_back(TRY(evaluate_and_notify(op)));
-        bytes += model::bytes_max_of(answers.back());
-        if (bytes > base::limits::kRequestBytesMax) {
-            return refuse("ERR the reply is too long");
-        }
-    }
-    plan.say({.of = answers, .at = now_}, call.out);
-    return {};
 }
 
 }  // namespace distkv::commands

@@ -144,7 +144,10 @@ public:
 
 private:
     base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
-    base::Result<model::OpReply> reap(OpenKey& key);
+    base::Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
+    base::Result<void> reap_strays(OpenKey& key, const model::Reap& what);
+    storage::KeyChange merge_core(OpenKey& key, crdt::Effects effects);
+    void overwrite_dead(std::span<const storage::RowName> dead, storage::KeyChange& change) const;
     base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);

@@ -2,8 +2,7 @@
 // shows the checker catching it. They exist only in the libraries that the tests of the release
 // preset link. Elsewhere MUTANT(name) is the constant false and leaves no trace in the program.
 //
-// To plant one: add its name here, use it in the .cc file where the bug would be, and write the
-// test that catches it (compiled with `#if DISTKV_MUTANTS`).
+// To plant one: name it here, use it in a .cc file, and write the test that catches it.
 #pragma once
 
 #include <string_view>
@@ -24,7 +23,7 @@
     X(active_collects_too_early, "dead cells are collected before all regions have seen them")     \
     X(active_forgets_causes, "a causal read does not tell the session what its value rests on")    \
     X(active_ignores_the_token, "a region answers a session whose writes it lacks")                \
-    X(active_keeps_headers, "the header and summary of a deleted key are never collected")         \
+    X(active_keeps_headers, "the header of a deleted key is never collected")                      \
     X(active_logs_no_loser, "a merge hides a value, and leaves no row in the conflict log")        \
     X(active_sells_anothers_rights, "a region sells all that an escrow counter shows")             \
     X(log_skips_sync, "the shared log acknowledges what was not synced")                           \
@@ -85,6 +84,7 @@
     X(partition_past_stays_open, "a leader stamps below a moment that was read as the past")       \
     X(partition_evicts_as_sampled, "a key is evicted whatever was written since it was sampled")   \
     X(partition_forgets_gone_keys, "a watched key may come and go without being noticed")          \
+    X(control_changes_the_mode_too_early, "a mode changes before all branches have all writes")    \
     X(control_moves_a_home_too_early, "a home moves before the next one has all of it")            \
     X(control_promotes_too_early, "a branch takes over while the old home has permission")         \
     X(control_promotes_any_branch, "a branch that is no confirmed standby passes for one")         \

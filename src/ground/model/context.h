@@ -71,6 +71,7 @@ struct Context {
     bool is_causal = false;  // The session takes that vector in. A read's `level` is then session.
     std::optional<Level> named_level = {};  // By the client. A write's `level` is always strong.
     base::GroupId branch = {};              // If not 0, an attempt may have taken effect there.
+    bool was_active = false;                // An attempt was routed to an active branch.
 
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&

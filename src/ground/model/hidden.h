@@ -49,7 +49,8 @@ inline constexpr base::ByteView kHiddenPrefix =
 
 // Whether the regions of an active keyspace share the key.
 [[nodiscard]] inline bool travels(base::ByteView key) {
-    return hidden_kind(key).value_or(Hidden::kCounter) == Hidden::kCounter;
+    const Hidden kind = hidden_kind(key).value_or(Hidden::kCounter);
+    return kind < Hidden::kConflicts || kind > Hidden::kLateMerges;
 }
 
 // The key must be hidden.

@@ -187,6 +187,8 @@ void fields(auto& f, Like<IncrementReal> auto& action) {
     f.bytes(action.by, limits::kValueBytesMax, "by");
 }
 
+void fields(auto& /*f*/, Like<Reap> auto& /*action*/) {}
+
 void fields(auto& f, Like<GetAndExpire> auto& action) {
     f(action.lifetime);
 }

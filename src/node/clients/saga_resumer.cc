@@ -21,7 +21,8 @@ constexpr std::size_t kResumedAtOnceMax = 256;
 std::vector<GroupId> homes_with_sagas(const Running& node) {
     std::vector<GroupId> homes;
     for (const auto& [group, machine] : node.store.machines()) {
-        if (machine->now().counts.sagas > 0 && machine->now().state.is_home()) {
+        if (machine->now().counts.sagas > 0 && machine->now().state.is_home() &&
+            !machine->now().state.is_active()) {
             if (const auto* const here = node.host.find(group); here && here->is_leader()) {
                 homes.push_back(group);
             }

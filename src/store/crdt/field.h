@@ -1,6 +1,6 @@
 // A key is a set of cells, and a field says which cell: what it is for (tag), of which element of a
 // collection, and who owns it. An owned cell is written by its owner only, so that a reader merges
-// at most one cell an origin; the register alone is shared, and its greatest dot wins.
+// at most one cell an origin. The register and derived cells are shared: the greatest dot wins.
 //
 // Tags are written to disk and order the cells of a key there. A string is read by seeking to the
 // first cell of its key: everything that would change what the register means sorts before it.
@@ -38,7 +38,7 @@ enum class Tag : std::uint8_t {
 };
 
 constexpr bool is_shared(Tag tag) {
-    return tag == Tag::kRegister;
+    return tag == Tag::kRegister || tag == Tag::kIndex || tag == Tag::kDebris;
 }
 constexpr bool is_amount(Tag tag) {
     return tag == Tag::kCount || tag == Tag::kMapAmount || tag == Tag::kScoreAmount;

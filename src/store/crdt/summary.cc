@@ -11,14 +11,15 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::uint8_t kUncounted = 1;
 constexpr std::uint8_t kHasBytes = 2;
 constexpr std::uint8_t kHasMerged = 4;
+constexpr std::uint8_t kHasStrays = 8;
 }  // namespace
 
 base::Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
     out.fixed(kVersion);
-    out.fixed(static_cast<std::uint8_t>((summary.uncounted ? kUncounted : 0) |
-                                        (summary.bytes > 0 ? kHasBytes : 0) |
-                                        (summary.merged.word > 0 ? kHasMerged : 0)));
+    out.fixed(static_cast<std::uint8_t>(
+        (summary.uncounted ? kUncounted : 0) | (summary.bytes > 0 ? kHasBytes : 0) |
+        (summary.merged.word > 0 ? kHasMerged : 0) | (summary.has_strays ? kHasStrays : 0)));
     out.varint(kTypes - static_cast<std::size_t>(std::ranges::count(summary.live, 0U)));
     for (std::uint8_t type = 0; type < kTypes; ++type) {
         if (summary.live[type] > 0) {
@@ -41,10 +42,11 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
     Summary summary;
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
-    if (flags > (kUncounted | kHasBytes | kHasMerged)) {
+    if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays)) {
         return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");
     }
     summary.uncounted = (flags & kUncounted) != 0;
+    summary.has_strays = (flags & kHasStrays) != 0;
     const std::uint64_t count = TRY(in.varint());
     int last = -1;
     for (std::uint64_t i = 0; i < count; ++i) {

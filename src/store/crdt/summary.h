@@ -3,7 +3,8 @@
 // key that has none is a plain register, or nothing.
 //
 //     byte    version, 1
-//     byte    1: there are cells that are not counted; + 2: it has bytes; + 4: it has `merged`
+//     byte    1: there are cells that are not counted; + 2: it has bytes; + 4: it has `merged`;
+//             + 8: it has strays
 //     varint  how many types follow, then of each, types ascending: byte type, varint live elements
 //     version vector of what was written
 //     varint  bytes, unless they are 0
@@ -27,6 +28,9 @@ struct Summary {
     std::uint64_t bytes = 0;  // Of the elements that show, as commands::Collection counts them.
     // The local stamp of the last merge that changed the key, but brought no newer dot.
     time::Hlc merged = {};
+    // There may be *strays*: dead cells of elements that no index lists. Only an active branch
+    // leaves them. The header must stay for as long as they do.
+    bool has_strays = false;
 
     [[nodiscard]] std::uint64_t of(Type type) const { return live[static_cast<std::size_t>(type)]; }
     [[nodiscard]] bool nothing_lives() const { return live == decltype(live){}; }

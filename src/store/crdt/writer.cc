@@ -73,6 +73,17 @@ Effect remove_value(const KeyState& state, Tag tag, ByteView element, const Writ
         {.dot = writer.dot, .kind = Kind::kGone, .clears = seen_of(state, tag, element, writer)}};
 }
 
+Effect empty_cell(const Field& field, const model::Dot& dot) {
+    Effect empty{field, {.dot = dot}};
+    if (is_amount(field.tag)) {
+        empty.cell.kind = Kind::kAmount;
+        empty.cell.absorbed[field.owner].at = dot.hlc;
+    } else if (field.tag != Tag::kHeader) {
+        empty.cell.clears.raise(dot);  // That tells it from a removal (void_cell.h).
+    }
+    return empty;
+}
+
 void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects) {
     const Group group = state.group(tag, element);
@@ -128,13 +139,15 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
     const Group group = state.group(tag, element);
     const Header header = writer.header_for(state);
     std::optional<Amount> shown;
+    bool is_cleared = false;
     for (const Effect& cell : group) {
         if (cell.field.owner == writer.dot.origin) {
             shown = unabsorbed(cell, group, header);
+            is_cleared = header.cleared.covers(cell.cell.dot);
         }
     }
     // Otherwise a count that only a header clears would return, or an old 1e17 swallow each 1.
-    if (!shown && writer.is_active()) {
+    if (!shown && (writer.is_active() || is_cleared)) {
         own.cell.amount = {};
         own.cell.began = writer.dot.hlc;
     }
@@ -166,7 +179,10 @@ Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Ki
 Effects clear_key(const KeyState& state, const Writer& writer) {
     Effects effects;
     const Header header = header_of(state);
-    if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active()) {
+    // The expiry of an active region would count again once the value that outdates it is gone.
+    const auto is_active = [](const Effect& cell) { return cell.field.owner.is_active(); };
+    if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active() ||
+        std::ranges::any_of(state.group(Tag::kHeader), is_active)) {
         effects.push_back(clear_up_to_now(state, writer));
     }
     // The removal of a register would also beat an earlier SET that its writer has not seen.

@@ -41,6 +41,9 @@ Effect set_value(const KeyState& state, Tag tag, base::ByteView element, const W
                  base::Bytes value);
 Effect remove_value(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer);
 
+// Returns a version of the field that shows nothing, and hides nothing.
+Effect empty_cell(const Field& field, const model::Dot& dot);
+
 // Takes away all amounts of the element that the writer sees. Does nothing if none is left.
 void absorb_amounts(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
                     Effects& effects);

@@ -4,6 +4,7 @@
 
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
+#include "crdt/void_cell.h"
 #include "storage/version_walk.h"
 
 namespace distkv::storage {
@@ -18,6 +19,12 @@ using Place = VersionWalk::Place;
 
 namespace {
 
+void put_unless_void(KeyState& state, crdt::Effect cell) {
+    if (!crdt::is_void(cell)) {
+        state.put(std::move(cell));
+    }
+}
+
 // Adds the cells of the range, until there are more than `cells_max`. Returns false if some rows
 // are not in memory.
 Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load,
@@ -30,7 +37,7 @@ Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& l
         if (place == Place::kAtSummary) {
             load.state->summary = TRY(crdt::decode_summary(walk.raw_value()));
         } else {
-            load.state->put(TRY(walk.cell()));
+            put_unless_void(*load.state, TRY(walk.cell()));
         }
         place = TRY(walk.next());
     }
@@ -65,7 +72,7 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
     const auto dot = TRY(decode_register_suffix(first.key.substr(prefix.size() + 1)));
     crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, dot))};
     TRY(crdt::check_cell(effect.field, effect.cell));
-    load.state->put(std::move(effect));
+    put_unless_void(*load.state, std::move(effect));
     return true;
 }
 
@@ -133,7 +140,8 @@ Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView
             if (first.presence == Presence::kAbsent) {
                 break;
             }
-            cells.put(TRY(decode_effect(TRY(decode_version_key(first.key)), first.value)));
+            put_unless_void(cells,
+                            TRY(decode_effect(TRY(decode_version_key(first.key)), first.value)));
             rows.from = behind(Bytes(first.key.substr(0, TRY(extents_of(first.key)).field)));
         }
     }

@@ -58,7 +58,12 @@ Task<Result<void>> Reconciler::reconcile_home(GroupId group, std::uint64_t term)
         case partition::History::kOutdated:
             co_return co_await resign(group, term);
         case partition::History::kAgreed:
+            if (const directory::Branch* const branch = client_.state().find(group);
+                branch != nullptr && branch->is_sealed) {
+                co_return co_await change_mode(group, term);
+            }
             CO_TRY(co_await move_home(group, term));
+            CO_TRY(co_await seal_for_new_mode(group, term));
             co_return co_await reconcile_standbys(group, term);
         case partition::History::kComparing:
             co_return Result<void>();
@@ -72,8 +77,14 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
     const directory::State& state = client_.state();
     const directory::Branch* const branch = state.find(group);
     const partition::StoreMachine* const machine = store_.find(group);
-    if (branch == nullptr || machine == nullptr || machine->now().state.is_home() ||
-        machine->now().seen.newest() >= branch->inherits) {
+    if (branch == nullptr || machine == nullptr || branch->is_active) {
+        return false;
+    }
+    const GroupState& now = machine->now().state;
+    // It was sealed when the mode changed. On an older disk it may have made newer writes since.
+    const bool lacks_seal = now.is_active() && !now.sealed && branch->is_home();
+    if (!lacks_seal &&
+        ((now.is_home() && !now.is_active()) || machine->now().seen.newest() >= branch->inherits)) {
         return false;
     }
     const auto is_given_up = [&](GroupId other) {
@@ -136,7 +147,7 @@ std::optional<GroupId> Reconciler::next_home(GroupId group) const {
 Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t term) {
     const directory::State& directory = client_.state();
     const GroupState* const now = home_state(group, term);
-    if (now == nullptr || now->sealed) {
+    if (now == nullptr || now->sealed || now->is_active()) {
         co_return Result<void>();
     }
     const directory::Branch& home = *directory.find(group);

@@ -39,6 +39,20 @@ std::vector<model::Origin> origins_of_peers(const directory::State& state, Group
     return peers;
 }
 
+void add_primary_settings(const directory::Keyspace& keyspace, const directory::Branch& branch,
+                          partition::GroupState& state) {
+    state.commit_wait = keyspace.commit_wait;
+    state.follows = branch.follows;
+    state.has_branches = keyspace.regions.size() > 1;
+    state.versions_behind = state.has_branches ? keyspace.versions_behind : 0;
+    state.has_standbys = !branch.standbys.wanted.empty();
+    state.needs_standby =
+        state.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+    state.standbys_version = branch.standbys.version;
+    state.standbys = branch.standbys.wanted;
+    state.was_active = branch.mode_changes > 0;
+}
+
 }  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
@@ -166,51 +180,46 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     const partition::GroupState& now = machine->now().state;
     const bool is_known = now.is_decided() && now.epoch >= branch->epoch;
     // A keyspace that is being dropped names no peers any more.
-    const bool has_peers =
-        keyspace.is_active && keyspace.state == directory::KeyspaceState::kActive;
-    const auto peers = has_peers ? origins_of_peers(client_.state(), group) : now.peers;
-    const bool is_paused = keyspace.is_active && client_.state().is_paused(*branch);
+    const auto peers = keyspace.state == directory::KeyspaceState::kActive
+                           ? origins_of_peers(client_.state(), group)
+                           : now.peers;
+    const bool is_paused = branch->is_active && client_.state().is_paused(*branch);
+    const std::uint64_t policy_version = client_.state().policy_version_of(*branch);
     if (is_known && now.peers == peers && now.is_paused == is_paused &&
-        now.policy_version >= keyspace.policy_version &&
+        now.policy_version >= policy_version && (now.sealed || !branch->is_sealed) &&
         now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
     if (branch->cut != time::Hlc{} && !now.is_home()) {
         CO_TRY(partitions_.follower.check_cut(group, branch->cut));
     }
-    partition::GroupState next = now;  // The location of its rows never changes.
-    if (!now.is_decided()) {
-        next.own_space = model::space_of(group);
-    }
-    next.keyspace = branch->keyspace;
-    next.policy_version = keyspace.policy_version;
-    next.lineage = group.value;
-    next.epoch = branch->epoch;
-    next.slots = branch->slots;
-    next.history_ms = keyspace.history_ms;
-    next.limit = keyspace.limit;
+    partition::GroupState next{
+        .keyspace = branch->keyspace,
+        .policy_version = policy_version,
+        .lineage = group.value,
+        .epoch = branch->epoch,
+        .slots = branch->slots,
+        .sealed = (is_known && now.sealed) || branch->is_sealed ||
+                  branch->deposed != directory::Deposed::kNo,
+        .own_space = now.is_decided() ? now.own_space : model::space_of(group),
+        .history_ms = keyspace.history_ms,
+        .after = branch->after,
+        .home_since = now.home_since,
+        .limit = keyspace.limit};
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }
-    if (keyspace.is_active) {
+    if (branch->is_active) {
         next.origin = directory::origin_of(group, *branch);
         next.peers = peers;
         next.is_paused = is_paused;
         next.merge = keyspace.merge;
-        next.is_founder = now.is_founder || (branch->is_home() && branch->epoch == 1);
-        co_return co_await partitions_.writes.configure(group, next);
+        next.is_founder = now.is_active()    ? now.is_founder
+                          : now.is_decided() ? machine->now().seen.newest() == branch->inherits
+                                             : branch->is_home() && branch->epoch == 1;
+    } else {
+        add_primary_settings(keyspace, *branch, next);
     }
-    next.commit_wait = keyspace.commit_wait;
-    next.follows = branch->follows;
-    next.after = branch->after;
-    next.sealed = (is_known && now.sealed) || branch->deposed != directory::Deposed::kNo;
-    next.has_branches = keyspace.regions.size() > 1;
-    next.versions_behind = next.has_branches ? keyspace.versions_behind : 0;
-    next.has_standbys = !branch->standbys.wanted.empty();
-    next.needs_standby =
-        next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
-    next.standbys_version = branch->standbys.version;
-    next.standbys = branch->standbys.wanted;
     co_return co_await partitions_.writes.configure(group, next);
 }
 

@@ -32,7 +32,7 @@ bool may_have_orphans(const directory::State& directory, GroupId group,
     const directory::Keyspace* const keyspace = directory.find(state.keyspace);
     return !state.is_decided() ||
            (keyspace != nullptr && keyspace->state == directory::KeyspaceState::kActive &&
-            (keyspace->is_active || state.is_active()));
+            (keyspace->is_active || keyspace->was_active || state.is_active()));
 }
 
 Reconciler::Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,

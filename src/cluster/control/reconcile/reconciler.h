@@ -51,7 +51,7 @@ private:
         raft::Membership membership;       // The last that was logged.
         bool busy = false;                 // A task is reconciling the group.
         bool has_logged_outdated = false;  // It has logged that the home is outdated.
-        time::MonoTime move_again{};       // The earliest retry after a home could not move.
+        time::MonoTime move_again{};       // The earliest retry of a move or a change of mode.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;
         std::uint64_t standbys_index = 0;
@@ -85,6 +85,12 @@ private:
     world::Task<base::Result<void>> reconcile_standbys(base::GroupId group, std::uint64_t term);
     [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
                                                           std::uint64_t term) const;
+
+    // change_mode.cc
+    world::Task<base::Result<void>> seal_for_new_mode(base::GroupId group, std::uint64_t term);
+    world::Task<base::Result<void>> change_mode(base::GroupId group, std::uint64_t term);
+    [[nodiscard]] bool is_nearly_level(base::GroupId group);
+    [[nodiscard]] std::optional<directory::ChangeMode> new_mode_of(base::GroupId group);
 
     world::Task<base::Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
     world::Task<base::Result<void>> report(base::GroupId group, std::uint64_t term);

@@ -1,8 +1,10 @@
 // Cells that are too many for one entry: how they are cut into pieces, laid aside, and merged.
 #include <deque>
 
+#include "commands/active/conflicts.h"
 #include "commands/active/merge.h"
 #include "crdt/liveness.h"
+#include "crdt/void_cell.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 #include "partition/active/cell_walk.h"
@@ -58,11 +60,16 @@ private:
     std::size_t bytes_ = 0;                  // Of the last piece.
 };
 
+bool is_conflict_log(const model::KeyName& name) {
+    return model::hidden_kind(name.key) == model::Hidden::kConflicts;
+}
+
 // A piece that cannot be merged would keep the branch busy for ever.
 Result<void> check_piece(const BacklogPiece& piece, const GroupState& state) {
     const storage::ChangeSet cells = TRY(storage::decode_change_set(piece.cells, state.space()));
     for (const storage::KeyChange& change : cells.keys) {
-        if (change.effects.size() != 1 || !piece.until.covers(change.effects[0].cell.dot) ||
+        if (change.effects.size() != 1 ||
+            !(is_conflict_log(change.name) || piece.until.covers(change.effects[0].cell.dot)) ||
             !state.holds(model::slot_of(change.name.key))) {
             return base::fail(Errc::kCorrupt, "a piece has a cell that does not belong to it");
         }
@@ -95,7 +102,11 @@ struct DrainStep {
         TRY(keys.check_unspoiled());
         for (const storage::KeyChange& change : cells) {
             commands::OpenKey& key = *TRY(keys.open(change.name.key));
-            const bool is_new = !leading.writes.seen().covers(change.effects[0].cell.dot);
+            if (is_conflict_log(change.name)) {
+                TRY(commands::take_conflict(keys, change.effects[0].cell.value));
+            }
+            const bool is_new = !is_conflict_log(change.name) &&
+                                !leading.writes.seen().covers(change.effects[0].cell.dot);
             if (is_new) {
                 TRY(commands::note_if_late(keys, key, change.effects[0], backlog.brings.value()));
             }
@@ -138,13 +149,19 @@ Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, Send
                    .causes = store_.find(id)->now().causes},
                   std::move(send));
     const auto each = [&](const storage::VersionKey& key, base::ByteView bytes) -> Result<void> {
-        if (key.dot.origin.is_active() && !since.covers(key.dot)) {
-            pieces.add(key.name, TRY(storage::decode_effect(key, bytes)));
+        if (key.is_summary() || key.field.tag == crdt::Tag::kDebris || since.covers(key.dot)) {
+            return {};
+        }
+        crdt::Effect cell = TRY(storage::decode_effect(key, bytes));
+        if (is_conflict_log(key.name) ? commands::may_lack_conflict(since, cell.cell.value)
+                                      : !crdt::is_void(cell)) {
+            pieces.add(key.name, std::move(cell));
         }
         return {};
     };
-    CO_TRY(co_await walk_cells(store_, CellRange::all_of(store_, id), each,
-                               [&] { return pieces.send(false); }));
+    CellRange all = CellRange::all_of(store_, id);
+    all.has_conflicts = true;
+    CO_TRY(co_await walk_cells(store_, std::move(all), each, [&] { return pieces.send(false); }));
     co_return co_await pieces.send(true);
 }
 

@@ -16,7 +16,7 @@ constexpr std::size_t kBytesOfStep = std::size_t{256} << 10;
 
 // Moves `rows.from` to where the next step begins.
 Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const EachCell& each) {
-    auto& [at, rows, as_of] = range;
+    auto& [at, rows, as_of, has_conflicts] = range;
     auto walk = TRY(storage::VersionWalk::over(engine, rows, at.get(), as_of ? &*as_of : nullptr));
     WalkPlace place = TRY(walk.seek(rows.from));
     for (std::size_t cells = 0, bytes = 0; place != WalkPlace::kEnd; ++cells) {
@@ -26,7 +26,10 @@ Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const
             break;
         }
         storage::VersionKey key = TRY(walk.key());
-        if (!model::travels(key.name.key) || key.field.tag == crdt::Tag::kIndex) {
+        const bool is_wanted =
+            model::travels(key.name.key) ||
+            (has_conflicts && model::hidden_kind(key.name.key) == model::Hidden::kConflicts);
+        if (!is_wanted || key.field.tag == crdt::Tag::kIndex) {
             place = TRY(walk.next_key());
             continue;
         }

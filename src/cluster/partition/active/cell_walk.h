@@ -13,6 +13,7 @@ struct CellRange {
     std::shared_ptr<const storage::Snapshot> at;
     storage::Range rows;
     std::optional<model::VersionVector> as_of = {};
+    bool has_conflicts = false;  // The walk includes the rows of the conflict log.
 
     static CellRange all_of(Store& store, base::GroupId id);  // Takes the snapshot.
 };

@@ -6,6 +6,7 @@
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
 #include "crdt/types/sibling_values.h"
+#include "crdt/void_cell.h"
 #include "model/hidden.h"
 #include "partition/active/cell_walk.h"
 #include "storage/version_walk.h"
@@ -27,6 +28,58 @@ constexpr time::Duration kRestAfterStep = std::chrono::milliseconds(10);
 constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a second.
 constexpr time::Duration kTendEvery = std::chrono::milliseconds(25);
 constexpr std::size_t kTendedAtOnce = 16;
+
+// Takes the cells of a partition that has been active, and notes what the reaper must look at.
+struct StrayWalk {
+    Result<void> take(storage::VersionKey row, base::ByteView bytes) {
+        if (row.name.key != key) {
+            end_key();
+            key = row.name.key;
+        }
+        if (row.is_summary()) {
+            core.summary = TRY(crdt::decode_summary(bytes));
+            return {};
+        }
+        if (!group.empty() &&
+            (row.field.tag != group[0].field.tag || row.field.element != group[0].field.element)) {
+            end_group();
+        }
+        crdt::Effect cell = TRY(storage::decode_effect(std::move(row), bytes));
+        if (crdt::is_void(cell)) {
+            return {};
+        }
+        if (!crdt::has_element(cell.field.tag)) {
+            core.put(std::move(cell));
+        } else if (core.summary.has_strays) {
+            group.push_back(std::move(cell));
+        }
+        return {};
+    }
+
+    void end_group() {
+        if (!group.empty() && !crdt::shows(group, crdt::header_of(core))) {
+            const crdt::Field& field = group[0].field;
+            elements.push_back(
+                {key, model::Reap{std::to_underlying(crdt::value_tag(field.tag)), field.element}});
+        }
+        group.clear();
+    }
+
+    void end_key() {
+        end_group();
+        const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
+        if (core.summary.has_strays || std::ranges::any_of(core.all(), is_active)) {
+            keys.push_back({key, model::Reap{.ends_strays = true}});
+        }
+        core = {};
+    }
+
+    base::Bytes key;
+    crdt::KeyState core;
+    crdt::Effects group;
+    std::vector<model::Op> elements;
+    std::vector<model::Op> keys;
+};
 
 // Whether the pieces of a difference lie aside, although their writes have come another way.
 bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, time::MonoTime now) {
@@ -58,12 +111,15 @@ struct Collector::Walk {
             end_group();
         }
         crdt::Effect cell = TRY(storage::decode_effect(std::move(row), bytes));
+        if (crdt::is_void(cell)) {
+            return {};
+        }
         if (crdt::has_element(cell.field.tag)) {
             remains.has_elements = true;
         } else {
             core.put(cell);
         }
-        if (cell.field.tag != crdt::Tag::kHeader && cell.cell.dot.origin.is_active()) {
+        if (crdt::type_of(cell.field.tag) != crdt::Type::kNone) {
             group.push_back(std::move(cell));
         }
         return {};
@@ -95,7 +151,7 @@ struct Collector::Walk {
         }
         const auto siblings = crdt::living_siblings(core.group(crdt::Tag::kSiblings), header);
         crowded_keys += siblings && siblings->size() >= commands::kManySiblings ? 1 : 0;
-        if (model::is_hidden(key)) {
+        if (model::hidden_kind(key) == model::Hidden::kCounter) {
             counters.push_back(key);
         }
         is_clean =
@@ -132,8 +188,13 @@ Task<void> Collector::run() {
 }
 
 Task<Result<void>> Collector::collect(GroupId id) {
-    ActiveLead& before = CO_TRY(replicas_.lead_now(id))->active;
+    Leading& leading = *CO_TRY(replicas_.lead_now(id));
+    const Tenure tenure = leading.tenure;
+    ActiveLead& before = leading.active;
     const Record& record = replicas_.store().find(id)->now();
+    if (record.state.was_active) {
+        co_return co_await remove_strays(id);
+    }
     if (has_needless_pieces(before, record.state, world_.mono_now())) {
         const auto give_up = [&](commands::Workspace&, Merged& merged) {
             Peering::Backlog& backlog = merged.peering.emplace(before.proposed).backlog;
@@ -163,7 +224,11 @@ Task<Result<void>> Collector::collect(GroupId id) {
                                [&] { return drop_found(id, walk); }));
     walk.end_key();
     CO_TRY(co_await drop_found(id, walk));
-    ActiveLead& lead = CO_TRY(replicas_.lead_now(id))->active;
+    Leading& after = *CO_TRY(replicas_.lead_now(id));
+    if (after.tenure != tenure) {
+        co_return Result<void>();
+    }
+    ActiveLead& lead = after.active;
     lead.held_bytes = walk.held_bytes;
     lead.crowded_keys = walk.crowded_keys;
     if (std::exchange(lead.counters_found, members) != members) {
@@ -192,8 +257,9 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     CO_TRY(co_await upkeep_.remove_keys(id, walk.state, std::exchange(walk.emptied, {})));
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
-        if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id)) {
-            return base::fail(base::Errc::kRetry, "the branch is busy, outdated or being compared");
+        if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
+            replicas_.store().find(id)->now().state.sealed) {
+            return base::fail(base::Errc::kRetry, "the branch must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
         for (const auto& [name, what] : walk.found) {  // An error spoils the workspace.
@@ -209,6 +275,31 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     };
     CO_TRY(co_await writes_.write_merged(id, make));
     walk.found.clear();
+    co_return Result<void>();
+}
+
+// A primary partition leaves no strays, so one walk finds them all.
+Task<Result<void>> Collector::remove_strays(GroupId id) {
+    const Leading& before = *CO_TRY(replicas_.lead_now(id));
+    const GroupState state = replicas_.store().find(id)->now().state;
+    if (!state.is_home() || before.active.clean_at) {
+        co_return Result<void>();
+    }
+    const Tenure tenure = before.tenure;
+    StrayWalk walk;
+    // It removes all dead elements of a key before it says so.
+    const auto remove_found = [&]() -> Task<Result<void>> {
+        co_await world_.sleep_for(kRestAfterStep);
+        CO_TRY(co_await upkeep_.reap_each(id, state, std::exchange(walk.elements, {})));
+        co_return co_await upkeep_.reap_each(id, state, std::exchange(walk.keys, {}));
+    };
+    CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
+                               std::bind_front(&StrayWalk::take, &walk), remove_found));
+    walk.end_key();
+    CO_TRY(co_await remove_found());
+    if (Leading& after = *CO_TRY(replicas_.lead_now(id)); after.tenure == tenure) {
+        after.active.clean_at.emplace();
+    }
     co_return Result<void>();
 }
 

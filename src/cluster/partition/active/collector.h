@@ -1,8 +1,10 @@
 // Frees the space of dead cells in active keyspaces, once all regions have seen them.
 //
-// The leader walks over a snapshot of each partition in which a write may have left dead cells. It
+// The leader walks over a snapshot of each partition in which a write may have left dead cells, and
 // drops what it finds by entries that do not travel. A header goes one walk later than the cells
 // that it hides.
+//
+// Once a partition is primary again, its home removes the rest, by writes that all branches take.
 #pragma once
 
 #include "partition/upkeep/upkeep.h"
@@ -24,6 +26,7 @@ private:
     struct Walk;
     world::Task<base::Result<void>> collect(base::GroupId id);
     world::Task<base::Result<void>> drop_found(base::GroupId id, Walk& walk);
+    world::Task<base::Result<void>> remove_strays(base::GroupId id);
     world::Task<void> tend_some(base::GroupId id);
 
     LocalReplicas& replicas_;

@@ -64,8 +64,8 @@ bool Merger::is_drained(GroupId id) {
 Result<PeerStatus> Merger::status(GroupId id) {
     const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
     const Record& record = store_.find(id)->now();
-    if (record.peering.is_busy()) {
-        return base::fail(Errc::kRetry, "the branch is busy");
+    if (record.peering.is_busy() || !record.state.is_active()) {
+        return base::fail(Errc::kRetry, "the branch is busy, or not active any more");
     }
     if (lead.proposed.is_outdated) {  // It wants nothing, and promises nothing.
         return PeerStatus{.seen = shared_part(record.seen)};
@@ -79,7 +79,12 @@ Result<PeerStatus> Merger::status(GroupId id) {
                       .is_whole = is_whole,
                       .wants_copy = !is_whole && lead.news.has_heard_all(record.state),
                       .is_current = replicas_.host().is_current(id)};
-    status.closed.raise(record.state.origin.region, recency_.close(id).closed);
+    if (record.state.sealed) {
+        status.sealed_in = record.state.epoch;
+        status.promised = TRY(writes_.promised(id));
+    } else {
+        status.closed.raise(record.state.origin.region, recency_.close(id).closed);
+    }
     return status;
 }
 

@@ -42,6 +42,7 @@ void fields(auto& f, base::Like<PeerStatus> auto& status) {
     f(status.policy_version, status.seen, status.collected, status.closed);
     f.list(status.peers, model::kRegionIdMax, "peer");
     f.bits(status.is_whole, status.wants_copy, status.is_current);
+    f(status.sealed_in, status.promised.word);
 }
 
 void Peering::encode(base::Encoder& out) const {
@@ -121,6 +122,23 @@ bool PeerNews::has_delivered(const GroupState& state, const VersionVector& seen)
            });
 }
 
+std::optional<time::Hlc> PeerNews::sealed_with(const GroupState& state,
+                                               const VersionVector& applied) const {
+    if (!is_fenced(state)) {
+        return std::nullopt;
+    }
+    time::Hlc promised;
+    for (const Origin& peer : state.peers) {
+        const PeerStatus& status = heard_.at(peer).counted;
+        if (status.sealed_in != state.epoch || !status.is_whole ||
+            status.seen != shared_part(applied)) {
+            return std::nullopt;
+        }
+        promised = std::max(promised, status.promised);
+    }
+    return promised;
+}
+
 VersionVector PeerNews::settled(const GroupState& state, const VersionVector& applied) const {
     if (!is_fenced(state)) {
         return {};
@@ -137,6 +155,10 @@ Result<void> check_serves(const Record& record, const ActiveLead* lead,
     const GroupState& state = record.state;
     if (state.is_paused) {
         return base::fail(Errc::kRetry, "this region is paused");
+    }
+    // Another region may be the only home by now.
+    if (state.sealed && !consistency::need_of(context).takes_anything()) {
+        return base::fail(Errc::kRetry, "the mode of the partition is changing");
     }
     if (record.peering.is_outdated) {
         return base::fail(Errc::kInvalid,

@@ -65,6 +65,9 @@ struct PeerStatus {
     bool is_whole = false;
     bool wants_copy = false;  // It is empty, and all its peers wait for it before they collect.
     bool is_current = false;  // Its leader had the lease.
+    // If not 0, the branch is sealed in this epoch, and has promised nothing above that stamp.
+    std::uint64_t sealed_in = 0;
+    time::Hlc promised = {};
 
     void encode(base::Encoder& out) const;
     static base::Result<PeerStatus> decode(base::Decoder& in);
@@ -86,6 +89,9 @@ public:
     // Whether all peers have the writes of this region.
     [[nodiscard]] bool has_delivered(const GroupState& state,
                                      const model::VersionVector& seen) const;
+    // Returns what the peers have promised, if all are sealed and have exactly these writes.
+    [[nodiscard]] std::optional<time::Hlc> sealed_with(const GroupState& state,
+                                                       const model::VersionVector& applied) const;
     [[nodiscard]] const model::RegionStamps& closed() const { return closed_; }
     [[nodiscard]] time::Hlc closed_by_all(const GroupState& state) const;
     // The branch has all that any peer had acknowledged then; nullopt if that is not known.

@@ -36,7 +36,12 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
     if (!configure.state.is_home()) {
         staged.state->has_standbys = now.has_standbys;
     }
-    if (now.is_decided() && !now.is_home() && configure.state.is_home()) {
+    const bool changes_mode = now.is_decided() && now.is_active() != configure.state.is_active();
+    if (changes_mode) {
+        stage_new_mode(now, staged);
+    }
+    if (now.is_decided() && (!now.is_home() || changes_mode) && configure.state.is_home() &&
+        !configure.state.is_active()) {
         CHECK(configure.state.epoch > now.epoch, "a reign begins with a new epoch");
         staged.state->home_since = index;
         staged.reigns = staged.reigns.value_or(now_.reigns);
@@ -45,6 +50,34 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
                             .above = configure.state.after});
     }
     return {};
+}
+
+// Decision 42 has the reasons.
+void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) const {
+    const GroupState& next = staged.state.value();
+    staged.reigns = Reigns();
+    staged.peering = Peering();
+    if (next.is_active()) {
+        staged.peering->collected = shared_part(staged.seen);
+        staged.peering->is_outdated = !next.is_founder;
+        staged.followed = Record::Cursor{};
+        // Its writes name no causes, and may rest on any earlier one in an active partition.
+        staged.causes.raise(next.origin.region, staged.seen.newest());
+        for (const model::Origin& peer : next.peers) {
+            staged.causes.raise(peer.region, staged.seen.newest());
+        }
+        return;
+    }
+    // Merges have changed what lies before.
+    begin_past_at(std::max(staged.seen.newest(), time::Hlc{1}), staged);
+    // All branches have the same writes, but indexes of their own. So each ends at another stamp,
+    // and takes a copy instead of joining a log. The home's is the greatest, so none has orphans.
+    if (next.is_home() || (before.sealed && next.after != time::Hlc{})) {
+        const std::uint64_t place =
+            next.is_home() ? model::kRegionIdMax + 1 : before.origin.region.value;
+        staged.seen.raise({{next.after.word + place}, next.origin});
+    }
+    staged.cuts = {.firm = staged.seen.newest()};
 }
 
 Result<void> StoreMachine::stage(const Joined& joined, Staged& staged) const {

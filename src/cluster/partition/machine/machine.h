@@ -117,6 +117,7 @@ private:
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
     base::Result<void> stage_followed(Entry entry, Staged& staged) const;
     base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
+    void stage_new_mode(const GroupState& before, Staged& staged) const;
     base::Result<void> stage(const Joined& joined, Staged& staged) const;
     base::Result<void> stage(const Followed& followed, Staged& staged) const;
     base::Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;

@@ -27,8 +27,8 @@ Result<void> GroupState::check_next(const GroupState& next) const {
     if (next.own_space != own_space) {
         return base::fail(Errc::kInvalid, "the storage space of a group cannot change");
     }
-    if (next.follows != follows && next.epoch <= epoch) {
-        return base::fail(Errc::kInvalid, "a change of home needs a new epoch");
+    if ((next.follows != follows || next.is_active() != is_active()) && next.epoch <= epoch) {
+        return base::fail(Errc::kInvalid, "a change of home or mode needs a new epoch");
     }
     if (sealed && !next.sealed && next.epoch == epoch) {
         return base::fail(Errc::kInvalid, "unsealing a group needs a new epoch");
@@ -58,7 +58,7 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     bool bounds_versions = state.versions_behind > 0;
     bool has_peers = !state.peers.empty();
     f.bits(state.has_branches, state.has_standbys, state.needs_standby, state.commit_wait,
-           bounds_versions, has_peers, state.is_founder);
+           bounds_versions, has_peers, state.is_founder, state.was_active);
     f(state.standbys_version);
     f.list(state.standbys, base::kUnbounded, "standby");
     f(state.limit.bytes);

@@ -10,7 +10,8 @@
 //             branches + 2 has standbys + 4 needs one + 8 commit-wait; varint version of the
 //             standbys, their number, each group
 //     varint  memory limit in bytes; byte its policy; varint versions behind, if the flags have 16
-//     varint  number of peers, each origin, if the flags have 32; a founder has 64
+//     varint  number of peers, each origin, if the flags have 32; a founder has 64, and one
+//             that has been active 128
 //     byte    only if it is active: 1 paused, else 0; then bytes merge
 #pragma once
 
@@ -56,9 +57,10 @@ struct GroupState {
     std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
     // In an active keyspace each branch is a home. It merges only what these send it; ascending.
     std::vector<model::Origin> peers = {};
-    bool is_founder = false;  // It began before its peers, so it needs no copy from them.
+    bool is_founder = false;  // It began with all writes, so it needs no copy from its peers.
     bool is_paused = false;   // It serves no clients, but goes on exchanging writes.
     base::Bytes merge = {};   // As in directory::Policy.
+    bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
 
     bool operator==(const GroupState&) const = default;
 

@@ -95,15 +95,24 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
 
 Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
                                        std::vector<base::Bytes> keys) {
+    std::vector<model::Op> ops;
+    ops.reserve(keys.size());
+    for (base::Bytes& key : keys) {
+        ops.push_back({.key = std::move(key), .action = model::Reap{}});
+    }
+    return reap_each(id, std::move(state), std::move(ops));
+}
+
+Task<Result<void>> Upkeep::reap_each(GroupId id, GroupState state, std::vector<model::Op> ops) {
     std::size_t at_once = kAtOnce;
-    while (!keys.empty()) {
+    while (!ops.empty()) {
         model::Request request{.context = {.keyspace = state.keyspace},
                                .policy_version = state.policy_version,
                                .watched = {},
                                .ops = {},
                                .clears = {}};
-        for (; !keys.empty() && request.ops.size() < at_once; keys.pop_back()) {
-            request.ops.push_back({.key = std::move(keys.back()), .action = model::Reap{}});
+        for (; !ops.empty() && request.ops.size() < at_once; ops.pop_back()) {
+            request.ops.push_back(std::move(ops.back()));
         }
         CHECK(!request.ops.empty());
         const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
@@ -115,7 +124,7 @@ Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
         CHECK(!reply || reply->answers.size() == request.ops.size());
         for (std::size_t i = 0; i < request.ops.size(); ++i) {
             if (!reply || std::get<std::int64_t>(reply->answers[i].answer) == model::Reap::kMore) {
-                keys.push_back(std::move(request.ops[i].key));
+                ops.push_back(std::move(request.ops[i]));
             }
         }
     }

@@ -20,6 +20,9 @@ public:
     // Reaps these keys now, and sweeps all their debris.
     world::Task<base::Result<void>> remove_keys(base::GroupId id, GroupState state,
                                                 std::vector<base::Bytes> keys);
+    // The same for operations that are a model::Reap each. It runs them from the last to the first.
+    world::Task<base::Result<void>> reap_each(base::GroupId id, GroupState state,
+                                              std::vector<model::Op> ops);
 
     // Runs until cancelled. Removes superseded versions that are older than the history that the
     // keyspace keeps.

@@ -64,7 +64,7 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
             continue;
         }
         leading.reaping.note_expiry(key.reap_at_ms());
-        if (key.is_active && model::is_hidden(name)) {
+        if (key.is_active && model::hidden_kind(name) == model::Hidden::kCounter) {
             leading.active.treasury.open.try_emplace(name);
         }
         if (key.is_active && commands::may_have_litter(key)) {

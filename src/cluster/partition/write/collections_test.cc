@@ -204,7 +204,7 @@ TEST(CollectionsMutants, AnElementOnItsWayIsNotSeen) {
 
 TEST(CollectionsMutants, AnElementOnTheDiskIsNotSeen) {
     const base::PlantedBug bug("partition_ignores_missing_elements");
-    EXPECT_GT(added_to_what_is_on_disk(), 1);
+    EXPECT_NE(added_to_what_is_on_disk(), 1);
 }
 
 TEST(CollectionsMutants, ASweepTakesWhatWasWrittenAgain) {

@@ -62,6 +62,9 @@ private:
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
     base::Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
     base::Result<commands::CountedKeys> count_keys() override;
+    [[nodiscard]] std::optional<model::SlotRange> slots_of_conflicts() const override {
+        return state_.was_active ? std::optional(state_.slots) : std::nullopt;
+    }
     base::Result<void> begin_listing();
     base::Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
     base::Result<crdt::KeyState> take(storage::Load load);

@@ -22,8 +22,7 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
         leading.active.treasury.is_fenced = leading.active.news.is_fenced(state);
         leading.active.treasury.leaves = state.is_paused;
     }
-    evaluation.workspace().begin(now, {first, leading.active.writer},
-                                 shared_part(leading.writes.seen_));
+    evaluation.workspace().begin(now, {first, leading.active.writer}, leading.writes.seen_);
 }
 
 // No key expires here: a merge must do the same whenever it happens.
@@ -33,7 +32,13 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
-    CHECK(state.is_active());
+    if (!state.is_active()) {
+        return base::fail(base::Errc::kRetry, "the partition is not active any more");
+    }
+    // A new epoch ends the tenure, which knows the pending entries.
+    if (leading.proposals.state() && leading.proposals.state()->epoch != state.epoch) {
+        return Attempt{AwaitApplied{{leading.proposals.state_index(), leading.tenure.term}}};
+    }
     time::Hlc first;
     if (auto waits = TRY(stamp_step(leading, here, above, first))) {
         return *std::move(waits);

@@ -17,15 +17,9 @@ namespace {
 
 // A row stays until it is trimmed, and by then nothing may hide it any more. So it is emptied.
 void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& change) {
-    crdt::Cell empty{.dot = cells.find(field)->dot};
-    if (crdt::is_amount(field.tag)) {
-        empty.kind = crdt::Kind::kAmount;
-        empty.absorbed[field.owner].at = empty.dot.hlc;
-    } else if (field.tag == Tag::kStrictMember) {
-        empty.clears.raise(empty.dot);  // Or it would hide the members that were added beside it.
-    }
-    change.superseded.push_back({field, empty.dot});
-    change.effects.push_back({field, std::move(empty)});
+    const model::Dot dot = cells.find(field)->dot;
+    change.superseded.push_back({field, dot});
+    change.effects.push_back(crdt::empty_cell(field, dot));
     cells.erase(field);
 }
 
@@ -91,6 +85,7 @@ KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled)
     crdt::Summary& summary = core.summary;
     if (!remains.has_elements && summary.nothing_lives() && settled.covers(summary.written)) {
         summary.written = {};
+        summary.has_strays = false;
     }
     summary.uncounted = !core.group(Tag::kHeader).empty() || !core.group(Tag::kCount).empty();
     if (version_of(core, {}).origin != model::kLocalOrigin) {

@@ -60,13 +60,13 @@ constexpr unsigned kReadsConflicts = flag::kReadonly | flag::kHidden | flag::kNo
 constexpr unsigned kRestoresConflict = flag::kWrite | flag::kDenyOom | flag::kHidden;
 
 Result<OpenKey*> open_conflict_log(Workspace& keys, bool of_late_merges = false) {
-    if (!keys.is_active()) {
+    const auto slots = keys.is_active() ? keys.branch().slots : keys.source().slots_of_conflicts();
+    if (!slots) {
         return refuse(
             "ERR only an active keyspace has conflicts; see `distkv orphans` for this one");
     }
-    return keys.open(
-        model::hidden_key(of_late_merges ? model::Hidden::kLateMerges : model::Hidden::kConflicts,
-                          tag_in(keys.branch().slots)));
+    return keys.open(model::hidden_key(
+        of_late_merges ? model::Hidden::kLateMerges : model::Hidden::kConflicts, tag_in(*slots)));
 }
 
 void cut_short(Conflict::Side& side, std::size_t bytes_max) {
@@ -92,6 +92,17 @@ Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc n
             kLastDropped, to_string(std::max(TRY(last_dropped(log)), oldest.loser.dot.hlc)))));
         static_cast<void>(TRY(log.remove(first.element)));
     }
+    return {};
+}
+
+Result<void> put_conflict(Workspace& keys, const Conflict& conflict) {
+    OpenKey& key = *TRY(open_conflict_log(keys, conflict.is_late_merge()));
+    Collection log(keys, key, Type::kStream);
+    if (conflict.is_late_merge() && TRY(log.get(conflict.id()))) {
+        return {};
+    }
+    TRY(drop_old_conflicts(log, key, keys.writer().dot.hlc));
+    static_cast<void>(TRY(log.put(conflict.id(), base::to_bytes(conflict))));
     return {};
 }
 
@@ -264,14 +275,19 @@ Result<void> log_conflict(Workspace& keys, Conflict conflict) {
     cut_short(conflict.loser, kLoserBytesMax);
     cut_short(conflict.winner, kShownBytesMax);
     conflict.logged = keys.writer().dot.hlc;
-    OpenKey& key = *TRY(open_conflict_log(keys, conflict.is_late_merge()));
-    Collection log(keys, key, Type::kStream);
-    if (conflict.is_late_merge() && TRY(log.get(conflict.id()))) {
-        return {};
-    }
-    TRY(drop_old_conflicts(log, key, conflict.logged));
-    static_cast<void>(TRY(log.put(conflict.id(), base::to_bytes(conflict))));
-    return {};
+    return put_conflict(keys, conflict);
+}
+
+bool may_lack_conflict(const model::VersionVector& seen, ByteView row) {
+    const auto conflict = base::from_bytes<Conflict>(row);
+    return conflict && conflict->rule < Conflict::Rule::kDiffers &&
+           !(seen.covers(conflict->loser.dot) && seen.covers(conflict->winner.dot));
+}
+
+// A row that cannot be read must not keep the branch busy for ever.
+Result<void> take_conflict(Workspace& keys, ByteView row) {
+    const auto conflict = base::from_bytes<Conflict>(row);
+    return conflict ? put_conflict(keys, *conflict) : Result<void>();
 }
 
 model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count,

@@ -53,6 +53,11 @@ struct Conflict {
 base::Result<void> log_conflict(Workspace& keys, Conflict conflict);
 base::Result<void> log_difference(Workspace& keys, base::ByteView name);
 
+// A region that gets only the newest cells never meets some losers, so it gets their rows too.
+// Returns whether a region that has those writes may lack this row of the log.
+bool may_lack_conflict(const model::VersionVector& seen, base::ByteView row);
+base::Result<void> take_conflict(Workspace& keys, base::ByteView row);
+
 struct ConflictPage {
     std::vector<Conflict> rows;
     std::string next;         // Where the next page begins; empty at the end.

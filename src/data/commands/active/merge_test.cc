@@ -8,6 +8,7 @@
 
 #include "base/slowness.h"
 #include "crdt/liveness.h"
+#include "crdt/void_cell.h"
 #include "model/slot.h"
 #include "storage/checksum.h"
 
@@ -55,8 +56,8 @@ struct MergingRegion {
     VersionVector seen = {};
     std::map<base::Bytes, crdt::KeyState> keys = {};
     std::vector<TravellingWrite> log = {};
-    bool expects_litter = false;
     std::vector<std::pair<base::Bytes, storage::RowName>> superseded = {};
+    bool expects_litter = false;
 
     TravellingWrite with_workspace(const model::Origin& as,
                                    const std::function<void(Workspace&)>& act) {
@@ -141,6 +142,9 @@ struct MergingRegion {
             OpenKey& key = *workspace.open("k").value();
             Remains remains;
             for (const auto& [field, cell] : keys["k"].all()) {
+                if (crdt::is_void({field, cell})) {
+                    continue;
+                }
                 remains.has_elements |= crdt::has_element(field.tag);
                 if (field.tag != crdt::Tag::kHeader && cell.dot.origin.is_active()) {
                     remains.has_covered |= key.header.cleared.covers(cell.dot);
@@ -154,8 +158,11 @@ struct MergingRegion {
     // The collector makes no walk unless a write has announced that it may find something.
     void check_litter() {
         MergingRegion collected{origin, merge, clock, seen, keys};
+        collected.superseded = superseded;
+        collected.trim();
+        const crdt::KeyState before = collected.keys["k"];
         collected.collect_all(seen);
-        const bool has_litter = collected.keys["k"] != keys["k"];
+        const bool has_litter = collected.keys["k"] != before;
         EXPECT_TRUE(std::exchange(expects_litter, has_litter) || !has_litter);
     }
 

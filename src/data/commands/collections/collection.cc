@@ -209,7 +209,7 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
         TRY(sweep_element(*keys_, *key_, part));
     }
     crdt::Writer writer = keys_->writer();
-    writer.header = key_->is_active ? &key_->header : nullptr;
+    writer.header = &key_->header;
     Effects effects;
     TRY(make(part.cells, writer, effects));
     if (effects.empty()) {
@@ -221,7 +221,10 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     key_->core.summary.written.raise(writer.dot);
     key_->written = writer.dot.hlc;
     const bool is_resized = TRY(recount(part, element, before));
-    if (key_->is_active && empty() && !key_->is_gone()) {  // A lesser type would show now.
+    if (is_resized && before.sort_key && !key_->is_active) {
+        TRY(sweep_element(*keys_, *key_, part));  // An active region may have left cleared cells.
+    }
+    if (empty() && !key_->is_gone()) {  // A lesser type would show now.
         TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
     }
     return is_resized;
@@ -246,8 +249,8 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
         summary.nothing_lives() ? summary.bytes : std::min(summary.bytes, before.bytes);
     summary.bytes += after.bytes;
     Index index(*keys_, *key_, type_);
-    if (type_ == Type::kMap && !key_->is_active) {  // Regions create fields in different orders.
-        TRY(FieldOrder(index).change(element, size_before, {size(), is_small()}));
+    if (type_ == Type::kMap) {
+        TRY(FieldOrder(index, key_->is_active).change(element, size_before, {size(), is_small()}));
     } else if (after.sort_key != before.sort_key) {
         if (after.sort_key) {
             static_cast<void>(TRY(index.insert(*after.sort_key)));
@@ -261,7 +264,11 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
 
 Result<void> Collection::keep(ByteView element) {
     const Counted now = counted(*TRY(keys_->part(*key_, tag_, element)), element);
-    if (now.sort_key && TRY(Index(*keys_, *key_, type_).insert(*now.sort_key))) {
+    Index index(*keys_, *key_, type_);
+    if (now.sort_key && type_ == Type::kMap) {
+        TRY(FieldOrder(index, true).drop_numbers(key_->core.summary.of(type_)));
+    }
+    if (now.sort_key && TRY(index.insert(*now.sort_key))) {
         ++key_->core.summary.live[static_cast<std::size_t>(type_)];
         key_->core.summary.bytes += now.bytes;
     }

@@ -40,12 +40,16 @@ Result<void> FieldOrder::change(ByteView field, Size before, Size after) {
                                                                     : Result<void>();
 }
 
+Result<void> FieldOrder::drop_numbers(std::uint64_t fields) {
+    return TRY(last_number({fields})) ? sort_by_hash({fields}) : Result<void>();
+}
+
 // Returns nullopt if the fields are sorted by their hashes.
 Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
     if (size.fields == 0) {
-        return 0;
+        return is_active_ ? std::nullopt : std::optional<std::uint32_t>(0);
     }
-    if (!size.is_small) {
+    if (size.fields > kSmallElementsMax) {  // Its bytes may include those of another type.
         return std::nullopt;
     }
     const ByteView last = TRY(index_.range(size.fields - 1, 1)).front();

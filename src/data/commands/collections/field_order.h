@@ -6,6 +6,8 @@
 // A hash that outgrows the bounds is sorted anew, once, by the hash of each field. From then on a
 // field's sort key follows from its name, and a number can be the cursor of a scan. No number
 // equals the hash of its field, so any sort key tells which of the two orders a hash has.
+//
+// Active regions create fields in different orders, so there a new hash is sorted by hash at once.
 #pragma once
 
 #include "commands/collections/index.h"
@@ -19,10 +21,12 @@ public:
         bool is_small = true;
     };
 
-    explicit FieldOrder(Index& index) : index_(index) {}
+    FieldOrder(Index& index, bool is_active) : index_(index), is_active_(is_active) {}
 
     // Makes the index follow a write to that field. The sizes tell whether it came or went.
     base::Result<void> change(base::ByteView field, Size before, Size after);
+    // Sorts so many fields by hash, unless they are.
+    base::Result<void> drop_numbers(std::uint64_t fields);
 
 private:
     base::Result<std::optional<std::uint32_t>> last_number(Size size);
@@ -30,6 +34,7 @@ private:
     base::Result<void> sort_by_hash(Size size);
 
     Index& index_;
+    bool is_active_;
 };
 
 }  // namespace distkv::commands

@@ -87,9 +87,7 @@ void fields(auto& f, base::Like<Index::Node> auto& node) {
 Bytes Index::node_name(std::uint64_t number) const {
     base::Encoder out;
     out.varint(number);
-    if (key_.is_active) {
-        out.fixed(static_cast<std::uint8_t>(type_));
-    }
+    out.fixed(static_cast<std::uint8_t>(type_));
     return std::move(out).take();
 }
 

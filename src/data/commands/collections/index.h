@@ -3,7 +3,7 @@
 // over removed elements. See docs/decisions/0029-collections.md.
 //
 // A node is split when it is large, and removed when it is empty. The element of its cell is its
-// number as a varint; the root is number 0.
+// number as a varint, then the byte of its type. The root is number 0.
 //
 //     byte    version, 1
 //     byte    height; 0: a leaf
@@ -31,10 +31,8 @@ public:
     };
     static constexpr std::uint64_t kRoot = 0;
 
-    // In an active keyspace a key may have several types at once, and each has its own nodes. The
-    // type's byte then follows a node's number.
-    Index(Workspace& keys, OpenKey& key, crdt::Type type = crdt::Type::kNone)
-        : keys_(keys), key_(key), type_(type) {}
+    // Concurrent writes may give a key several types at once, so each has its own nodes.
+    Index(Workspace& keys, OpenKey& key, crdt::Type type) : keys_(keys), key_(key), type_(type) {}
 
     // Returns false if it was there already.
     base::Result<bool> insert(base::ByteView sort_key);

@@ -77,7 +77,7 @@ protected:
     WholeKeys source_{[this](base::ByteView) { return &nothing_; }};
     Workspace keys_{source_};
     OpenKey& key_ = *keys_.open("key").value();
-    Index index_{keys_, key_};
+    Index index_{keys_, key_, crdt::Type::kList};
     std::set<Bytes> model_;
 };
 

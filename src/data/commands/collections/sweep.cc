@@ -109,17 +109,16 @@ Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
     if (key.is_active) {
         return absorb_deleted(keys, key, part);
     }
+    if (part.cells.empty()) {
+        return {};
+    }
+    const crdt::Field& first = part.cells.all().front().field;
+    const Tag tag = crdt::value_tag(first.tag);
     crdt::Effects effects;
-    for (const auto& [field, cell] : part.cells.all()) {
-        if (!key.header.cleared.covers(cell.dot) && !MUTANT(commands_sweep_takes_the_living)) {
-            continue;
-        }
-        if (cell.kind == crdt::Kind::kValue) {
-            effects.push_back(
-                crdt::remove_value(part.cells, field.tag, field.element, keys.writer()));
-        } else if (cell.kind == crdt::Kind::kAmount) {
-            crdt::absorb_amounts(part.cells, field.tag, field.element, keys.writer(), effects);
-        }
+    // The writer has no header, so it removes what only the header hides.
+    if (!crdt::shows(part.cells, tag, first.element, key.header) ||
+        MUTANT(commands_sweep_takes_the_living)) {
+        crdt::remove_element(part.cells, tag, first.element, keys.writer(), effects);
     }
     for (crdt::Effect& effect : effects) {
         TRY(keys.write(key, part, std::move(effect)));

@@ -45,6 +45,7 @@ struct KeyspaceInfo {
     std::string name;
     std::string state;
     std::optional<std::string> mode;
+    std::uint64_t changing = 0;
     std::optional<std::string> home;
     std::uint64_t moving = 0;
     std::vector<std::string> regions;
@@ -58,6 +59,7 @@ struct KeyspaceInfo {
         return {{"name", name},
                 {"state", state, "active or dropping."},
                 {"mode", mode},
+                {"changing", changing, "The partitions that do not have that mode yet."},
                 {"home", home},
                 {"moving", moving, "The partitions whose home is moving."},
                 {"regions", regions},

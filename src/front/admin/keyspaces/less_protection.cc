@@ -20,6 +20,13 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
         return fmt::format("{} would have fewer replicas in each region, {} instead of {}", name,
                            command.policy.replication_factor, keyspace.replication_factor);
     }
+    if (command.policy.is_active != keyspace.is_active) {
+        return name + (keyspace.is_active
+                           ? " would take writes only in its home, and refuse escrow counters, "
+                             "flags and remove-wins sets"
+                           : " would lose the last writes of a region that dies, and refuse strong "
+                             "reads, transactions over partitions, locks and consumer groups");
+    }
     if (keyspace.regions.size() < 2 || keyspace.is_active) {
         return "";
     }
@@ -51,7 +58,7 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
     if (left.empty()) {
         return "";
     }
-    if (keyspace.is_active) {
+    if (keyspace.has_active()) {
         return fmt::format(
             "'{}' would lose its copy in {}, with every write that has not reached a remaining "
             "region; `distkv region drop` drains it first",

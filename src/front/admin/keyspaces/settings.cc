@@ -105,7 +105,7 @@ constexpr Setting kKeyspaceSettings[] = {
      }},
     {.name = "mode", .example = "primary", .by_default = "`primary`",
      .help = "Who takes the writes: with primary only the home, with active every region.",
-     .is_fixed = true, .parse = parse_mode},
+     .parse = parse_mode},
     {.name = "merge", .example = "last-writer", .by_default = "`last-writer`",
      .help = "What concurrent values of an active string become: last-writer, siblings, lua:FILE.",
      .parse = parse_merge,

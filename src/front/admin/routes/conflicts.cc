@@ -41,12 +41,13 @@ ConflictInfo conflict_info(const directory::State& state, const Conflict& row) {
             side(row.winner)};
 }
 
-// Returns the named keyspace, or else the only active one; nullopt if it is not active.
+// Returns the named keyspace, or else the only active one; nullopt if it never was active.
 Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State& state,
                                                          const std::optional<std::string>& name) {
     if (name) {
         const model::KeyspaceId id = TRY(find_keyspace(state, *name));
-        return state.find(id)->is_active ? std::optional(id) : std::nullopt;
+        return state.find(id)->is_active || state.find(id)->was_active ? std::optional(id)
+                                                                       : std::nullopt;
     }
     std::optional<model::KeyspaceId> only;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {

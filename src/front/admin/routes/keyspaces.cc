@@ -46,7 +46,7 @@ std::uint64_t moving_of(const State& state, KeyspaceId id) {
 Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
     const Safety safety = watch.safety();
     for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
-        if (keyspace.regions.size() > 1 && !keyspace.is_active &&
+        if (keyspace.regions.size() > 1 && keyspace.has_primary() &&
             safety.state_of(id) != SafetyState::kProtected) {
             co_return co_await watch.ask_for_rpo(budget);
         }
@@ -59,6 +59,7 @@ KeyspaceInfo keyspace_info(const Safety& safety, KeyspaceId id, const RegionRepo
     const directory::Keyspace& keyspace = *state.find(id);
     KeyspaceInfo info{.name = keyspace.name,
                       .state = std::string(directory::name_of(keyspace.state)),
+                      .changing = keyspace.changing,
                       .moving = moving_of(state, id),
                       .regions = region_names(state, keyspace.regions),
                       .spreads = keyspace.spreads,
@@ -248,11 +249,16 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
     }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
-    if (keyspace.is_active && draft.home != RegionId{}) {
+    if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
+        draft.policy.protection.acknowledge =
+            keyspace.is_active ? directory::Acknowledge::kSemiSync : directory::Acknowledge::kAsync;
+        draft.policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
+    }
+    if (!keyspace.has_primary() && draft.home != RegionId{}) {
         return fail(Errc::kInvalid, "home: an active keyspace has none; set 'regions'");
     }
     if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
-        keyspace.is_active && stays != draft.regions.end()) {
+        keyspace.has_active() && stays != draft.regions.end()) {
         draft.home = *stays;  // The directory wants such a region first.
     }
     const bool keeps_regions = draft.regions.empty();
@@ -293,12 +299,34 @@ Result<void> check_keeps_standbys(const State& state, const directory::SetRegion
     return {};
 }
 
+// A saga could take no more steps, nor undo those that it has taken.
+Task<Result<void>> check_no_sagas(const Parts& parts, KeyspaceId id, time::Budget budget) {
+    for (std::optional next = model::ScanPlace(); next;) {
+        const model::Context context{.keyspace = id, .budget = budget};
+        const model::ScanPage page =
+            CO_TRY(co_await parts.coordinator.scan(context, *next, 1, model::Hidden::kRunningSaga));
+        if (!page.keys.empty()) {
+            co_return fail(
+                Errc::kInvalid,
+                "mode: an active keyspace runs no sagas; let those in SAGA LIST end first");
+        }
+        next = page.next;
+    }
+    co_return Result<void>();
+}
+
 Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& request, Call& call) {
     // Probes would take seconds to notice a death, so the nodes are asked now.
     RegionReports answered;
     if (request.setting == "regions") {
         CO_TRY(check_ready(parts, call));
         answered = co_await parts.watch.ask_all(call.turn.budget);
+    }
+    if (const auto id = parts.state().keyspace_named(request.name);
+        id && request.setting == "mode" && request.values.text("mode") == "active" &&
+        !parts.state().find(*id)->has_active()) {
+        CO_TRY(check_ready(parts, call));
+        CO_TRY(co_await check_no_sagas(parts, *id, call.turn.budget));
     }
     co_return co_await submit(parts, call, [&]() -> Result<Commands> {
         directory::Command command = TRY(command_for(parts.state(), request));

@@ -41,7 +41,7 @@ std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& grou
     std::uint64_t oldest = groups.empty() ? kAgeUnknown : 0;
     for (const GroupId group : groups) {
         const directory::Branch& branch = *directory.find(group);
-        if (branch.is_home() && !directory.find(branch.keyspace)->is_active &&
+        if (branch.is_home() && !branch.is_active &&
             hears_partition(branch, [&](NodeId node) { return reports.contains(node); })) {
             continue;
         }
@@ -62,7 +62,7 @@ std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& grou
 Result<void> check_majorities(const State& directory, const raft::Membership& group,
                               KeyspaceInRegion asked, const IsHeard& is_up) {
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
-    if ((keyspace == nullptr || !keyspace->is_active) &&
+    if ((keyspace == nullptr || keyspace->has_primary()) &&
         !is_directory_majority(directory, group, is_up)) {
         return base::fail(Errc::kRetry, "this node does not hear a majority of the directory");
     }

@@ -162,9 +162,10 @@ std::string lost_branches(const directory::State& state) {
             const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
                 return directory::has_lost_majority(*state.find(group));
             });
-            if (!keyspace.is_active && std::ranges::any_of(groups, [&](base::GroupId group) {
+            if (std::ranges::any_of(groups, [&](base::GroupId group) {
                     const directory::Branch& branch = *state.find(group);
-                    return branch.is_home() && directory::has_lost_majority(branch);
+                    return branch.is_home() && !branch.is_active &&
+                           directory::has_lost_majority(branch);
                 })) {
                 first = "its home has moved (distkv failover run " +
                         state.cluster().regions.at(region).name + ") and ";
@@ -215,7 +216,8 @@ std::string troubled_nodes(const ClusterStatus& status) {
 std::string stopped_homes(const directory::State& state) {
     for (const auto& [group, home] : state.contents().branches) {
         const directory::Keyspace& keyspace = *state.find(home.keyspace);
-        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_home()) {
+        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_home() ||
+            home.is_active) {
             continue;
         }
         const bool is_sync = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
@@ -358,9 +360,8 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     }
     for (const auto& [group, branch] : directory.contents().branches) {
         if (probes.leader_of(group) == NodeId{}) {
-            ++(branch.is_home() && !directory.find(branch.keyspace)->is_active
-                   ? status.leaderless
-                   : status.leaderless_branches);
+            ++(branch.is_home() && !branch.is_active ? status.leaderless
+                                                     : status.leaderless_branches);
         }
     }
     return status;
@@ -425,9 +426,16 @@ Verdict verdict_on(const ClusterStatus& status) {
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         changing += keyspace.changing;
     }
-    const std::string moving = changing == 0 ? std::string()
-                                             : "; " + many(changing, "partition") +
-                                                   (changing == 1 ? " is" : " are") + " moving";
+    std::string moving = changing == 0 ? std::string()
+                                       : "; " + many(changing, "partition") +
+                                             (changing == 1 ? " is" : " are") + " moving";
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (keyspace.changing > 0 && keyspace.state == directory::KeyspaceState::kActive) {
+            moving += fmt::format("; '{}' is becoming {}, {} to go", keyspace.name,
+                                  keyspace.is_active ? "active" : "primary",
+                                  many(keyspace.changing, "partition"));
+        }
+    }
     return {.healthy = true,
             .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
 }

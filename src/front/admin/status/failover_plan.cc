@@ -212,7 +212,8 @@ std::vector<KeyspacePlan> plan_failover(const Safety& safety, RegionId region,
     for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
         KeyspacePlan plan{.keyspace = id};
         for (const GroupId home : safety.state.branches_in(id)) {
-            if (has_safety(keyspace) && safety.state.find(home)->region == region) {
+            if (const directory::Branch& branch = *safety.state.find(home);
+                has_safety(keyspace) && !branch.is_active && branch.region == region) {
                 const auto [way, to] = plan_home(safety, home, survivors);
                 plan.homes[home] = way;
                 plan.to = way >= plan.way ? to : plan.to;

@@ -157,7 +157,7 @@ std::map<RegionId, time::Hlc> kept_by_survivors(const directory::State& director
     const directory::Keyspace& keyspace = *directory.find(command.keyspace);
     std::map<RegionId, time::Hlc> kept;
     for (const RegionId region : keyspace.regions) {
-        if (!keyspace.is_active || std::ranges::count(command.regions, region) > 0) {
+        if (!keyspace.has_active() || std::ranges::count(command.regions, region) > 0) {
             continue;
         }
         time::Hlc& until = kept[region] = time::kHlcMax;
@@ -197,16 +197,16 @@ RegionList region_list(const directory::State& directory, const RegionReports& r
 LagList lag_list(const directory::State& directory, const RegionReports& reports) {
     LagList list;
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
-        if (keyspace.regions.size() < (keyspace.is_active ? 2 : 1) ||
+        if (keyspace.regions.size() < (keyspace.has_primary() ? 1 : 2) ||
             keyspace.state != directory::KeyspaceState::kActive) {
             continue;  // Nothing is replicated.
         }
         const RegionId home = actual_home(directory, id);
         list.keyspaces.push_back(
             {.keyspace = keyspace.name,
-             .home = keyspace.is_active ? "all" : directory.cluster().regions.at(home).name});
+             .home = keyspace.has_primary() ? directory.cluster().regions.at(home).name : "all"});
         for (const RegionId region : keyspace.regions) {
-            if (region != home || keyspace.is_active) {
+            if (region != home || !keyspace.has_primary()) {
                 list.keyspaces.back().regions.push_back(region_lag(directory, id, region, reports));
             }
         }

@@ -137,13 +137,13 @@ RegionReport RegionWatch::own() const {
             report.active[group] = {led->active.held_bytes, led->active.crowded_keys,
                                     parts_.partitions.merger.is_drained(group), std::move(has)};
         }
-        if (const bool is_active = directory.find(branch->keyspace)->is_active;
-            is_active || !branch->is_home()) {
+        if (branch->is_active || !branch->is_home()) {
             const partition::Record& record = machine->now();
             const auto age = parts_.partitions.replicas.age_of(group);
-            report.branches[group] = {
-                .is_whole = is_active ? record.peering.is_whole(record.state) : record.is_whole(),
-                .age_us = age ? std::optional(micros(*age)) : std::nullopt};
+            report.branches[group] = {.is_whole = record.state.is_active()
+                                                      ? record.peering.is_whole(record.state)
+                                                      : record.is_whole(),
+                                      .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
             report.closed[group] = parts_.replicator.progress_of(*best).value().closed.word;

@@ -27,7 +27,7 @@ struct Rpo {
 
 // Only a primary keyspace with regions has a state and an RPO, until it is dropped.
 inline bool has_safety(const directory::Keyspace& keyspace) {
-    return !keyspace.regions.empty() && !keyspace.is_active &&
+    return !keyspace.regions.empty() && keyspace.has_primary() &&
            keyspace.state == directory::KeyspaceState::kActive;
 }
 

@@ -29,7 +29,8 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     effects.reserve(2);
     put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
     const bool keeps = options.keeps_ttl && type == Type::kString;
-    if (keeps && writer.is_active()) {  // The value would outdate the setting (header.cc).
+    // The value would outdate the setting of an active region (header.cc).
+    if (keeps && (writer.is_active() || header.newest_setting.origin.is_active())) {
         options.expires_ms = header.expires_ms;
     }
     if (options.expires_ms) {

@@ -1,0 +1,223 @@
+// How a workspace runs operations and commands.
+#include "base/limits.h"
+#include "commands/active/counters.h"
+#include "commands/active/merge.h"
+#include "commands/active/siblings.h"
+#include "commands/collections/sweep.h"
+#include "commands/evaluate.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+#include "crdt/liveness.h"
+#include "model/hidden.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using crdt::Tag;
+using model::OpReply;
+
+namespace {
+
+// Sends the keyspace notifications of an action that has written.
+void notify_of(const model::Op& op, bool exists, Workspace& keys) {
+    using Kind = model::Lifetime::Kind;
+    const auto lifetime = std::visit(
+        [](const auto& action) {
+            if constexpr (requires { action.lifetime; }) {
+                return action.lifetime.kind;
+            }
+            return Kind::kKeeps;
+        },
+        op.action);
+    const ByteView name = model::name_of(op.action);
+    const ByteView of_string = name == "set" || name == "append" ? name
+                               : name == "set_range"             ? "setrange"
+                               : name == "increment"             ? "incrby"
+                               : name == "increment_real"        ? "incrbyfloat"
+                                                                 : "";
+    if (!of_string.empty()) {
+        keys.notify('$', of_string, op.key);
+    }
+    if (!exists && name != "reap") {
+        keys.notify('g', "del", op.key);
+    } else if (lifetime == Kind::kFor || lifetime == Kind::kUntil) {
+        keys.notify('g', "expire", op.key);
+    } else if (lifetime == Kind::kStays && name != "set") {
+        keys.notify('g', "persist", op.key);
+    }
+}
+
+}  // namespace
+
+Result<OpReply> Workspace::run(const model::Op& op) {
+    const auto* const words = std::get_if<model::Call>(&op.action);
+    const bool saw_hidden =
+        std::exchange(sees_hidden_, std::holds_alternative<model::Reap>(op.action));
+    Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate_and_notify(op);
+    sees_hidden_ = saw_hidden;
+    if (!reply) {
+        return spoil(std::move(reply).error());
+    }
+    TRY(check_unspoiled());
+    return reply;
+}
+
+Result<void> Workspace::reap_strays(OpenKey& key, const model::Reap& what) {
+    if (what.ends_strays) {
+        const bool had_strays = std::exchange(key.core.summary.has_strays, false);
+        storage::KeyChange change = merge_core(key, {});
+        return had_strays || !change.superseded.empty() ? store(key, std::move(change))
+                                                        : Result<void>();
+    }
+    const auto tag = static_cast<Tag>(what.stray_tag);
+    Part& stray = *TRY(part(key, tag, what.stray));
+    if (stray.cells.empty() || crdt::shows(stray.cells, tag, what.stray, key.header)) {
+        return {};
+    }
+    stray.changed = true;
+    TRY(count_written(key, what.stray.size()));
+    return sweep_element(*this, key, stray);
+}
+
+Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
+    if (what != model::Reap{} ||
+        (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter)) {
+        TRY(key.is_active ? tend_counter(*this, key) : reap_strays(key, what));
+        return OpReply{.answer = std::int64_t{0}};
+    }
+    Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
+    const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
+    TRY(merge(key, std::move(done.effects)));
+    TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
+    key.written = written;
+    if (crdt::has_debris(key.core)) {
+        done.reply.answer = model::Reap::kMore;
+    }
+    return std::move(done.reply);
+}
+
+Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
+    OpenKey& key = *TRY(open(name));
+    if (const auto* const what = std::get_if<model::Reap>(&action)) {
+        return reap(key, *what);
+    }
+    const auto* const increment = std::get_if<model::Increment>(&action);
+    if (key.is_active && !branch().merge.empty()) {
+        const std::size_t place = written_.changes.keys.size();
+        OpReply reply = TRY(act_on_siblings(*this, key, action));
+        if (increment != nullptr && written_.changes.keys.size() > place) {
+            written_.increments.push_back(
+                {.place = place, .by = increment->by, .sum = std::get<std::int64_t>(reply.answer)});
+        }
+        return reply;
+    }
+    if (!model::writes(action)) {
+        return answer(action, key.core, now_);
+    }
+    Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
+    if (increment != nullptr && !done.effects.empty()) {
+        written_.increments.push_back({.place = written_.changes.keys.size(),
+                                       .by = increment->by,
+                                       .sum = std::get<std::int64_t>(done.reply.answer)});
+    }
+    TRY(merge(key, std::move(done.effects)));
+    return std::move(done.reply);
+}
+
+Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
+    const std::uint64_t steps = steps_;
+    Result<OpReply> reply = evaluate(op.key, op.action);
+    if (reply && steps_ != steps && !notified_.empty()) {
+        notify_of(op, TRY(type_of(op.key)) != crdt::Type::kNone, *this);
+    }
+    return reply;
+}
+
+Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
+    OpReply reply = TRY(evaluate(key, action));
+    if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(std::move(*refusal));
+    }
+    TRY(count_read(model::bytes_max_of(reply)));
+    return reply;
+}
+
+Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
+    const std::vector<ByteView> words(call.words.begin(), call.words.end());
+    const Command* const command = row_for(words);
+    if (command == nullptr || !command->takes(words.size())) {
+        return refuse("ERR the node that holds the key does not support this command; upgrade it");
+    }
+    if (call.is_wide) {
+        for (const ByteView key : command->keys.in(words)) {
+            static_cast<void>(open(key));  // All that are missing are brought in together.
+        }
+        TRY(check_unspoiled());
+    }
+    Bytes encoded;
+    wire::RespWriter out(encoded,
+                         call.speaks_resp3 ? wire::RespVersion::k3 : wire::RespVersion::k2);
+    Invocation invocation{.keys = *this,
+                          .words = words,
+                          .out = out,
+                          .has_waited = call.has_waited,
+                          .audiences = call.audiences,
+                          .rights = call.rights};
+    Result<void> ran = run(*command, invocation);
+    if (encoded.size() > base::limits::kValueBytesMax) {
+        return refuse("ERR the reply is longer than " +
+                      std::to_string(base::limits::kValueBytesMax) +
+                      " bytes; ask for a range, or scan");
+    }
+    if (invocation.wait) {
+        encoded = encode(Blocked{*invocation.wait, encoded});
+    }
+    OpReply reply{.answer = std::move(encoded), .did_nothing = ran && invocation.wait};
+    if (!ran) {
+        reply.answer = std::move(ran).error();
+    }
+    // The key that has the name of a hidden one says nothing of its version.
+    if (!call.is_wide && (command->flags & flag::kHidden) == 0) {
+        reply.version = version_of(TRY(open(name))->core, now_);
+    }
+    return reply;
+}
+
+// A command that fails half-way cannot be taken back alone, so the whole request fails.
+Result<void> Workspace::run(const Command& command, Invocation& call) {
+    if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
+        TRY(check_mode(command, is_active()));
+    }
+    const std::uint64_t steps = steps_;
+    static_cast<void>(next_writer());
+    const auto* const make = std::get_if<MakePlan>(&command.how);
+    const bool saw_hidden = std::exchange(sees_hidden_, (command.flags & flag::kHidden) != 0);
+    Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
+    sees_hidden_ = saw_hidden;
+    if (spoiled_ || (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps))) {
+        source_.note_spoiled(call.words);
+        return spoil(ran ? *spoiled_ : std::move(ran).error());
+    }
+    return ran;
+}
+
+Result<void> Workspace::run_plan(MakePlan make, Invocation& call) {
+    Plan plan;
+    TRY(make(call.words, plan));
+    std::vector<OpReply> answers;
+    std::size_t bytes = 0;
+    for (const model::Op& op : plan.ops) {
+        answers.push_back(TRY(evaluate_and_notify(op)));
+        bytes += model::bytes_max_of(answers.back());
+        if (bytes > base::limits::kRequestBytesMax) {
+            return refuse("ERR the reply is too long");
+        }
+    }
+    plan.say({.of = answers, .at = now_}, call.out);
+    return {};
+}
+
+}  // namespace distkv::commands
