@@ -104,7 +104,7 @@ private:
             co_await ThreeNodes::submit(visitor_.node, command, 10s);
             co_await world.sleep_for(10s);
         } else if (words[0] == "set") {
-            co_await administer("PUT", "/v1/keyspaces/carts/" + words[1],
+            co_await administer("PUT", "/v1/keyspaces/carts/" + words[1] + "?forced=true",
                                 fmt::format(R"({{"{}":"{}"}})", words[1], joined(words, 2)));
             co_await world.sleep_for(2s);
         } else if (words[0] == "pause") {
@@ -118,6 +118,14 @@ private:
                    words[0] == "start") {
             act_on_each(words[0], words[1]);
             co_await world.sleep_for(words[0] == "back" ? 20s : 1s);
+        } else if (words[0] == "until") {
+            const directory::State& state = visitor_.node.directory.state();
+            const model::KeyspaceId id = *state.keyspace_named("carts");
+            const auto is_sealed = [&](base::GroupId home) { return state.find(home)->is_sealed; };
+            while (words[1] == "sealed" ? std::ranges::none_of(state.branches_in(id), is_sealed)
+                                        : state.find(id)->changing > 0) {
+                co_await world.sleep_for(1ms);
+            }
         } else if (words[0] == "remains") {
             EXPECT_EQ(remains_on(*planet_.running(node(1).value)), std::stoi(words[2]));
         } else if (words[0] == "losses") {
@@ -243,7 +251,8 @@ private:
         partition::Store& store = visitor_.node.store;
         for (const auto& [group, machine] : store.machines()) {
             const partition::GroupState& state = machine->now().state;
-            for (auto rows = storage::slots(state.space(), state.slots); state.is_active();) {
+            for (auto rows = storage::slots(state.space(), state.slots);
+                 state.is_active() || state.was_active;) {
                 const storage::First first = store.engine().first(rows.from, rows.until).value();
                 if (first.presence == storage::Presence::kAbsent) {
                     break;
