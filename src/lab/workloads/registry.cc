@@ -1,3 +1,4 @@
+#include "workloads/support/merged_keyspace.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -29,6 +30,7 @@ namespace distkv::workloads {
     X(causes, run.active)                            \
     X(escrow, run.active)                            \
     X(dead_cells, run.active)                        \
+    X(modes, changes_modes(run))                     \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

@@ -1,6 +1,7 @@
 // Reads every replica of the active keyspace at the end, long after the last write. It must be
 // *clean*: no dead cell, no expired key, no debris and no backlog is left.
 #include <algorithm>
+#include <ranges>
 
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
@@ -48,6 +49,30 @@ std::string dead_part_of(const KeyState& key, const model::VersionVector& seen, 
                                                                        : "";
 }
 
+// A primary keyspace leaves a covered cell until its element goes, and a header until its key does.
+std::string strays_of(const KeyState& key, time::Hlc reaped) {
+    const crdt::Header header = crdt::header_of(key);
+    const auto is_stray = [&](const crdt::Effect& each) {
+        const auto& [tag, element, owner] = each.field;
+        return crdt::has_element(tag) && tag != Tag::kIndex &&
+               !crdt::shows(key, tag, element, header);
+    };
+    return key.summary.has_strays || std::ranges::any_of(key.all(), is_stray) ? "strays"
+           : crdt::has_debris(key) || crdt::type_at(key, header, reaped) == crdt::Type::kNone
+               ? "debris, or rows and no value"
+               : "";
+}
+
+std::string cells_text(const KeyState& key) {
+    constexpr std::size_t kNamedCellsMax = 8;
+    std::string text = "; written up to " + to_string(key.summary.written.newest());
+    for (const auto& [field, cell] : key.all() | std::views::take(kNamedCellsMax)) {
+        text += fmt::format("; tag {:#x}, kind {} at {}", static_cast<int>(field.tag),
+                            static_cast<int>(cell.kind), to_string(cell.dot));
+    }
+    return text;
+}
+
 class DeadCells final : public Workload {
 public:
     using Workload::Workload;
@@ -67,7 +92,8 @@ private:
         co_await running.world.sleep_for(bed_.time_until(run_.length - kSearchedBeforeEnd));
         for (const base::GroupId group : running.host.groups()) {
             const partition::StoreMachine* const machine = running.store.find(group);
-            if (machine != nullptr && machine->now().state.is_active() &&
+            if (machine != nullptr &&
+                (machine->now().state.is_active() || machine->now().state.was_active) &&
                 running.directory.state().find(group) != nullptr) {
                 co_await search(running, group, machine->now());
             }
@@ -90,11 +116,12 @@ private:
             co_return;
         }
         for (const auto& [name, key] : *keys) {
-            const std::string dead = model::hidden_kind(name) == model::Hidden::kBacklog
-                                         ? "a piece of a backlog"
-                                         : dead_part_of(key, record.seen, reaped);
+            const std::string dead =
+                model::hidden_kind(name) == model::Hidden::kBacklog ? "a piece of a backlog"
+                : record.state.was_active                           ? strays_of(key, reaped)
+                                          : dead_part_of(key, record.seen, reaped);
             if (!dead.empty()) {
-                note(fmt::format("{} has {}", name, dead));
+                note(fmt::format("{} has {}{}", name, dead, cells_text(key)));
             }
         }
         searched_ += keys->size();

@@ -66,6 +66,10 @@ private:
         if (!must_converge(bed_) || (rests_.empty() && stock_max_ == 0)) {
             return;
         }
+        const directory::State& state = *bed_.newest_directory();
+        if (!state.find(state.keyspace_named(kMergedKeyspace).value())->is_active) {
+            return;  // A primary keyspace refuses to read the counter.
+        }
         if (rests_.size() != 1) {
             violate(fmt::format("servers show {} values of an escrow counter", rests_.size()));
         } else if (*rests_.begin() < stock_min_ || *rests_.begin() > stock_max_) {

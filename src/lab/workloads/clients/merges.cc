@@ -4,16 +4,15 @@
 //     explained   an acknowledged value shows, was seen and removed, or is in a conflict log; what
 //                 was removed or refused does not show; counters add up
 //
-// A third of the runs keep siblings, so no value of a string may lose. In half of them an operator
-// drains one region after the other, drops it, and adds it again.
+// A third of the runs keep siblings, so no value of a string may lose. Another third change the
+// mode (faults/modes.cc). In half of the rest an operator drains one region after the other, drops
+// it, and adds it again.
 //
 // The servers compare their regions all the time, and must never find a difference.
 #include <set>
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "base/format.h"
-#include "commands/active/conflicts.h"
-#include "commands/workspace.h"
 #include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
@@ -102,7 +101,7 @@ public:
     }
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("create", create(running));
-        if (run_.seed % 4 < 2) {
+        if (run_.seed % 4 < 2 && !changes_modes(run_)) {
             tasks.spawn("operator", operate(running));
         }
     }
@@ -142,8 +141,7 @@ private:
     Task<void> operate(node::Running& running) {
         for (;; co_await running.world.sleep_for(200ms)) {
             for (const base::GroupId group : running.host.groups()) {
-                if (!drained_.contains(group) && running.partitions.merger.is_drained(group) &&
-                    co_await save_losers(running.store, running.store.find(group)->now().state)) {
+                if (running.partitions.merger.is_drained(group)) {
                     drained_.insert(group);
                 }
             }
@@ -190,23 +188,6 @@ private:
             return std::nullopt;
         }
         return directory::PauseRegion{*id, set.regions[rng.below(set.regions.size())], true};
-    }
-
-    // The conflict log of a region goes with it, and no client can read that of a paused one.
-    Task<base::Result<void>> save_losers(partition::Store& store, partition::GroupState state) {
-        KeyStates keys = CO_TRY(co_await all_keys_of(store, state));
-        commands::WholeKeys source([&keys](base::ByteView key) {
-            return base::Result<const crdt::KeyState*>(&keys[base::Bytes(key)]);
-        });
-        commands::Workspace workspace(source);
-        workspace.set_active({.slots = state.slots});
-        const model::Op list = commands::read_conflicts(state.slots, "", INT32_MAX, false);
-        const model::OpReply reply = CO_TRY(workspace.run(list));
-        const commands::ConflictPage page = CO_TRY(commands::conflicts_in(reply));
-        for (const commands::Conflict& row : page.rows) {
-            losers_.insert(row.loser.value);
-        }
-        co_return base::Result<void>();
     }
 
     void judge_rounds(const node::Running& running) {
@@ -329,6 +310,19 @@ private:
         }
     }
 
+    // A hash from a primary keyspace keeps the order in which each region has got its fields.
+    static std::string text_of(const Words& read, const RespValue& reply) {
+        std::map<std::string, std::string> fields;
+        for (std::size_t i = 1; read[0] == "HGETALL" && i < reply.items.size(); i += 2) {
+            fields[reply.items[i - 1].text] = reply.items[i].text;
+        }
+        std::string text = fields.empty() ? to_string(reply) : "";
+        for (const auto& [field, value] : fields) {
+            text += fmt::format("{}={} ", field, value);
+        }
+        return text;
+    }
+
     Task<void> read_server(World& world, std::uint64_t server) {
         RespClient client(world);
         if (!co_await enter(client, server)) {
@@ -336,7 +330,8 @@ private:
         }
         std::vector<Words> reads{{"CONFLICTS", "LIST"}};
         for (std::uint64_t i = 0; i < kMergedKeys; ++i) {
-            for (const char* const read : {"SIBLINGS GET string", "SMEMBERS set", "GET count"}) {
+            for (const char* const read : {keeps_siblings_ ? "SIBLINGS GET string" : "GET string",
+                                           "SMEMBERS set", "GET count"}) {
                 reads.push_back(split(read + std::to_string(i)));
             }
             for (const std::string_view read : kAnyReads) {
@@ -350,7 +345,7 @@ private:
             if (reads[i][0] == "SIBLINGS" && replies[i]) {  // Contexts differ.
                 replies[i] = RespValue(replies[i]->items.at(1));
             }
-            shown_[reads[i]].insert(replies[i] ? to_string(*replies[i])
+            shown_[reads[i]].insert(replies[i] ? text_of(reads[i], *replies[i])
                                                : replies[i].error().detail);
             last_[reads[i].back()] = replies[i].value_or(RespValue());
         }

@@ -7,6 +7,10 @@ namespace distkv::workloads {
 
 inline constexpr const char* kMergedKeyspace = "merged";
 
+inline bool changes_modes(const ClusterRun& run) {
+    return run.active && run.seed % 3 == 2;
+}
+
 // Nothing is written after this time, so that all that is dead can be collected.
 inline time::Duration merges_end_at(const ClusterRun& run) {
     return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
