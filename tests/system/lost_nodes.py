@@ -121,6 +121,7 @@ def founder_loses_its_disk_while_all_are_down():
         founder.kill()
         founder.start()
         wait("it says so again after a restart", lambda: said() == 2)
+        others[0].wait_until_ready()  # The other one may have been the caller.
         expect("the first cluster serves",
                Redis(others[0].resp).ask(["GET", "greeting"]) == "hello")
 
