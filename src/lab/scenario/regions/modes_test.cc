@@ -155,6 +155,18 @@ TEST(Modes, RemovingTheLastElementShowsNoLesserType) {
         clean)");
 }
 
+TEST(Modes, AStringWithAnExpiryReplacesAKeyOfTwoTypes) {
+    tell_active(R"(
+        cut
+        1: PFADD k a
+        2: HSET k f 1
+        heal
+        set mode primary
+        1: SET k v EX 100, GET k => v
+        1: DEL k => 1
+        clean)");
+}
+
 // Tokyo never meets the loser: it gets the newest cells, and then becomes the home.
 TEST(Modes, TheLosersOfAllRegionsStayInTheLog) {
     tell_active(R"(
