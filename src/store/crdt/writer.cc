@@ -216,7 +216,7 @@ Effects combine(Effects first, Effects then) {
     });
     first.insert(first.end(), std::make_move_iterator(then.begin()),
                  std::make_move_iterator(then.end()));
-    // The clearing comes first, so that the summary need not be recounted. A later header has it too.
+    // The clearing comes first, so that the summary need not be recounted. An expiry carries it.
     const auto is_header = [](const Effect& each) { return each.field.tag == Tag::kHeader; };
     if (const auto header = std::ranges::find_if(first, is_header); header != first.end()) {
         std::rotate(first.begin(), header, header + 1);
