@@ -77,7 +77,7 @@ private:
         }
     }
 
-    // The only node of an active region chooses a time even if it hears nobody.
+    // The only node of an active region trusts its own clock if no other node answers.
     [[nodiscard]] bool has_guessed_wrong(node::Running& running) const {
         const time::WallTime truth = sim::true_wall(bed_.planet.stage().now());
         return run_.active && running.clock.standing() == time::Standing::kAlone &&
