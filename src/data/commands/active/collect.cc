@@ -95,6 +95,8 @@ KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled)
 }
 
 Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const VersionVector& settled) {
+    // The memory tier may still have a dead amount that a primary keyspace has left to be trimmed.
+    TRY(collect(keys, key, crdt::Field{.tag = Tag::kCount}, settled));
     const KeyState bare = bare_core(key.core, remains, settled);
     storage::KeyChange change{.name = key.name};
     while (key.core.all().size() > bare.all().size()) {  // Headers sort first, and go together.

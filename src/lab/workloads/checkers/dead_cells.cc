@@ -65,7 +65,11 @@ std::string strays_of(const KeyState& key, time::Hlc reaped) {
 
 std::string cells_text(const KeyState& key) {
     constexpr std::size_t kNamedCellsMax = 8;
-    std::string text = "; written up to " + to_string(key.summary.written.newest());
+    const crdt::Summary& summary = key.summary;
+    std::string text = fmt::format("; written up to {}, merged at {}, {} bytes{}{}",
+                                   to_string(summary.written.newest()), to_string(summary.merged),
+                                   summary.bytes, summary.uncounted ? ", uncounted cells" : "",
+                                   summary.has_strays ? ", strays" : "");
     for (const auto& [field, cell] : key.all() | std::views::take(kNamedCellsMax)) {
         text += fmt::format("; tag {:#x}, kind {} at {}", static_cast<int>(field.tag),
                             static_cast<int>(cell.kind), to_string(cell.dot));
