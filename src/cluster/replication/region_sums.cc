@@ -70,7 +70,8 @@ Result<partition::Leading*> RegionSums::lead(const Inquiry& asked) {
     const bool is_whole =
         state.is_active() ? peering.is_whole(state) && !peering.is_busy() && !peering.is_outdated
                           : state.is_home() || record.followed.source == state.follows;
-    if (!is_whole || state.epoch != asked.epoch || state.policy_version != asked.policy_version) {
+    if (!state.is_decided() || !is_whole || state.epoch != asked.epoch ||
+        state.policy_version != asked.policy_version) {
         return base::fail(Errc::kRetry, "the branch is changing");
     }
     return leading;
