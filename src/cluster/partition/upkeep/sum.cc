@@ -19,10 +19,15 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
     if (!state.is_decided()) {
         co_return summer.finish();
     }
+    // A primary keyspace empties the cells of other origins, at stamps that those never reached.
+    model::VersionVector as_of;
+    for (const auto& [origin, stamp] : seen.entries()) {
+        as_of.raise({seen.newest(), origin});
+    }
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (;;) {
         const auto step =
-            CO_TRY(storage::checksum(store.engine(), rows, seen, at, kCellsAtOnce, summer));
+            CO_TRY(storage::checksum(store.engine(), rows, as_of, at, kCellsAtOnce, summer));
         if (!step.next) {
             co_return summer.finish();
         }
