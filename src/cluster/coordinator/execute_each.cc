@@ -202,6 +202,23 @@ struct Coordinator::Batch {
         fail_together();
     }
 
+    // A partition that has become active meanwhile has answered without a moment.
+    Task<void> read_together() {
+        if (!context.is_causal) {
+            co_await read_at_one_moment();
+        }
+        const auto has_changed = [this](const Place& one) {
+            const Result<Route> now = owner.route_write(context, model::slot_of(ops[one.op].key));
+            return now && now->policy_version != one.route.policy_version;
+        };
+        if (context.is_causal ||
+            (context.level == model::Level::kCausal && std::ranges::any_of(places, has_changed))) {
+            context.moment = {};
+            reply_bytes = 0;
+            co_await read_in_order();
+        }
+    }
+
     // For causal reads of an active keyspace: each waits for the causes of those before it.
     Task<void> read_in_order() {
         std::ranges::sort(places, {}, &Place::op);
@@ -281,7 +298,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     if (batch.parts.size() > 1 &&
         (batch.context.is_causal || consistency::need_of(batch.context).is_snapshot) &&
         std::ranges::none_of(ops, model::writes, &Op::action)) {
-        co_await (batch.context.is_causal ? batch.read_in_order() : batch.read_at_one_moment());
+        co_await batch.read_together();
         co_return std::move(batch.done);
     }
     for (Batch::Part& part : batch.parts) {
