@@ -83,8 +83,13 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
     const GroupState& now = machine->now().state;
     // It was sealed when the mode changed. On an older disk it may have made newer writes since.
     const bool lacks_seal = now.is_active() && !now.sealed && branch->is_home();
-    if (!lacks_seal &&
-        ((now.is_home() && !now.is_active()) || machine->now().seen.newest() >= branch->inherits)) {
+    const bool reigns = now.is_home() && !now.is_active();
+    // Other branches know the reigns of a home only once they have its copy. A reign from before
+    // the last change of mode has inherited less.
+    const bool is_old_reign = reigns && branch->mode_changes > 0 && now.epoch < branch->epoch &&
+                              machine->now().reigns.last().inherited < branch->inherits;
+    if (!lacks_seal && !is_old_reign &&
+        (reigns || machine->now().seen.newest() >= branch->inherits)) {
         return false;
     }
     const auto is_given_up = [&](GroupId other) {
