@@ -251,7 +251,8 @@ void LocalReplicas::wake(GroupId id, const std::vector<base::Bytes>& keys) {
 
 Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request& request) {
     if (store_.find(id)->now().state.is_active()) {
-        co_return consistency::needs_primary("one request on keys without a common {hash tag}");
+        co_return consistency::needs_primary(
+            "BEGIN, or one request on keys without a common {hash tag},");
     }
     if (!driver_) {
         co_return base::fail(Errc::kRedirect, "this node drives no transactions");

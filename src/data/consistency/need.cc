@@ -33,7 +33,7 @@ base::Result<void> check_for_active(const model::Context& context) {
         return needs_primary("a read of the past");
     }
     if (context.write_level == model::WriteLevel::kStrong) {
-        return needs_primary("a strong write");
+        return needs_primary("a strong write, which SEQUENCE makes too,");
     }
     const Level level = context.named_level.value_or(Level::kSession);
     const Need need = need_of({.level = level, .versions_max = context.versions_max});

@@ -255,7 +255,9 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
         draft.policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
     }
     if (!keyspace.has_primary() && draft.home != RegionId{}) {
-        return fail(Errc::kInvalid, "home: an active keyspace has none; set 'regions'");
+        return fail(Errc::kInvalid, keyspace.is_active
+                                        ? "home: an active keyspace has none; set 'regions'"
+                                        : "home: wait until the keyspace has become primary");
     }
     if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
         keyspace.has_active() && stays != draft.regions.end()) {

@@ -322,6 +322,18 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     return "";
 }
 
+std::string changes_of_mode(const directory::State& state) {
+    std::string text;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.changing > 0 && keyspace.state == directory::KeyspaceState::kActive) {
+            text += fmt::format("{}'{}' is becoming {}, {} to go", text.empty() ? "" : "; ",
+                                keyspace.name, keyspace.is_active ? "active" : "primary",
+                                many(keyspace.changing, "partition"));
+        }
+    }
+    return text;
+}
+
 }  // namespace
 
 bool ClusterStatus::is_up(NodeId node) const {
@@ -400,6 +412,7 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
 
 Verdict verdict_on(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
+    const std::string modes = changes_of_mode(status.directory);
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
           lost_partitions(overview), replaced_nodes(status), alarms_of_regions(status),
@@ -407,7 +420,8 @@ Verdict verdict_on(const ClusterStatus& status) {
           stopped_homes(status.directory), stopped_commit_waits(status), waiting_homes(status),
           missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
-            return {.healthy = false, .text = wrong};
+            return {.healthy = false,
+                    .text = modes.empty() ? wrong : wrong + " Meanwhile " + modes + "."};
         }
     }
     if (status.leaderless > 0) {
@@ -429,13 +443,7 @@ Verdict verdict_on(const ClusterStatus& status) {
     std::string moving = changing == 0 ? std::string()
                                        : "; " + many(changing, "partition") +
                                              (changing == 1 ? " is" : " are") + " moving";
-    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (keyspace.changing > 0 && keyspace.state == directory::KeyspaceState::kActive) {
-            moving += fmt::format("; '{}' is becoming {}, {} to go", keyspace.name,
-                                  keyspace.is_active ? "active" : "primary",
-                                  many(keyspace.changing, "partition"));
-        }
-    }
+    moving += modes.empty() ? "" : "; " + modes;
     return {.healthy = true,
             .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
 }

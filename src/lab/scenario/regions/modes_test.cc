@@ -256,6 +256,43 @@ TEST(Modes, AHomeOnADiskFromBeforeTheChangeGivesNoCopy) {
         *: CONSISTENCY strong, INCRBY n 0 => 3)");
 }
 
+TEST(Modes, AHomeOnADiskFromAnEarlierPrimaryTimeGivesNoCopy) {
+    tell_active(R"(
+        regions eu-west,us-east,asia-pac
+        set mode primary
+        wait 5
+        1: INCR n
+        wait 1
+        backup 2
+        set mode active
+        wait 5
+        *: INCR n
+        wait 1
+        PUT /v1/keyspaces/carts/mode?forced=true {"mode":"primary"}
+        until changed
+        away 2
+        restore 2
+        back 2
+        wait 15
+        *: CONSISTENCY strong, INCRBY n 0 => 4)");
+}
+
+// The read brings rows into the memory tier that wait to be trimmed.
+TEST(Modes, ADeletedCounterThatIsOnlyInMemoryLeavesNoRow) {
+    tell_active(R"(
+        regions eu-west,us-east,asia-pac
+        set mode primary
+        wait 5
+        2: INCR n, DEL n
+        wait 1
+        1: CONSISTENCY eventual, EXISTS n => 0
+        wait 15
+        set mode active
+        wait 5
+        1: SET n v, DEL n => 1
+        clean)");
+}
+
 TEST(Modes, TheFirstRegionCanBeDrainedWhileTheChangeWaits) {
     tell_active(R"(
         1: INCR n
@@ -276,6 +313,8 @@ TEST(Modes, ARegionThatIsDroppedDuringTheChangeListsItsOrphans) {
         away 3
         3: SET k lost
         set mode primary
+        wait 5
+        get /v1/cluster Meanwhile 'carts' is becoming primary, 2 partitions to go
         regions us-east,eu-west
         get /v1/keyspaces/carts "changing":0
         back 3
