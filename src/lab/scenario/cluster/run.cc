@@ -59,9 +59,10 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             .reactors_per_node = 1,
             .clock_error_max = 50ms,
             .good_clocks = layout.good_clocks,
-            .calm_for = run.disasters      ? run.length / 6
-                        : run.transactions ? run.length / 12
-                                           : 0ns};
+            // A cluster that is still forming has no keyspace for their clients.
+            .calm_for = run.disasters                    ? run.length / 6
+                        : run.transactions || run.active ? run.length / 12
+                                                         : 0ns};
 }
 
 // Runs a node on each server, and the workloads' tasks on every machine.
@@ -201,7 +202,7 @@ private:
             simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
                            {.cluster = {run_.seed + 1},
                             .name = "simulated",
-                            .partitions = run_.disasters ? kPartitions / 4 : kPartitions,
+                            .partitions = kPartitions / (run_.disasters || run_.active ? 4 : 1),
                             .replication_factor = bed_.layout.replicas});
         // Only in the first region does each node have a rack of its own. So a planner that looked
         // at racks alone would put all replicas there.

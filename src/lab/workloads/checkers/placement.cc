@@ -4,6 +4,7 @@
 
 #include "directory/branch.h"
 #include "time/duration_text.h"
+#include "workloads/support/merged_keyspace.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -115,7 +116,7 @@ private:
         for (const auto& [node, running] : bed_.up) {
             age = age ? age : running->partitions.replicas.age_of(group);
         }
-        if (!age || *age > kAgeMax) {
+        if ((!age || *age > kAgeMax) && !waits_for_stamps(bed_)) {
             bed_.miss(fmt::format("group {} in {} has not caught up: its lag is {}", group, region,
                                   age ? time::to_text(*age) : "unknown"));
         }

@@ -220,7 +220,9 @@ private:
         }
         known.unanswered += removes ? 1 : 0;
         const auto reply = (co_await ask(client, std::move(requests))).back();
-        const Outcome outcome = outcome_of(reply);
+        // Two nodes that hear only each other may believe a clock that is behind (docs/limits.md).
+        const bool blames_clock = !reply && reply.error().detail.contains("check the clock");
+        const Outcome outcome = blames_clock ? Outcome::kRefused : outcome_of(reply);
         if (!reply && outcome == Outcome::kAnswered) {
             violate(key + ": " + reply.error().detail);
         }

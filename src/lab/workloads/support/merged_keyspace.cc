@@ -4,17 +4,17 @@
 
 namespace distkv::workloads {
 
-bool must_converge(const Testbed& bed) {
+bool waits_for_stamps(const Testbed& bed) {
     const time::Hlc now = time::Hlc::at(sim::true_wall(bed.planet.stage().now()));
     for (const auto& [node, running] : bed.up) {
         for (const auto& [group, machine] : running->store.machines()) {
             if (bed.facts.clocks_misled && machine->now().state.is_active() &&
                 machine->now().seen.newest() > now) {
-                return false;
+                return true;
             }
         }
     }
-    return bed.is_all_healed();
+    return false;
 }
 
 world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,

@@ -16,9 +16,13 @@ inline time::Duration merges_end_at(const ClusterRun& run) {
     return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
 }
 
-// Whether the keyspace must have converged at the end. A node that starts alone with a wrong clock
-// may stamp so far ahead that the others still wait with its writes (docs/limits.md).
-bool must_converge(const Testbed& bed);
+// A node that starts alone with a wrong clock may stamp so far ahead that the others still wait
+// with its writes (docs/limits.md).
+bool waits_for_stamps(const Testbed& bed);
+
+inline bool must_converge(const Testbed& bed) {
+    return bed.is_all_healed() && !waits_for_stamps(bed);
+}
 
 // Returns all cells and summaries of a replica, by key.
 using KeyStates = std::map<base::Bytes, crdt::KeyState>;
