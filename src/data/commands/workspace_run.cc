@@ -67,10 +67,11 @@ Result<OpReply> Workspace::run(const model::Op& op) {
 
 Result<void> Workspace::reap_strays(OpenKey& key, const model::Reap& what) {
     if (what.ends_strays) {
-        const bool had_strays = std::exchange(key.core.summary.has_strays, false);
+        key.core.summary.has_strays = false;
         storage::KeyChange change = merge_core(key, {});
-        return had_strays || !change.superseded.empty() ? store(key, std::move(change))
-                                                        : Result<void>();
+        return key.core.summary != key.stored || !change.superseded.empty()
+                   ? store(key, std::move(change))
+                   : Result<void>();
     }
     const auto tag = static_cast<Tag>(what.stray_tag);
     Part& stray = *TRY(part(key, tag, what.stray));

@@ -50,8 +50,11 @@ void drop_garbage(KeyState& state, const VersionVector& settled, KeyChange& chan
     if (!covers_any) {
         drop(state, crdt::header_garbage(state, settled), change);
     }
-    const bool plain = std::ranges::all_of(
-        state.all(), [](const Effect& cell) { return cell.field.tag == Tag::kRegister; });
+    // A removal that an active branch has derived is never settled, but it is trimmed anyway.
+    const bool plain = std::ranges::all_of(state.all(), [](const Effect& each) {
+        return each.field.tag == Tag::kRegister ||
+               (each.cell.kind == crdt::Kind::kGone && each.cell.dot.origin == model::kLocalOrigin);
+    });
     if (plain) {
         state.summary = {};
     }

@@ -29,31 +29,37 @@ constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a secon
 constexpr time::Duration kTendEvery = std::chrono::milliseconds(25);
 constexpr std::size_t kTendedAtOnce = 16;
 
-// Takes the cells of a partition that has been active, and notes what the reaper must look at.
-struct StrayWalk {
-    Result<void> take(storage::VersionKey row, base::ByteView bytes) {
-        if (row.name.key != key) {
-            end_key();
-            key = row.name.key;
+// Gives a walk its cells, but no void ones, and tells it where a group or a key ends.
+EachCell feeding(auto& walk) {
+    return [&walk](storage::VersionKey row, base::ByteView bytes) -> Result<void> {
+        if (row.name.key != walk.key) {
+            walk.end_key();
+            walk.key = row.name.key;
         }
         if (row.is_summary()) {
-            core.summary = TRY(crdt::decode_summary(bytes));
+            walk.core.summary = TRY(crdt::decode_summary(bytes));
             return {};
         }
-        if (!group.empty() &&
-            (row.field.tag != group[0].field.tag || row.field.element != group[0].field.element)) {
-            end_group();
+        if (!walk.group.empty() && (row.field.tag != walk.group[0].field.tag ||
+                                    row.field.element != walk.group[0].field.element)) {
+            walk.end_group();
         }
         crdt::Effect cell = TRY(storage::decode_effect(std::move(row), bytes));
-        if (crdt::is_void(cell)) {
-            return {};
+        if (!crdt::is_void(cell)) {
+            walk.add(std::move(cell));
         }
+        return {};
+    };
+}
+
+// Takes the cells of a partition that has been active, and notes what the reaper must look at.
+struct StrayWalk {
+    void add(crdt::Effect cell) {
         if (!crdt::has_element(cell.field.tag)) {
             core.put(std::move(cell));
         } else if (core.summary.has_strays) {
             group.push_back(std::move(cell));
         }
-        return {};
     }
 
     void end_group() {
@@ -68,7 +74,9 @@ struct StrayWalk {
     void end_key() {
         end_group();
         const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
-        if (core.summary.has_strays || std::ranges::any_of(core.all(), is_active)) {
+        const bool is_half_collected = core.all().empty() && core.summary != crdt::Summary();
+        if (core.summary.has_strays || is_half_collected ||
+            std::ranges::any_of(core.all(), is_active)) {
             keys.push_back({key, model::Reap{.ends_strays = true}});
         }
         core = {};
@@ -97,23 +105,7 @@ struct Collector::Walk {
         std::variant<crdt::Field, commands::Remains> what;  // A group of cells, or the core.
     };
 
-    Result<void> take(storage::VersionKey row, base::ByteView bytes) {
-        if (row.name.key != key) {
-            end_key();
-            key = row.name.key;
-        }
-        if (row.is_summary()) {
-            core.summary = TRY(crdt::decode_summary(bytes));
-            return {};
-        }
-        if (!group.empty() &&
-            (row.field.tag != group[0].field.tag || row.field.element != group[0].field.element)) {
-            end_group();
-        }
-        crdt::Effect cell = TRY(storage::decode_effect(std::move(row), bytes));
-        if (crdt::is_void(cell)) {
-            return {};
-        }
+    void add(crdt::Effect cell) {
         if (crdt::has_element(cell.field.tag)) {
             remains.has_elements = true;
         } else {
@@ -122,7 +114,6 @@ struct Collector::Walk {
         if (crdt::type_of(cell.field.tag) != crdt::Type::kNone) {
             group.push_back(std::move(cell));
         }
-        return {};
     }
 
     void end_group() {
@@ -220,8 +211,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
         co_return Result<void>();
     }
     CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
-                               std::bind_front(&Walk::take, &walk),
-                               [&] { return drop_found(id, walk); }));
+                               feeding(walk), [&] { return drop_found(id, walk); }));
     walk.end_key();
     CO_TRY(co_await drop_found(id, walk));
     Leading& after = *CO_TRY(replicas_.lead_now(id));
@@ -294,7 +284,7 @@ Task<Result<void>> Collector::remove_strays(GroupId id) {
         co_return co_await upkeep_.reap_each(id, state, std::exchange(walk.keys, {}));
     };
     CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
-                               std::bind_front(&StrayWalk::take, &walk), remove_found));
+                               feeding(walk), remove_found));
     walk.end_key();
     CO_TRY(co_await remove_found());
     if (Leading& after = *CO_TRY(replicas_.lead_now(id)); after.tenure == tenure) {
