@@ -8,7 +8,8 @@
 // mode (faults/modes.cc). In half of the rest an operator drains one region after the other, drops
 // it, and adds it again.
 //
-// The servers compare their regions all the time, and must never find a difference.
+// The servers compare their regions all the time. They must find no difference, unless a replica
+// was corrupted (faults/replacement.cc).
 #include <set>
 
 #include "admin/keyspaces/new_keyspace.h"
@@ -193,7 +194,7 @@ private:
     void judge_rounds(const node::Running& running) {
         const auto& rounds = running.replicator.anti_entropy().counts();
         count("regions found equal", rounds.equal);
-        if (rounds.unequal > 0) {
+        if (rounds.unequal > 0 && bed_.counter("replicas corrupted") == 0) {
             violate("regions differ in a comparison by the servers");
         }
     }
@@ -220,8 +221,8 @@ private:
         }
         known.unanswered += removes ? 1 : 0;
         const auto reply = (co_await ask(client, std::move(requests))).back();
-        // Two nodes that hear only each other may believe a clock that is behind (docs/limits.md).
-        const bool blames_clock = !reply && reply.error().detail.contains("check the clock");
+        // A node that hears too few others may believe a wrong clock (docs/limits.md).
+        const bool blames_clock = !reply && reply.error().detail.contains("the clock of node");
         const Outcome outcome = blames_clock ? Outcome::kRefused : outcome_of(reply);
         if (!reply && outcome == Outcome::kAnswered) {
             violate(key + ": " + reply.error().detail);
