@@ -100,10 +100,13 @@ std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVe
     }
     base::Decoder in(bytes.substr(2));
     Result<model::VersionVector> named = model::VersionVector::decode(in);
-    if (named && clears != nullptr) {
+    if (!named) {
+        return std::nullopt;
+    }
+    if (clears != nullptr) {
         *clears = *std::move(named);
     }
-    return named ? std::optional(in.rest()) : std::nullopt;
+    return in.rest();
 }
 
 void join(Absorptions& into, const Absorptions& other) {

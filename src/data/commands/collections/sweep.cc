@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
+#include "crdt/elements.h"
 
 namespace distkv::commands {
 

@@ -421,7 +421,7 @@ Verdict verdict_on(const ClusterStatus& status) {
           missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false,
-                    .text = modes.empty() ? wrong : wrong + " Meanwhile " + modes + "."};
+                    .text = modes.empty() ? wrong : fmt::format("{} Meanwhile {}.", wrong, modes)};
         }
     }
     if (status.leaderless > 0) {
