@@ -202,21 +202,29 @@ struct Coordinator::Batch {
         fail_together();
     }
 
-    // A partition that has become active meanwhile has answered without a moment.
+    [[nodiscard]] std::uint64_t mode_changes() const {
+        const directory::State& directory = owner.parts_.directory();
+        std::uint64_t sum = 0;
+        for (const Op& op : ops) {
+            if (const auto group = directory.branch_of(context.keyspace, model::slot_of(op.key))) {
+                sum += directory.find(*group)->mode_changes;
+            }
+        }
+        return sum;
+    }
+
+    // A partition that becomes active meanwhile answers without a moment, so all are read again.
     Task<void> read_together() {
         if (!context.is_causal) {
+            const std::uint64_t before = mode_changes();
             co_await read_at_one_moment();
-        }
-        const auto has_changed = [this](const Place& one) {
-            const Result<Route> now = owner.route_write(context, model::slot_of(ops[one.op].key));
-            return now && now->policy_version != one.route.policy_version;
-        };
-        if (context.is_causal ||
-            (context.level == model::Level::kCausal && std::ranges::any_of(places, has_changed))) {
+            if (context.level != model::Level::kCausal || mode_changes() == before) {
+                co_return;
+            }
             context.moment = {};
             reply_bytes = 0;
-            co_await read_in_order();
         }
+        co_await read_in_order();
     }
 
     // For causal reads of an active keyspace: each waits for the causes of those before it.
