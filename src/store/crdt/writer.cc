@@ -25,7 +25,8 @@ model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
     model::VersionVector clears;
     for (const Effect& other : state.group(tag, element)) {
         // Equal: an earlier step of this command.
-        CHECK(other.cell.dot <= writer.dot, "a writer's dot is above all that it has seen");
+        CHECK(other.cell.dot <= writer.dot || MUTANT(partition_writes_past_intents),
+              "a writer's dot is above all that it has seen");
         if (is_shared(tag)) {
             clears.join(other.cell.clears);
         }
