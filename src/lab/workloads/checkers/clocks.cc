@@ -71,13 +71,14 @@ private:
         if (run_.branches && running.clock.asks()) {
             asking_.insert(node);
         } else if (asking_.erase(node) > 0 &&
-                   (has_guessed_wrong(running) || !running.probes.clocks().off().empty())) {
-            bed_.facts.clocks_misled = bed_.facts.clocks_misled ||
-                                       std::ranges::none_of(bed_.layout.good_clocks, has_heard);
+                   (has_guessed_wrong(running) ||
+                    (!running.probes.clocks().off().empty() &&
+                     std::ranges::none_of(bed_.layout.good_clocks, has_heard)))) {
+            bed_.facts.clocks_misled = true;
         }
     }
 
-    // The only node of an active region trusts its own clock if no other node answers.
+    // The only node of an active region trusts its own clock if too few other nodes answer.
     [[nodiscard]] bool has_guessed_wrong(node::Running& running) const {
         const time::WallTime truth = sim::true_wall(bed_.planet.stage().now());
         return run_.active && running.clock.standing() == time::Standing::kAlone &&
