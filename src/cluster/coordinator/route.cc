@@ -43,8 +43,13 @@ Result<Coordinator::Route> Coordinator::route_write(const model::Context& contex
 // Each branch remembers only its own answers. A retry at another one would count an INCR twice.
 Result<Coordinator::Route> Coordinator::route_active(const model::Context& context,
                                                      model::SlotId slot, Route first) const {
-    TRY(consistency::check_for_active(context));
     const directory::State& directory = parts_.directory();
+    if (const Result<void> allowed = consistency::check_for_active(context); !allowed) {
+        // It may be primary already: a far node hears of that after the operator.
+        return directory.find(first.group)->is_sealed
+                   ? base::fail(Errc::kRetry, "the mode of the partition is changing")
+                   : std::unexpected(allowed.error());
+    }
     GroupId group = context.branch;
     if (group == GroupId{}) {
         const auto there = directory.branch_of(context.keyspace, slot, region_of(context));
