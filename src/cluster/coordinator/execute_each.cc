@@ -216,9 +216,10 @@ struct Coordinator::Batch {
     // A partition that becomes active meanwhile answers without a moment, so all are read again.
     Task<void> read_together() {
         if (!context.is_causal) {
-            const std::uint64_t before = mode_changes();
+            const bool needs_causes = context.level == model::Level::kCausal;
+            const std::uint64_t before = needs_causes ? mode_changes() : 0;
             co_await read_at_one_moment();
-            if (context.level != model::Level::kCausal || mode_changes() == before) {
+            if (!needs_causes || mode_changes() == before) {
                 co_return;
             }
             context.moment = {};
