@@ -206,6 +206,10 @@ def start_regions(stack, folder, each, home_disk=None, regions_on_it=1):
         stack.callback(node.kill)
         node.wait_until_ready()
         nodes.append(node)
+    # A node serves before it is active. Until then the waits below would pass without its region.
+    wait("all nodes know that all are active", lambda: all(
+        [each["state"] for each in json.loads(http(node.http, "/v1/cluster")[1]).get("nodes", [])] ==
+        ["active"] * len(nodes) for node in nodes))
     distkv(f"127.0.0.1:{nodes[0].http}", "cluster rebalance")
     wait("all regions have the keyspace", lambda: http(nodes[-1].http, "/v1/bdbs/1/availability"
                                                        "?extend_check=lag")[0] == 200)
