@@ -82,6 +82,19 @@ TEST(Modes, ACutOffRegionHoldsTheChangeBackAndLosesNoWrite) {
     tell_active(kTokyoWritesOn);
 }
 
+// The operator may have heard already that the keyspace is primary, so a refusal would be wrong.
+TEST(Modes, AStrongReadIsToldToTryAgainWhileItsPartitionIsSealed) {
+    tell_active(R"(
+        1: INCR b
+        wait 2
+        1: CONSISTENCY strong, GET b ~> primary keyspace
+        PUT /v1/keyspaces/carts/mode?forced=true {"mode":"primary"}
+        until sealed
+        1: CONSISTENCY strong, GET b ~> the mode of the partition is changing
+        until changed
+        1: CONSISTENCY strong, GET b => 1)");
+}
+
 constexpr std::string_view kTokyoLacksADeletion = R"(
         set mode primary
         wait 5
