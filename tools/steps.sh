@@ -67,6 +67,7 @@ DEEP_STEPS=(
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
     "wan_active    | waits | an active keyspace, all links cut for ten minutes | release"
+    "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
@@ -288,6 +289,14 @@ step_wan() {
 step_wan_active() {
     can_mount || { skip "root, and namespaces" && return; }
     timeout 1200 tests/system/wan_active.py --seed 1
+}
+step_active_judge() {
+    can_mount || { skip "root, and namespaces" && return; }
+    TMPDIR=$(mktemp -d) && export TMPDIR
+    PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=active_logs_no_loser \
+        timeout 300 tests/system/wan_active.py --cut 30s --seed 1 2>&1 | tee "$TMPDIR/said" || true
+    grep -q "is gone without a trace" "$TMPDIR/said" || die "a planted bug was not seen"
+    rm -r "$TMPDIR"
 }
 step_lost_nodes() { timeout 300 tests/system/lost_nodes.py; }
 step_lost_writes() { timeout 180 tests/system/lost_writes.py; }
