@@ -361,9 +361,30 @@ INSTANTIATE_TEST_SUITE_P(
                       "partition_needs_no_permission", "partition_joins_past_the_cutoff",
                       "coordinator_admits_lost_sessions"));
 
-// About one seed in 35 has a write above the cut at a successor.
+// A successor has writes above the cut only if some partitions have stopped before the others. So
+// one node of an async home stalls before all die. About every second seed then has such a write.
+ClusterReport with_a_home_that_dies_in_turn(std::uint64_t number) {
+    const auto plan = [first = base::NodeId{1 + (number % 3 * 3)}](sim::Planet& planet) {
+        auto& events = planet.stage().events;
+        events.schedule_in(25s, [&planet, first] { planet.node(first).pause(); });
+        for (const std::uint64_t node : {1, 4, 7}) {
+            events.schedule_in(25800ms, [&planet, node] { planet.node({node}).crash(); });
+        }
+    };
+    return run_cluster({.seed = (40 * number) + 6,  // These are async (faults/disasters.cc).
+                        .nodes = 9,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .disasters = true,
+                        .random_disasters = false,
+                        .length = 90s,
+                        .plan = plan});
+}
+
 TEST(SkippedCutBug, IsFound) {
-    expect_caught("partition_skips_the_cut", "was written after the cut", 200, with_disasters);
+    expect_caught("partition_skips_the_cut", "was written after the cut", 12,
+                  with_a_home_that_dies_in_turn);
 }
 #endif
 
