@@ -361,8 +361,8 @@ INSTANTIATE_TEST_SUITE_P(
                       "partition_needs_no_permission", "partition_joins_past_the_cutoff",
                       "coordinator_admits_lost_sessions"));
 
-// A successor has writes above the cut only if some partitions have stopped before the others. So
-// one node of an async home stalls before all die. About every second seed then has such a write.
+// A successor has writes above the cut only if its partitions have come unequally far. Regions of
+// one node seldom have that. With three nodes, of which one stalls first, two of four seeds had it.
 ClusterReport with_a_home_that_dies_in_turn(std::uint64_t number) {
     const auto plan = [first = base::NodeId{1 + (number % 3 * 3)}](sim::Planet& planet) {
         auto& events = planet.stage().events;
