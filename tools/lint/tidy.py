@@ -271,7 +271,7 @@ def check_crowding(files):
 
 def check_mutants(root, folders, files):
     """Every planted bug is used by the product and named by a test that catches it."""
-    mutant_list = folders["base"] / "mutant.h"
+    mutant_list = folders["base"] / "mutant.cc"
     listed = mutant_list.read_text() if mutant_list.exists() else ""
     names = re.findall(r"\bX\((\w+),[\s\\]+\"", listed)
     product, tests = [], []
@@ -290,7 +290,7 @@ def check_mutants(root, folders, files):
             if file.key == "base/mutant.h":
                 continue
             if hit[1] not in names:
-                yield f"{file.path}:{file.at(hit.start())}: {hit[1]} is not in base/mutant.h: add it"
+                yield f"{file.path}:{file.at(hit.start())}: {hit[1]} is not in base/mutant.cc"
             if file.path.suffix == ".h":
                 yield (f"{file.path}:{file.at(hit.start())}: a bug planted in a header reaches files "
                        "that are compiled without bugs: use MUTANT in a .cc file")
