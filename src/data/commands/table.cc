@@ -22,6 +22,8 @@ std::vector<Command> rows_of_all_families() {
     add(channel_commands());
     add(plan_commands());
     add(guard_commands());
+    add(copy_commands());
+    add(fill_commands());
     add(lock_commands());
     add(hash_commands());
     add(set_commands());

@@ -51,6 +51,7 @@ inline constexpr unsigned kAnyKeys = 512;  // It may touch keys that its words d
 // Its keys are the names of hidden keys (model/hidden.h). No other command may open those.
 inline constexpr unsigned kHidden = 1024;
 inline constexpr unsigned kActiveOnly = 2048;  // A primary keyspace refuses it.
+inline constexpr unsigned kInternal = 4096;    // Only nodes send it. Clients do not know its name.
 }  // namespace flag
 
 // Positions of the words that are keys; the last may be counted from the end (-1). 0: none.

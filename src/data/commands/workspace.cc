@@ -53,6 +53,9 @@ base::Rng& Workspace::rng() {
 }
 
 void Workspace::notify(char kind, ByteView event, ByteView key) {
+    if (events_) {
+        note_event(event, key);
+    }
     if ((notified_.contains(kind) || notified_.contains('A')) && !model::is_hidden(key)) {
         written_.messages.push_back({model::Event::Kind::kNotified, Bytes(key), Bytes(event)});
     }
@@ -343,6 +346,9 @@ Result<Written> Workspace::finish() {
         if (!change.effects.empty() || summary != key.stored) {
             note(key, std::move(change));
         }
+    }
+    if (events_) {
+        written_.labels = TRY(labels());
     }
     return std::move(written_);
 }

@@ -13,6 +13,7 @@
 
 #include "base/rng.h"
 #include "commands/active/branch.h"
+#include "commands/labels.h"
 #include "commands/source.h"
 #include "commands/table.h"
 #include "crdt/writer.h"
@@ -55,6 +56,7 @@ struct Written {
     };
     std::vector<Increment> increments;
     std::vector<model::Event> messages;
+    std::optional<std::vector<Label>> labels;  // Only after make_labels().
 };
 
 class Workspace {
@@ -72,6 +74,8 @@ public:
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(base::ByteView kinds) { notified_ = kinds; }
+    // For a keyspace with a journal. Call it before anything is written.
+    void make_labels() { events_.emplace(); }
 
     // A client's mistake is in the reply. An error means that the workspace is spoiled.
     base::Result<model::OpReply> run(const model::Op& op);
@@ -155,6 +159,8 @@ private:
     base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     void note(OpenKey& key, storage::KeyChange change);
     void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
+    void note_event(base::ByteView event, base::ByteView key);  // labels.cc
+    base::Result<std::vector<Label>> labels();
 
     Source& source_;
     std::map<base::Bytes, OpenKey, std::less<>> keys_;
@@ -163,6 +169,7 @@ private:
     model::Dot dot_;
     model::VersionVector seen_;
     base::ByteView notified_;
+    std::optional<std::map<base::Bytes, base::Bytes>> events_;  // Label::event, by key.
     Written written_;
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;

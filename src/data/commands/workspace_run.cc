@@ -131,7 +131,7 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) 
 Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
     const std::uint64_t steps = steps_;
     Result<OpReply> reply = evaluate(op.key, op.action);
-    if (reply && steps_ != steps && !notified_.empty()) {
+    if (reply && steps_ != steps && (events_ || !notified_.empty())) {
         notify_of(op, TRY(type_of(op.key)) != crdt::Type::kNone, *this);
     }
     return reply;

@@ -42,6 +42,7 @@ struct Context {
     // Not encoded: the node that the client has asked handles them.
     OnLag on_lag = OnLag::kRedirect;
     OnPartition on_partition = OnPartition::kConsistent;
+    bool passes_closed = false;  // See Access::kClosed.
 
     // If not 0, reads of several partitions fail once their answers together are larger than this.
     // Not encoded.

@@ -29,6 +29,7 @@ enum class Hidden : std::uint8_t {
     kBacklog = 10,
     kLateMerges = 11,
     kCounter = 12,  // An escrow counter.
+    kCursor = 13,   // How far a partition is filled (commands/copies/fill.h).
 };
 
 // No text begins like this, and no digest in practice.
@@ -51,6 +52,11 @@ inline constexpr base::ByteView kHiddenPrefix =
 [[nodiscard]] inline bool travels(base::ByteView key) {
     const Hidden kind = hidden_kind(key).value_or(Hidden::kCounter);
     return kind < Hidden::kConflicts || kind > Hidden::kLateMerges;
+}
+
+// Whether a backup has the key.
+[[nodiscard]] inline bool is_copied(base::ByteView key) {
+    return travels(key) && hidden_kind(key) != Hidden::kCursor;
 }
 
 // The key must be hidden.

@@ -26,7 +26,7 @@ std::uint64_t scan_hash(base::ByteView key) {
 }
 
 void fields(auto& f, Like<Scan> auto& scan) {
-    f.version(1);
+    f.derive(scan.is_for_copy, f.version(scan.is_for_copy ? 2 : 1, 2) == 2);
     f.field(scan.context.keyspace, "keyspace");
     f.field(scan.policy_version, "policy version");
     f.field(scan.from.word, "place");

@@ -7,7 +7,7 @@
 //
 //     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least; byte
 //               level; varint greatest age; 8 bytes seen, snapshot; varint bytes at most, epoch;
-//               flag, of 1: byte kind of hidden keys
+//               flag, of 1: byte kind of hidden keys; flag: for a copy
 //     answer:   byte version, 1; varint keys in the partition; flag, of 1: varint place; varint
 //               count, then of each: bytes key, byte type; 8 bytes stamp; varint expiring, bytes,
 //               evicted
@@ -57,6 +57,7 @@ struct Scan {
     std::uint64_t bytes_max = kScanBytesMax;
     std::uint64_t epoch = 0;            // See Request::epoch.
     std::optional<Hidden> hidden = {};  // If set, it finds the keys of that kind, and no others.
+    bool is_for_copy = false;  // It finds hidden keys too, and values count towards `bytes_max`.
     bool operator==(const Scan&) const = default;
 };
 

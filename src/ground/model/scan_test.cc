@@ -37,6 +37,10 @@ TEST(Scan, GoldenBytesOfAQuestion) {
                     .hidden = Hidden::kStock};
     EXPECT_EQ(encode(scan), Bytes("\1\1\0\0\0\3\5\6\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\7\1\1\2", 27));
     EXPECT_EQ(decode_scan(encode(scan)).value(), scan);
+    Scan for_copy = scan;
+    for_copy.is_for_copy = true;
+    EXPECT_EQ(encode(for_copy), "\2" + encode(scan).substr(1));
+    EXPECT_EQ(decode_scan(encode(for_copy)).value(), for_copy);
 }
 
 // Cursors travel between nodes and versions.

@@ -69,7 +69,7 @@ Result<void> Inspection::version(VersionKey key, ByteView value, SpaceCensus& ce
 }
 
 Result<void> Inspection::own_record(ByteView key, ByteView value) {
-    if (last_of_past_key(key)) {
+    if (last_of_past_key(key) || place_of_journal_key(key)) {
         return {};
     }
     if (key.size() != kOwnKeyBytes) {

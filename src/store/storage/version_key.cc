@@ -312,6 +312,25 @@ Bytes own_key(std::uint8_t kind, std::uint64_t id) {
     return out;
 }
 
+using TwoStamps = std::pair<time::Hlc, time::Hlc>;
+
+Bytes stamped_key(std::uint8_t kind, GroupId group, TwoStamps stamps) {
+    Bytes out = own_key(kind, group.value);
+    put_big_endian(out, stamps.first.word);
+    put_big_endian(out, stamps.second.word);
+    return out;
+}
+
+Result<TwoStamps> stamps_of(char kind, ByteView key) {
+    constexpr std::size_t kGroupBytes = 4 + 1 + 8;
+    if (key.size() != kGroupBytes + 16 || key[4] != kind) {
+        return Reader::bad();
+    }
+    Reader in(key.substr(kGroupBytes));
+    const time::Hlc first{TRY(in.big_endian<std::uint64_t>())};
+    return TwoStamps{first, {TRY(in.big_endian<std::uint64_t>())}};
+}
+
 }  // namespace
 
 Bytes applied_key(GroupId group) {
@@ -327,10 +346,7 @@ Bytes partition_key(GroupId group) {
 }
 
 Bytes past_key(GroupId group, time::Hlc last, time::Hlc first) {
-    Bytes out = own_key(4, group.value);
-    put_big_endian(out, last.word);
-    put_big_endian(out, first.word);
-    return out;
+    return stamped_key(4, group, {last, first});
 }
 
 Range past_rows(GroupId group) {
@@ -338,11 +354,20 @@ Range past_rows(GroupId group) {
 }
 
 Result<time::Hlc> last_of_past_key(ByteView key) {
-    constexpr std::size_t kGroupBytes = 4 + 1 + 8;
-    if (key.size() != kGroupBytes + 16 || key[4] != 4) {
-        return Reader::bad();
-    }
-    return time::Hlc{TRY(Reader(key.substr(kGroupBytes)).big_endian<std::uint64_t>())};
+    return TRY(stamps_of(4, key)).first;
+}
+
+Bytes journal_key(GroupId group, JournalPlace place) {
+    return stamped_key(5, group, {place.at, place.finished_at});
+}
+
+Range journal_rows(GroupId group) {
+    return everything_below(own_key(5, group.value));
+}
+
+Result<JournalPlace> place_of_journal_key(ByteView key) {
+    const TwoStamps stamps = TRY(stamps_of(5, key));
+    return JournalPlace{stamps.first, stamps.second};
 }
 
 }  // namespace distkv::storage

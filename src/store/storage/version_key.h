@@ -21,8 +21,9 @@
 //
 //     4 bytes 0; byte kind: 1 applied index of a group, 2 what of a group's past is kept
 //     (threshold.h), 3 the record of a partition's group (partition/state/record.h), 4 names of
-//     versions that are past (partition/machine/past.h); 8 bytes id of the group, big-endian
-//     of kind 4 also: 8 bytes last stamp, 8 bytes first stamp, big-endian
+//     versions that are past (partition/machine/past.h), 5 the journal
+//     (partition/machine/journal.h); 8 bytes id of the group, big-endian
+//     of kinds 4 and 5 also: two stamps of 8 bytes, big-endian
 #pragma once
 
 #include <cstdint>
@@ -99,5 +100,14 @@ base::Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);
 Range past_rows(GroupId group);
 // Returns kCorrupt if past_key() did not make the name.
 base::Result<time::Hlc> last_of_past_key(base::ByteView key);
+
+struct JournalPlace {
+    time::Hlc at;
+    time::Hlc finished_at = {};  // If not 0, the entry has this stamp, and `at` is its decision's.
+};
+base::Bytes journal_key(GroupId group, JournalPlace place);
+Range journal_rows(GroupId group);
+// Returns kCorrupt if journal_key() did not make the name.
+base::Result<JournalPlace> place_of_journal_key(base::ByteView key);
 
 }  // namespace distkv::storage

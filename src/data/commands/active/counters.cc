@@ -166,6 +166,19 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     return {};
 }
 
+Result<std::int64_t> units_in_counter(Workspace& keys, const OpenKey& key) {
+    return TRY(books_of(keys, key)).value();
+}
+
+Result<void> fill_counter(Workspace& keys, OpenKey& key, std::int64_t units) {
+    Books books = TRY(books_of(keys, key));
+    if (units <= books.value() || !books.grant(units - books.value())) {
+        return {};
+    }
+    books.tend(keys.writer().dot.hlc, {});
+    return write_books(keys, key, books);
+}
+
 std::span<const Command> counter_commands() {
     return kCounterCommands;
 }

@@ -217,8 +217,8 @@ Result<void> idempotency_show(Invocation& call) {
 
 // clang-format off: a table is read by its columns.
 constexpr Command kGuardCommands[] = {
-    {kGuardedRow, -4, flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden,
-     {.find = keys_counted_by_first}, "coordination", "-",
+    {kGuardedRow, -4, flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden |
+     flag::kInternal, {.find = keys_counted_by_first}, "coordination", "-",
      "Runs operations under a guard.", run_guarded},
     {"idempotency", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands about idempotency keys.", Container{}},

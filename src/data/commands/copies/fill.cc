@@ -1,0 +1,166 @@
+// The words of the operation are:
+//
+//     fill, a count, that many keys, the Fill
+//
+// The first key is the cursor. The others are those of the steps, so that they are loaded together.
+#include "commands/copies/fill.h"
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/copies/pieces.h"
+#include "commands/families.h"
+#include "commands/gate.h"
+#include "commands/keys/whole_value.h"
+#include "commands/words.h"
+#include "model/hidden.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+void fields(auto& f, base::Like<FillCursor> auto& cursor) {
+    f(cursor.run, cursor.position);
+}
+
+void fields(auto& f, base::Like<Fill> auto& fill) {
+    f.version(1);
+    f(fill.run, fill.from, fill.until);
+    std::uint64_t last = fill.from;
+    f.list(fill.steps, base::limits::kRespArgumentsMax, "step", [&last](auto& f, auto& step) {
+        f(step.position);
+        f.list(step.words, base::limits::kRespArgumentsMax, "word",
+               base::BytesUpTo{base::limits::kRequestBytesMax});
+        f.check(std::exchange(last, step.position) < step.position, "positions must ascend");
+    });
+    f.check(fill.run != 0 && last <= fill.until, "a fill has a run, and ends after its steps");
+}
+
+namespace {
+
+constexpr ByteView kFillRow = "fill";
+
+Result<const Command*> row_of_step(wire::RespArguments words) {
+    if (words.empty()) {
+        return refuse("ERR a step has no words");
+    }
+    const Command* const row = TRY(admit(table(), words, Caller::kClient));
+    if ((row->flags & (flag::kWrite | flag::kAnyKeys)) != flag::kWrite ||
+        row->keys.in(words).empty()) {
+        return refuse(fmt::format("ERR {} does not write the keys that it names, so it is no step",
+                                  upper_case(row->name)));
+    }
+    return row;
+}
+
+// A failed step fails the batch: the steps after it may rest on it.
+Result<void> run_fill_step(Workspace& keys, const Fill::Step& step) {
+    const std::vector<ByteView> words(step.words.begin(), step.words.end());
+    const Command& row = *TRY(row_of_step(words));
+    Bytes reply;
+    wire::RespWriter out(reply, wire::RespVersion::k2);
+    Invocation call{.keys = keys, .words = words, .out = out};
+    const Result<void> ran = keys.run(row, call);
+    if (ran ? !reply.starts_with('-') : ran.error().code != base::Errc::kInvalid) {
+        return ran;
+    }
+    return keys.spoil({base::Errc::kInvalid,
+                       fmt::format("ERR {} of {} has failed: {}", upper_case(row.name),
+                                   quoted(row.keys.in(words).front()),
+                                   ran ? reply.substr(1, reply.size() - 3) : ran.error().detail)});
+}
+
+Result<void> run_fill(Invocation& call) {
+    Workspace& keys = call.keys;
+    const Fill fill = TRY(base::from_bytes<Fill>(call.words.back()));
+    const model::MaybeBytes stored = TRY(string_of(keys, call.words[2]));
+    const FillCursor cursor =
+        stored ? TRY(base::from_bytes<FillCursor>(*stored)) : FillCursor{fill.run};
+    if (cursor.run != fill.run) {
+        return refuse("ERR another restore or import has written to this keyspace; empty it first");
+    }
+    if (cursor.position < fill.from) {
+        return refuse(
+            fmt::format("ERR a partition is filled up to {}, not {}: it was emptied, or "
+                        "a failover has lost writes",
+                        cursor.position, fill.from));
+    }
+    const std::uint64_t done = MUTANT(fill_ignores_the_cursor) ? 0 : cursor.position;
+    const time::Hlc now = keys.now();
+    keys.set_now(time::Hlc{1});
+    for (const Fill::Step& step : fill.steps) {
+        // It goes on after a step that misses rows, so that all rows are brought in together.
+        const Result<void> ran = step.position > done ? run_fill_step(keys, step) : Result<void>();
+        if (!ran) {
+            static_cast<void>(keys.spoil(ran.error()));
+        }
+    }
+    keys.set_now(now);
+    TRY(keys.check_unspoiled());
+    if (!stored || cursor.position < fill.until) {
+        const Bytes moved = base::to_bytes(FillCursor{fill.run, fill.until});
+        static_cast<void>(TRY(keys.act(call.words[2], model::Set{.value = moved})));
+    }
+    return {};
+}
+
+constexpr Command kFillCommands[] = {
+    {kFillRow, -4,
+     flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden | flag::kInternal,
+     KeyWords{.find = keys_counted_by_first}, "copy", "-", "Runs steps, and moves a cursor.",
+     run_fill}};
+
+}  // namespace
+
+void Fill::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<Fill> Fill::decode(base::Decoder& in) {
+    return base::read_fields<Fill>(in);
+}
+
+Result<std::vector<ByteView>> keys_of(const Fill::Step& step) {
+    const std::vector<ByteView> words(step.words.begin(), step.words.end());
+    return TRY(row_of_step(words))->keys.in(words);
+}
+
+Result<model::Op> fill_partition(ByteView name, const Fill& fill) {
+    model::Call call{
+        .words = {Bytes(kFillRow), {}, model::hidden_key(model::Hidden::kCursor, name)},
+        .writes = true,
+        .needs_room = true,
+        .is_wide = true};
+    for (const Fill::Step& step : fill.steps) {
+        for (const ByteView key : TRY(keys_of(step))) {
+            call.words.emplace_back(key);
+        }
+    }
+    call.words[1] = std::to_string(call.words.size() - 2);
+    call.words.push_back(base::to_bytes(fill));
+    return model::Op{Bytes(name), std::move(call)};
+}
+
+bool is_fill(const model::Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    return call != nullptr && !call->words.empty() && call->words.front() == kFillRow;
+}
+
+model::Op read_fill_cursor(ByteView name) {
+    return read_piece(model::hidden_key(model::Hidden::kCursor, name), {});
+}
+
+Result<FillCursor> fill_cursor_in(const model::OpReply& reply) {
+    const Piece piece = TRY(piece_in(reply, {}));
+    return piece.change ? base::from_bytes<FillCursor>(piece.change->value.value_or(""))
+                        : FillCursor();
+}
+
+std::span<const Command> fill_commands() {
+    return kFillCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,51 @@
+// A *fill* writes a numbered sequence of commands into a keyspace, each exactly once. Restores and
+// imports are fills (docs/decisions/0044-copies.md).
+//
+// Each partition has a *cursor* in a hidden key: the run that fills it, and the position that it
+// has reached. One request moves the cursor and runs the steps above it. So a batch may be sent
+// again, and one that arrives late does nothing. No key is expired for a step.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "model/op.h"
+
+namespace distkv::commands {
+
+struct FillCursor {
+    std::uint64_t run = 0;  // Chosen at random by whoever begins. 0: no fill has begun.
+    std::uint64_t position = 0;
+
+    bool operator==(const FillCursor&) const = default;
+};
+
+struct Fill {
+    // A command of table.h that writes the keys it names, or write_piece() of pieces.h. It must
+    // mean the same at any time: PEXPIREAT, not EXPIRE.
+    struct Step {
+        std::uint64_t position = 0;
+        std::vector<base::Bytes> words;
+    };
+    std::uint64_t run = 0;
+    // These are all steps above `from` and up to `until`. Invariant: their positions ascend.
+    std::uint64_t from = 0;
+    std::uint64_t until = 0;
+    std::vector<Step> steps = {};
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Fill> decode(base::Decoder& in);
+};
+
+// Returns the keys of a step, or kInvalid if a fill cannot run it.
+base::Result<std::vector<base::ByteView>> keys_of(const Fill::Step& step);
+
+// `name` is any key of the partition, and names its cursor. The reply is an error, or means OK.
+base::Result<model::Op> fill_partition(base::ByteView name, const Fill& fill);
+bool is_fill(const model::Op& op);
+
+model::Op read_fill_cursor(base::ByteView name);
+base::Result<FillCursor> fill_cursor_in(const model::OpReply& reply);
+
+}  // namespace distkv::commands

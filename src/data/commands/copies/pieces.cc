@@ -1,0 +1,207 @@
+#include "commands/copies/pieces.h"
+
+#include <cmath>
+#include <utility>
+
+#include "base/check.h"
+#include "base/fields.h"
+#include "base/limits.h"
+#include "commands/active/counters.h"
+#include "commands/collections/index.h"
+#include "commands/families.h"
+#include "commands/key_view.h"
+#include "commands/keys/whole_value.h"
+#include "commands/words.h"
+#include "crdt/elements.h"
+#include "crdt/position.h"
+#include "crdt/types/flag.h"
+#include "crdt/types/sketch.h"
+#include "model/hidden.h"
+#include "model/slot.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using crdt::Type;
+using model::Change;
+
+void fields(auto& f, base::Like<Piece> auto& piece) {
+    f.maybe(piece.change, "has a change");
+    f.bytes(piece.next, 2 * base::limits::kElementBytesMax);
+    f(piece.lacks_value);
+}
+
+namespace {
+
+constexpr ByteView kReadPieceRow = "readpiece";
+constexpr ByteView kWritePieceRow = "writepiece";
+constexpr std::uint64_t kPieceBytes = std::uint64_t{256} << 10;  // Unless one element is larger.
+constexpr std::uint64_t kBesideElementBytes = 64;
+constexpr std::size_t kPieceStringBytesMax = base::limits::kValueBytesMax / 2;
+// Only one piece keeps the order of a small hash's fields.
+static_assert(kSmallBytesMax + (kSmallElementsMax * kBesideElementBytes) < kPieceBytes);
+
+bool has_elements(Type type) {
+    return type != Type::kNone && crdt::has_element(crdt::tag_of(type));
+}
+
+// A piece goes on at a sort key. A rank would skip elements when earlier ones are removed.
+Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& piece) {
+    const auto type = static_cast<Type>(piece.change->type);
+    Collection collection(keys, key, type);
+    const std::uint64_t usual = (key.core.summary.bytes / collection.size()) + kBesideElementBytes;
+    const std::uint64_t first = from.empty() ? 0 : TRY(collection.rank(from));
+    std::uint64_t bytes = 0;
+    std::vector<Change::Element>& elements = piece.change->elements;
+    for (Item& item : TRY(collection.items(first, 1 + (kPieceBytes / usual)))) {
+        bytes += item.element.size() + item.value.size();
+        if (bytes > kPieceBytes && !elements.empty()) {
+            break;
+        }
+        elements.push_back({std::move(item.element), type == Type::kSortedSet
+                                                         ? crdt::encode_score(item.score)
+                                                         : std::move(item.value)});
+    }
+    if (const std::uint64_t next = first + elements.size(); next < collection.size()) {
+        piece.next = TRY(Index(keys, key, type).range(next, 1)).front();
+    }
+    return {};
+}
+
+Result<void> read_value(Workspace& keys, OpenKey& key, Piece& piece) {
+    const auto type = static_cast<Type>(piece.change->type);
+    Bytes value = type == Type::kBoundedCounter ? std::to_string(TRY(units_in_counter(keys, key)))
+                  : type == Type::kFlag         ? "1"
+                                                : TRY(whole_value_of(keys, key.name.key)).bytes;
+    piece.lacks_value = value.size() > kPieceStringBytesMax;
+    piece.change->value = piece.lacks_value ? Bytes() : std::move(value);
+    return {};
+}
+
+Result<void> run_read_piece(Invocation& call) {
+    OpenKey& key = *TRY(call.keys.open(call.words[1]));
+    const ByteView from = call.words[2];
+    const KeyView view = look_at(key.core, call.keys.now());
+    Piece piece;
+    // In a keyspace that has become primary, nothing says which regions' rights count.
+    if (view.exists() && (view.type != Type::kBoundedCounter || call.keys.is_active())) {
+        piece.change = {.type = std::to_underlying(view.type),
+                        .is_whole = from.empty() || !has_elements(view.type),
+                        .expires_ms = view.header.expires_ms};
+        TRY(has_elements(view.type) ? read_elements(call.keys, key, from, piece)
+                                    : read_value(call.keys, key, piece));
+    }
+    call.out.encoded(base::to_bytes(piece));
+    return {};
+}
+
+// ---- Writing. The change is untrusted.
+
+Result<void> write_element(Collection& collection, Type type, const Change::Element& element) {
+    if (element.value &&
+        (type == Type::kList ? !crdt::decode_position(element.name)
+         : type == Type::kSortedSet
+             ? element.value->size() != 8 || std::isnan(crdt::decode_score(*element.value))
+             : type != Type::kMap && type != Type::kStream && !element.value->empty())) {
+        return refuse("ERR an element does not fit the type of its key");
+    }
+    static_cast<void>(TRY(element.value ? collection.put(element.name, *element.value)
+                                        : collection.remove(element.name)));
+    return {};
+}
+
+Result<void> write_value(Workspace& keys, const Change& change) {
+    const auto type = static_cast<Type>(change.type);
+    OpenKey& key = *TRY(keys.open(change.key));
+    if (type == Type::kString ||
+        (type == Type::kHyperLogLog && crdt::Sketch::decode(*change.value))) {
+        return replace_value(keys, change.key, {type, *change.value, {}});
+    }
+    if (type == Type::kFlag) {
+        return keys.merge(key, TRY(crdt::flag_enable(key.core, keys.next_writer())).effects);
+    }
+    if (type != Type::kBoundedCounter || !keys.is_active() ||
+        model::hidden_kind(change.key) != model::Hidden::kCounter) {
+        return refuse("ERR this keyspace cannot hold that value; check its type, and the mode");
+    }
+    return fill_counter(keys, key, TRY(integer_in(*change.value)));
+}
+
+// A key may be ahead of the change, if a scan has read it later. The changes that follow mend that.
+Result<void> run_write_piece(Invocation& call) {
+    Result<Change> decoded = base::from_bytes<Change>(call.words[2], {}, base::ByType{});
+    if (!decoded) {
+        return refuse("ERR this is no change: " + decoded.error().detail);
+    }
+    Change& change = *decoded;
+    change.key = call.words[1];
+    const auto type = static_cast<Type>(change.type);
+    if (change.type >= crdt::kTypes || !model::is_copied(change.key) ||
+        change.value.value_or("").size() > base::limits::kValueBytesMax) {
+        return refuse("ERR no key can have this name, type or size");
+    }
+    Workspace& keys = call.keys;
+    const Type found = look_at(TRY(keys.open(change.key))->core, keys.now()).type;
+    if (found != Type::kNone && (found != type || (change.is_whole && has_elements(type)))) {
+        static_cast<void>(TRY(keys.act(change.key, model::Remove{})));
+    }
+    if (has_elements(type)) {
+        for (const Change::Element& element : change.elements) {
+            Collection collection = TRY(Collection::open(keys, change.key, type));
+            TRY(write_element(collection, type, element));
+        }
+    } else if (change.value) {
+        TRY(write_value(keys, change));
+    }
+    if (TRY(keys.open(change.key))->header.expires_ms != change.expires_ms) {
+        const model::Lifetime until{model::Lifetime::Kind::kUntil,
+                                    static_cast<std::int64_t>(change.expires_ms.value_or(0))};
+        static_cast<void>(TRY(
+            keys.act(change.key, model::Expire{change.expires_ms ? until : model::Lifetime()})));
+    }
+    keys.notify('g', type == Type::kNone ? "del" : "restore", change.key);
+    return {};
+}
+
+// clang-format off: a table is read by its columns.
+constexpr Command kCopyCommands[] = {
+    {kReadPieceRow, 3, flag::kReadonly | flag::kNoScript | flag::kHidden | flag::kInternal,
+     kOneKey, "copy", "-", "Reads a piece of a key.", run_read_piece},
+    {kWritePieceRow, 3, flag::kWrite | flag::kNoScript | flag::kHidden | flag::kInternal,
+     kOneKey, "copy", "-", "Applies a change to a key.", run_write_piece},
+};
+// clang-format on
+
+}  // namespace
+
+model::Op read_piece(ByteView key, ByteView from) {
+    return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),
+            model::Call{.words = {Bytes(kReadPieceRow), Bytes(key), Bytes(from)}}};
+}
+
+Result<Piece> piece_in(const model::OpReply& reply, ByteView key) {
+    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*error);
+    }
+    Piece piece = TRY(base::from_bytes<Piece>(std::get<model::MaybeBytes>(reply.answer).value()));
+    if (piece.change) {
+        piece.change->key = key;
+        piece.change->slot = model::slot_of(key);
+    }
+    return piece;
+}
+
+std::vector<Bytes> write_piece(const Change& change) {
+    CHECK(!change.is_flush());
+    base::Encoder out;
+    change.encode(out);
+    return {Bytes(kWritePieceRow), change.key, std::move(out).take()};
+}
+
+std::span<const Command> copy_commands() {
+    return kCopyCommands;
+}
+
+}  // namespace distkv::commands

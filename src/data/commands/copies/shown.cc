@@ -1,0 +1,43 @@
+#include "commands/copies/shown.h"
+
+#include "base/digits.h"
+#include "base/format.h"
+#include "commands/plan.h"
+#include "commands/streams/stream.h"
+#include "crdt/elements.h"
+
+namespace distkv::commands {
+
+using crdt::Type;
+
+std::vector<ShownElement> shown_elements(const model::Change& change) {
+    const auto type = static_cast<Type>(change.type);
+    std::vector<ShownElement> all;
+    for (const auto& [name, value] : change.elements) {
+        ShownElement shown{.name = type == Type::kList ? base::hex(name) : name,
+                           .is_removed = !value};
+        if (type == Type::kStream) {
+            const base::Result<EntryId> id = id_at_end_of(name);
+            if (!name.starts_with('x') || !id) {
+                continue;
+            }
+            shown.name = id->text();
+            if (const auto words = fields_and_values_in(value ? *value : base::ByteView())) {
+                shown.values = {words->begin(), words->end()};
+            }
+        } else if (value && type == Type::kSortedSet) {
+            shown.values = {fmt::format("{}", crdt::decode_score(*value))};
+        } else if (value && (type == Type::kMap || type == Type::kList)) {
+            shown.values = {*value};
+        }
+        all.push_back(std::move(shown));
+    }
+    return all;
+}
+
+base::ByteView shown_type(const model::Change& change) {
+    return static_cast<Type>(change.type) == Type::kHyperLogLog ? "hyperloglog"
+                                                                : type_name(change.type);
+}
+
+}  // namespace distkv::commands

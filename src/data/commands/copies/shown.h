@@ -1,0 +1,28 @@
+// A change has its elements as they are stored. This is how feeds and exports say them.
+#pragma once
+
+#include <vector>
+
+#include "model/journal.h"
+
+namespace distkv::commands {
+
+//     type     name                   values
+//     hash     the field              its value
+//     set      the member             none
+//     zset     the member             its score
+//     list     sorts as the list      its value
+//     stream   the id of the entry    its fields and values
+struct ShownElement {
+    base::Bytes name;
+    bool is_removed = false;
+    std::vector<base::Bytes> values = {};
+};
+
+// Leaves out what a stream knows beside its entries, such as its consumer groups.
+std::vector<ShownElement> shown_elements(const model::Change& change);
+
+// Returns the type as TYPE says it, or "hyperloglog".
+base::ByteView shown_type(const model::Change& change);
+
+}  // namespace distkv::commands

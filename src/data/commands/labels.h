@@ -1,0 +1,32 @@
+// A change set has cells, and a feed shows values. In a keyspace with a journal the leader adds a
+// *label* for each key that changes. It says what the cells alone do not, so that no
+// value stands twice in an entry.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "model/journal.h"
+#include "storage/change_set.h"
+
+namespace distkv::commands {
+
+struct Label {
+    base::Bytes key;
+    base::Bytes event;                    // As in model::Change.
+    crdt::Type type = crdt::Type::kNone;  // Afterwards.
+    bool is_whole = false;
+    std::optional<std::uint64_t> expires_ms = {};
+    // By element: the values that differ from their cell's, such as sums. nullopt: it is removed.
+    // The value of a string has the empty element.
+    std::map<base::Bytes, std::optional<base::Bytes>> values = {};
+
+    bool operator==(const Label&) const = default;
+};
+
+// Adds a change for each label. All get the stamp and the client of `like`.
+void add_changes(const storage::ChangeSet& set, const std::vector<Label>& labels,
+                 const model::Change& like, std::vector<model::Change>& changes);
+
+}  // namespace distkv::commands

@@ -1,0 +1,77 @@
+#include "model/journal.h"
+
+#include "base/fields.h"
+#include "base/limits.h"
+
+namespace distkv::model {
+
+using base::Like;
+using base::Result;
+
+void fields(auto& f, Like<Change> auto& change) {
+    constexpr base::BytesUpTo kAnyBytes{base::limits::kFrameBytesMax};
+    f(change.at);
+    f.number(change.slot, kSlots - 1, "slot");
+    for (auto* const text : {&change.key, &change.event, &change.client}) {
+        kAnyBytes(f, *text);
+    }
+    f(change.type, change.is_whole);
+    f.maybe(change.value, "has a value", kAnyBytes);
+    f.list(change.elements, base::kUnbounded, "element", [&](auto& f, auto& element) {
+        kAnyBytes(f, element.name);
+        f.maybe(element.value, "has a value", kAnyBytes);
+    });
+    f.maybe(change.expires_ms, "expires");
+    f.number(change.flushed_until, kSlots, "end of the flushed slots");
+}
+
+std::size_t Change::bytes() const {
+    std::size_t all = sizeof *this + key.size() + (value ? value->size() : 0);
+    for (const Element& element : elements) {
+        all += sizeof element + element.name.size() + (element.value ? element.value->size() : 0);
+    }
+    return all;
+}
+
+void Change::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<Change> Change::decode(base::Decoder& in) {
+    return base::read_fields<Change>(in);
+}
+
+void fields(auto& f, Like<JournalQuery> auto& query) {
+    f.version(1);
+    f.number(query.context.keyspace, kKeyspaceIdMax, "keyspace");
+    f.derive(query.context.level, Level::kPrefix);
+    f(query.policy_version, query.epoch);
+    f.number(query.slot, kSlots - 1, "slot");
+    f(query.after);
+    f.number(query.bytes_max, kJournalPageBytesMax, "bytes");
+    f(query.insists);
+}
+
+void fields(auto& f, Like<JournalPage> auto& page) {
+    f.version(1);
+    f(page.until, page.has_more, page.newest);
+    f.list(page.changes, base::kUnbounded, "change");
+}
+
+base::Bytes encode(const JournalQuery& query) {
+    return base::to_bytes(query);
+}
+
+Result<JournalQuery> decode_journal_query(base::ByteView bytes) {
+    return base::from_bytes<JournalQuery>(bytes);
+}
+
+base::Bytes encode(const JournalPage& page) {
+    return base::to_bytes(page);
+}
+
+Result<JournalPage> decode_journal_page(base::ByteView bytes) {
+    return base::from_bytes<JournalPage>(bytes);
+}
+
+}  // namespace distkv::model

@@ -1,0 +1,79 @@
+// What a feed reads from the journal of one partition. See docs/decisions/0043-the-journal.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "base/result.h"
+#include "model/context.h"
+#include "model/key_name.h"
+#include "time/hlc.h"
+
+namespace distkv::model {
+
+// What one request has left in one key. It tells the result and not the command, so a consumer may
+// apply it twice.
+struct Change {
+    // As commands/collections/collection.h has it. commands/copies/shown.h says it for clients.
+    struct Element {
+        base::Bytes name;
+        std::optional<base::Bytes> value;  // nullopt: it is removed.
+
+        bool operator==(const Element&) const = default;
+    };
+
+    time::Hlc at;  // All changes of a transaction have the stamp of its decision.
+    SlotId slot;
+    base::Bytes key = {};    // It may be hidden.
+    base::Bytes event = {};  // Those of Redis's notifications, with blanks between: "set expire".
+    base::Bytes client = {};
+    std::uint8_t type = 0;  // The crdt::Type afterwards.
+    bool is_whole = false;  // The key holds nothing but this value, or these elements.
+    std::optional<base::Bytes> value = {};  // Of a type without elements, if that has changed.
+    std::vector<Element> elements = {};
+    std::optional<std::uint64_t> expires_ms = {};
+    // If not 0, FLUSHDB has removed all keys from `slot` up to this one, and there is no `key`.
+    SlotId flushed_until = {};
+
+    [[nodiscard]] bool is_flush() const { return flushed_until != SlotId{}; }
+    [[nodiscard]] std::size_t bytes() const;  // About what it takes in memory.
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Change> decode(base::Decoder& in);
+    bool operator==(const Change&) const = default;
+};
+
+inline constexpr std::size_t kJournalPageBytesMax = std::size_t{256} << 10;
+
+struct JournalQuery {
+    Context context;  // Only the keyspace is encoded. The level is always prefix.
+    std::uint64_t policy_version = 0;
+    std::uint64_t epoch = 0;  // See Request::epoch.
+    SlotId slot;
+    time::Hlc after;
+    std::uint64_t bytes_max = kJournalPageBytesMax;
+    bool insists = false;  // The page has its first change, however large that is.
+
+    bool operator==(const JournalQuery&) const = default;
+};
+
+struct JournalPage {
+    // The page has all changes above the query's stamp and up to this one, and no more will come.
+    // It is below the query's stamp if the safe time is.
+    time::Hlc until;
+    bool has_more = false;             // Else `until` is the safe time.
+    time::Hlc newest = {};             // The last write of the replica.
+    std::vector<Change> changes = {};  // By stamp, slot and key.
+
+    bool operator==(const JournalPage&) const = default;
+};
+
+base::Bytes encode(const JournalQuery& query);
+base::Result<JournalQuery> decode_journal_query(base::ByteView bytes);
+base::Bytes encode(const JournalPage& page);
+base::Result<JournalPage> decode_journal_page(base::ByteView bytes);
+
+}  // namespace distkv::model
