@@ -79,13 +79,17 @@ public:
     // Asks the branch in this node's region for events, and the home if that one lags or fails.
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query);
 
+    // Asks the nearest branch, and the home if that one lags, fails or lacks the changes.
+    world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query);
+
     // The next four obey the level of the context, and ask partitions side by side.
     //
     // Returns a page of the keyspace's keys, in the order of their slots. `next` says where the
     // scan continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
     world::Task<base::Result<model::ScanPage>> scan(model::Context context, model::ScanPlace from,
                                                     std::uint64_t keys_min,
-                                                    std::optional<model::Hidden> hidden = {});
+                                                    std::optional<model::Hidden> hidden = {},
+                                                    bool is_for_copy = false);
     // Returns the keys from that slot on, and after the last slot from the first. No `next`.
     world::Task<base::Result<model::ScanPage>> scan_around(model::Context context,
                                                            model::SlotId from,
@@ -120,7 +124,8 @@ private:
     struct Route {
         base::GroupId group;
         std::uint64_t policy_version = 0;
-        std::uint64_t epoch = 0;         // 0 if the keyspace has no regions.
+        std::uint64_t epoch = 0;  // 0 if the keyspace has no regions.
+        bool is_closed = false;
         model::RegionId active_in = {};  // The region of the branch, if the keyspace is active.
 
         [[nodiscard]] bool is_active() const { return active_in != model::RegionId{}; }

@@ -142,6 +142,12 @@ Task<Result<model::PastPage>> Coordinator::versions(const model::Context& contex
         co_await keep_trying(slot, std::move(query), context.budget));
 }
 
+Task<Result<model::JournalPage>> Coordinator::read_journal(model::JournalQuery query) {
+    CHECK(query.context.level == model::Level::kPrefix);
+    co_return answer_to<model::JournalQuery>(
+        co_await keep_trying(query.slot, query, query.context.budget));
+}
+
 Task<Result<partition::TxnReply>> Coordinator::ask_partition(partition::TxnCall call,
                                                              time::Budget budget) {
     const model::SlotId slot = call.slot;

@@ -72,9 +72,12 @@ bool writes(const Asked& asked) {
 
 // Returns the context of a question that has a level; else null.
 auto* level_context_of(auto& asked) {
-    auto* const request = std::get_if<model::Request>(&asked);
+    if (auto* const request = std::get_if<model::Request>(&asked)) {
+        return &request->context;
+    }
     auto* const scan = std::get_if<model::Scan>(&asked);
-    return request != nullptr ? &request->context : scan != nullptr ? &scan->context : nullptr;
+    auto* const journal = std::get_if<model::JournalQuery>(&asked);
+    return scan != nullptr ? &scan->context : journal != nullptr ? &journal->context : nullptr;
 }
 
 consistency::Need need_of(const Asked& asked) {
@@ -150,10 +153,11 @@ Result<T> keeping_doubt(Result<T> result, bool may_have_happened) {
 }
 
 struct KeyspaceOf {
-    model::KeyspaceId operator()(const model::Request& asked) const {
+    model::KeyspaceId operator()(const auto& asked) const
+        requires requires { asked.context; }
+    {
         return asked.context.keyspace;
     }
-    model::KeyspaceId operator()(const model::Scan& asked) const { return asked.context.keyspace; }
     model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
 };
 
@@ -297,9 +301,9 @@ struct Coordinator::Errand {
             owner.add_region(*context, where, reply.at, reply.vector);
             owner.add_answer(*context, admitted, reply.at, request->writes());
             add_snapshot(*context, reply);
-        } else {
-            owner.add_region(*context, where, std::get<model::ScanPage>(answer).at);
-            owner.add_answer(*context, admitted, std::get<model::ScanPage>(answer).at, false);
+        } else if (const auto* const page = std::get_if<model::ScanPage>(&answer)) {
+            owner.add_region(*context, where, page->at);
+            owner.add_answer(*context, admitted, page->at, false);
         }
         owner.counts_.local += failures == 0 && node == owner.parts_.world.node() ? 1 : 0;
         owner.counts_.downgrades +=
@@ -420,6 +424,7 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
         [&](const model::Scan& scan) { return reads.scan(group, scan); },
         [&](const model::PastQuery& query) { return reads.versions(group, query); },
         [&](const model::EventQuery& query) { return reads.listen(group, query); },
+        [&](const model::JournalQuery& query) { return reads.read_journal(group, query); },
         [&](const partition::TxnCall& call) {
             return parts_.partitions.participant.serve(group, call);
         }};

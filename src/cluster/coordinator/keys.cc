@@ -89,7 +89,7 @@ Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
 // A cursor within a partition shows that keys are many. Then that partition is asked alone.
 Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
                                          std::uint64_t keys_min,
-                                         std::optional<model::Hidden> hidden) {
+                                         std::optional<model::Hidden> hidden, bool is_for_copy) {
     CHECK(keys_min > 0);  // So a scan always advances.
     if (from.slot().value >= model::kSlots) {
         co_return base::fail(Errc::kInvalid, "invalid cursor");
@@ -100,8 +100,11 @@ Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
             later.push_back(ScanPlace::at(slots.from));
         }
     }
-    model::Scan scan{
-        .context = std::move(context), .from = from, .keys_min = keys_min, .hidden = hidden};
+    model::Scan scan{.context = std::move(context),
+                     .from = from,
+                     .keys_min = keys_min,
+                     .hidden = hidden,
+                     .is_for_copy = is_for_copy};
     if (!later.empty() && later.front() == from) {
         co_return co_await scan_side_by_side(std::move(scan), std::move(later));
     }
@@ -181,6 +184,7 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
 
 Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
     model::KeyCount count;
+    context.passes_closed = true;  // Operators watch a restore.
     const auto add = [&](model::SlotRange slots) -> Task<Result<void>> {
         model::Scan scan{.context = context, .from = ScanPlace::at(slots.from)};
         const ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));

@@ -14,9 +14,10 @@ using base::Result;
 template <class T>
 void call_part(auto& f, T& part) {
     constexpr std::tuple kDecoders{
-        &model::decode_reply,      &model::decode_scan,         &model::decode_scan_page,
-        &model::decode_past_query, &model::decode_past_page,    &model::decode_event_query,
-        &model::decode_event_page, &partition::decode_txn_call, &partition::decode_txn_reply};
+        &model::decode_reply,         &model::decode_scan,         &model::decode_scan_page,
+        &model::decode_past_query,    &model::decode_past_page,    &model::decode_event_query,
+        &model::decode_event_page,    &partition::decode_txn_call, &partition::decode_txn_reply,
+        &model::decode_journal_query, &model::decode_journal_page};
     f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
 }
 

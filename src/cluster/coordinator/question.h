@@ -6,11 +6,13 @@
 //     varint  group
 //     byte    1: the rest is a request (model/request.h); 2: a scan (model/scan.h); 3: a question
 //             about the versions of a key (model/past.h); 4: about events (model/event.h); 5: a
-//             step of a transaction (partition/txn/messages.h)
+//             step of a transaction (partition/txn/messages.h); 6: about the journal
+//             (model/journal.h)
 // An answer:
 //     byte    version, 1
 //     byte    1: the rest is the reply (model/request.h); 3: a page (model/scan.h); 4: versions
-//             (model/past.h); 6: events (model/event.h); 7: the reply to a step
+//             (model/past.h); 6: events (model/event.h); 7: the reply to a step; 8: a page of the
+//             journal
 //     byte    5: bytes explanation (model/explanation.h), then the reply as in 1
 //     byte    2: another node leads: varint node (0: not known), bytes why
 #pragma once
@@ -21,6 +23,7 @@
 #include "base/check.h"
 #include "base/id.h"
 #include "model/event.h"
+#include "model/journal.h"
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
@@ -34,6 +37,7 @@ model::ScanPage answer_type(const model::Scan&);
 model::PastPage answer_type(const model::PastQuery&);
 model::EventPage answer_type(const model::EventQuery&);
 partition::TxnReply answer_type(const partition::TxnCall&);
+model::JournalPage answer_type(const model::JournalQuery&);
 template <class Query>
 using AnswerTo = decltype(answer_type(std::declval<Query>()));
 
@@ -41,7 +45,7 @@ template <class... Queries>
 std::variant<AnswerTo<Queries>...> answer_type(const std::variant<Queries...>&);
 
 using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery,
-                           partition::TxnCall>;
+                           partition::TxnCall, model::JournalQuery>;
 using Answered = decltype(answer_type(std::declval<Asked>()));
 
 // Unwraps the outcome of a query of that type.
@@ -74,7 +78,7 @@ struct Explained {
     bool operator==(const Explained&) const = default;
 };
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
-                            model::EventPage, partition::TxnReply>;
+                            model::EventPage, partition::TxnReply, model::JournalPage>;
 
 base::Bytes encode(const Question& question);
 // `explanation` is as in model::decode_request().

@@ -14,6 +14,15 @@ using base::GroupId;
 using base::NodeId;
 using base::Result;
 
+namespace {
+
+std::unexpected<base::Error> closed_to_clients() {
+    return base::fail(Errc::kInvalid,
+                      "LOADING the keyspace has access=closed, as during a restore or an import");
+}
+
+}  // namespace
+
 Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
                                               model::SlotId slot) const {
     const directory::State& directory = parts_.directory();
@@ -22,18 +31,22 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
+    const bool is_closed = found->access == model::Access::kClosed;
     if (found->regions.empty()) {
-        return Route{*group, found->policy_version};
+        return Route{*group, found->policy_version, 0, is_closed};
     }
     const directory::Branch& home = *directory.find(*group);
     const std::uint64_t version = found->policy_version + home.mode_changes;
-    return home.is_active ? Route{*group, version, 0, home.region}
-                          : Route{*group, version, home.epoch};
+    return home.is_active ? Route{*group, version, 0, is_closed, home.region}
+                          : Route{*group, version, home.epoch, is_closed};
 }
 
 Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
                                                     model::SlotId slot) const {
     Result<Route> home = route(context.keyspace, slot);
+    if (home && home->is_closed && !context.passes_closed) {
+        return closed_to_clients();
+    }
     if (home && home->is_active()) {
         home = route_active(context, slot, *home);
     }
@@ -61,7 +74,7 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
     if (branch == nullptr) {
         return base::fail(Errc::kRetry, "the region has left the keyspace");
     }
-    return Route{group, first.policy_version, 0, branch->region};
+    return Route{group, first.policy_version, 0, first.is_closed, branch->region};
 }
 
 model::RegionId Coordinator::region_of(const model::Context& context) const {
@@ -79,6 +92,9 @@ Result<Coordinator::Route> Coordinator::route_read(const model::Context& context
 Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& context,
                                                      model::SlotId slot) const {
     Route route = TRY(this->route(context.keyspace, slot));
+    if (route.is_closed && !context.passes_closed) {
+        return closed_to_clients();
+    }
     if (route.is_active()) {
         return route_active(context, slot, route);
     }

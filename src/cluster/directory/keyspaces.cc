@@ -37,6 +37,7 @@ base::Result<void> check_active(const Policy& policy) {
              policy.level != model::Level::kCausal,
          "level but causal, session or eventual"},
         {policy.history_ms > 0, "history"},
+        {policy.journal_ms > 0, "journal"},
         {policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
          "standby, failover or orphans, and is always async"},
         {policy.limit.eviction != model::Eviction::kNone, "eviction"},

@@ -7,12 +7,13 @@
 #include "base/fields.h"
 #include "base/limits.h"
 #include "directory/protection.h"
+#include "model/access.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
 
 namespace distkv::directory {
 
-// The history_ms of a keyspace that keeps all versions.
+// The history_ms or journal_ms of a keyspace that keeps all.
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
 struct Policy {
@@ -32,6 +33,8 @@ struct Policy {
     // For its strings. Empty: the last writer wins. Else "siblings", or "lua:" and the code.
     base::Bytes merge = {};
     base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.
+    std::uint64_t journal_ms = 0;   // How long the journal reaches back. 0: there is none.
+    model::Access access = model::Access::kReadWrite;
 
     bool operator==(const Policy&) const = default;
 };
@@ -67,6 +70,10 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         part(policy.is_active);
         part(policy.merge, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
         part(policy.compensation, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
+        part(policy.journal_ms);
+        part(policy.access, [](auto& io, auto& access) {
+            io.choice(access, model::Access::kReadWrite, model::Access::kClosed);
+        });
     });
     f(policy.replication_factor);
 }

@@ -338,7 +338,7 @@ bool Search::end_log() {
 // ---- The store
 
 Result<void> Search::add_row(const partition::Copied::Row& row) {
-    if (row.is_past) {
+    if (row.of != partition::Copied::Row::Of::kKeys) {
         return {};
     }
     return add_cell(

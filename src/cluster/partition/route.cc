@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/copies/fill.h"
 #include "consistency/need.h"
 
 namespace distkv::partition {
@@ -44,6 +45,22 @@ Result<void> check_takes_writes(const GroupState& state) {
                           "the home of the partition is moving, or its mode is changing");
     }
     return {};
+}
+
+// A request without an id is upkeep. No client's FLUSHDB reaches a closed keyspace.
+Result<void> check_access(const GroupState& state, const Request& request) {
+    const bool fills = request.ops.size() == 1 && commands::is_fill(request.ops.front());
+    if (state.access == model::Access::kReadWrite) {
+        return fills ? base::fail(Errc::kInvalid,
+                                  "the keyspace is open to writers, so it cannot be filled")
+                     : Result<void>();
+    }
+    if (fills || request.id.sequence == 0 ||
+        (request.clears && state.access == model::Access::kClosed)) {
+        return {};
+    }
+    return base::fail(Errc::kInvalid,
+                      "READONLY the keyspace takes no writes until it has access=readwrite");
 }
 
 Result<void> check_slot(const GroupState& state, model::SlotId slot) {

@@ -13,6 +13,7 @@ namespace distkv::partition {
 base::Result<void> check_route(const GroupState& state, const model::Request& request);
 base::Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
                                std::uint64_t policy_version);
+base::Result<void> check_access(const GroupState& state, const model::Request& request);
 base::Result<void> check_slot(const GroupState& state, model::SlotId slot);
 
 // Fails if a home after that epoch has the branch's data now (model::Request::epoch).

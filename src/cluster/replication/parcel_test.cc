@@ -36,7 +36,7 @@ ParcelReply led_by_nine() {
 }
 
 Piece piece() {
-    return {.group = {8}, .what = {.source = {7}, .index = 20, .rows = {{false, "k", "v"}}}};
+    return {.group = {8}, .what = {.source = {7}, .index = 20, .rows = {{{}, "k", "v"}}}};
 }
 
 // Nodes of one cluster may run different programs: never change these expectations.

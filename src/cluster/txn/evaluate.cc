@@ -70,6 +70,8 @@ Result<void> Attempt::follow_true_time() {
 bool Attempt::run_convoy() {
     start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
     start_.notified = parts_.partitions.replicas.options().notified();
+    const auto here = parts_.partitions.replicas.here(group_);
+    start_.has_journal = here && here->machine.now().state.journal_ms > 0;
     run_.emplace(fetched_, start_);
     replies_.clear();
     for (std::size_t i = 0; i < convoy().size(); ++i) {

@@ -30,6 +30,9 @@ std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t b
 Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     keys_.begin(start.now, start.first, std::move(start.seen));
     keys_.set_notified(start.notified);
+    if (start.has_journal) {
+        keys_.make_labels();
+    }
 }
 
 // An earlier request of the convoy may have changed it too.
@@ -116,6 +119,9 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
     for (const auto& [name, key] : keys_.keys()) {
         if (key.changed) {
             Share& share = shares[partition_of(key.name.slot)];
+            if (written.labels) {
+                share.changes.labels.emplace();
+            }
             share.keys.all.push_back({name, key.is_gone()});
             share.keys.reap_at_ms = std::min(share.keys.reap_at_ms, key.reap_at_ms());
             share.changes.adds += partition::counted(name, key.core);
@@ -136,6 +142,11 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
             ++increment;
         }
         changes.set.keys.push_back(std::move(change));
+    }
+    for (commands::Label& label :
+         std::move(written.labels).value_or(std::vector<commands::Label>())) {
+        Share& share = shares[partition_of(model::slot_of(label.key))];
+        share.changes.labels.value().push_back(std::move(label));
     }
     // A notification leaves with the change that it tells of, and a message with the decision.
     for (model::Event& event : written.messages) {

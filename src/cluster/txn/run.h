@@ -27,6 +27,7 @@ public:
         model::Dot first;
         model::VersionVector seen;
         base::ByteView notified;
+        bool has_journal = false;
 
         bool operator==(const Start&) const = default;
     };

@@ -42,6 +42,7 @@ std::vector<model::Origin> origins_of_peers(const directory::State& state, Group
 void add_primary_settings(const directory::Keyspace& keyspace, const directory::Branch& branch,
                           partition::GroupState& state) {
     state.commit_wait = keyspace.commit_wait;
+    state.journal_ms = keyspace.journal_ms;
     state.follows = branch.follows;
     state.has_branches = keyspace.regions.size() > 1;
     state.versions_behind = state.has_branches ? keyspace.versions_behind : 0;
@@ -205,7 +206,8 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         .history_ms = keyspace.history_ms,
         .after = branch->after,
         .home_since = now.home_since,
-        .limit = keyspace.limit};
+        .limit = keyspace.limit,
+        .access = keyspace.access};
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }

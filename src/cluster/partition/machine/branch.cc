@@ -31,6 +31,11 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
         configure.state.follows == source) {
         staged.followed = Record::Cursor{group_, index};
     }
+    if (now.journal_ms > 0 && configure.state.journal_ms == 0) {
+        remove({storage::journal_rows(rows_id(now)),
+                storage::journal_rows(rows_id(with_spare_space(now)))},
+               staged.batch);
+    }
     staged.state = configure.state;
     staged.state->home_since = now.home_since;
     if (!configure.state.is_home()) {
@@ -102,7 +107,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         return {};
     }
     for (const base::ByteView bytes : TRY(followed.unbundled())) {
-        TRY(stage_followed(TRY(read(bytes, staged)), staged));
+        TRY(stage_followed(TRY(read_and_keep(bytes, staged)), staged));
     }
     staged.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged.copying.value_or(now_.copying);
@@ -167,7 +172,9 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
         staged.needs_record = true;
     }
     for (Copied::Row& row : copied.rows) {
-        staged.batch.put(TRY(name_of(row, beside)), std::move(row.value));
+        if (row.of != Copied::Row::Of::kJournal || state.journal_ms > 0) {
+            staged.batch.put(TRY(name_of(row, beside)), std::move(row.value));
+        }
     }
     staged.copying = Record::Copying{as_of, copied.attempt, copied.number + 1};
     return copied.record.empty() ? Result<void>() : stage_last(copied, staged);
@@ -203,11 +210,18 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     return {};
 }
 
+storage::Range StoreMachine::rows_of(const GroupState& state, Copied::Row::Of kind) const {
+    using enum Copied::Row::Of;
+    return kind == kKeys   ? storage::slots(state.space(), state.slots)
+           : kind == kPast ? storage::past_rows(rows_id(state))
+                           : storage::journal_rows(rows_id(state));
+}
+
 Result<base::Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupState& state) const {
-    const storage::Range rows = row.is_past ? storage::past_rows(rows_id(state))
-                                            : storage::slots(state.space(), state.slots);
+    const storage::Range rows = rows_of(state, row.of);
     constexpr std::size_t kSpaceBytes = 4;
-    base::Bytes name = rows.from.substr(0, row.is_past ? rows.from.size() : kSpaceBytes) + row.name;
+    const std::size_t shared = row.of == Copied::Row::Of::kKeys ? kSpaceBytes : rows.from.size();
+    base::Bytes name = rows.from.substr(0, shared) + row.name;
     if (name < rows.from || name >= rows.until) {
         return base::fail(Errc::kCorrupt, "a copy has rows of another partition");
     }

@@ -240,7 +240,7 @@ TEST(Branch, KeepsWhatItHasUntilTheWholeCopyIsThere) {
         two.take(Copied{.source = kHome, .index = 15, .number = 0, .rows = {}, .record = {}});
         EXPECT_EQ(two.branch->now().followed, after.followed);  // That piece came late.
         EXPECT_EQ(two.branch->now().copying, Record::Copying());
-        EXPECT_FALSE(two.branch->check({.rows = {{false, "\xff\xff", "of no slot here"}}}));
+        EXPECT_FALSE(two.branch->check({.rows = {{{}, "\xff\xff", "of no slot here"}}}));
         EXPECT_FALSE(two.branch->check({.record = "nonsense"}));
     });
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
+#include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
 
 namespace distkv::partition {
@@ -64,6 +65,16 @@ Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) con
     return decode_entry(bytes, (staged.state ? *staged.state : now_.state).space());
 }
 
+// The same for an entry that is to take effect, so that it goes into the journal.
+Result<Entry> StoreMachine::read_and_keep(base::ByteView bytes, Staged& staged) const {
+    const GroupState& state = staged.state ? *staged.state : now_.state;
+    Result<Entry> entry = decode_entry(bytes, state.space());
+    if (state.journal_ms > 0 && entry) {
+        add_to_journal(rows_id(state), staged.seen.newest(), *entry, bytes, staged.batch);
+    }
+    return entry;
+}
+
 Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const {
     if (entry.kind != raft::EntryKind::kNormal) {
         return {};
@@ -74,7 +85,7 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
         staged.sets.reserve(bundled.size());
     }
     for (const base::ByteView bytes : bundled) {
-        TRY(stage(TRY(read(bytes, staged)), entry.index, staged));
+        TRY(stage(TRY(read_and_keep(bytes, staged)), entry.index, staged));
     }
     // An answer of another shape would end in a CHECK, before any checker could see it.
     const auto shape_of = [](const auto& done) {
@@ -160,10 +171,12 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     return {};
 }
 
-// Removes the keys and their past.
+// Removes the keys and their past. The journal goes on.
 Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
     staged.note_stamp(entry.header);
-    remove(rows_of(staged.state.value_or(now_.state)), staged.batch);
+    GroupState without_journal = staged.state.value_or(now_.state);
+    without_journal.journal_ms = 0;
+    remove(rows_of(without_journal), staged.batch);
     staged.sets.clear();
     staged.clears = true;
     staged.counts = {.evicted = staged.counts.evicted};
@@ -404,18 +417,23 @@ void StoreMachine::reset() {
     past_.forget();
     past_kept_from_ = {};
     past_written_from_.clear();
+    journal_trimmed_ = {};
     audited_ = Audited{};
 }
 
-// Returns all rows but the record: those of the keys, then those that belong to their past.
+// Returns all rows but the record: those of the keys, those of their past, and the journal.
 std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
     if (!of.is_decided()) {
         return {};
     }
     const base::Bytes past_from = storage::threshold_key(rows_id(of));
-    return {storage::slots(of.space(), of.slots),
-            {past_from, past_from + '\0'},
-            storage::past_rows(rows_id(of))};
+    std::vector<storage::Range> rows{storage::slots(of.space(), of.slots),
+                                     {past_from, past_from + '\0'},
+                                     storage::past_rows(rows_id(of))};
+    if (of.journal_ms > 0) {
+        rows.push_back(storage::journal_rows(rows_id(of)));
+    }
+    return rows;
 }
 
 std::vector<storage::Range> StoreMachine::rows_of(const Record& of) const {

@@ -91,6 +91,11 @@ public:
     base::Result<void> write_past_down();
     void past_was_written();
 
+    // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
+    base::Result<std::optional<storage::Range>> trim_journal(time::Hlc until);
+    // The id under which the store has the rows without a slot.
+    [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
+
     // The last audit in the log: a state that is to be summed up (audit.cc).
     struct Audited {
         std::uint64_t index = 0;
@@ -115,6 +120,7 @@ private:
     base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
     base::Result<void> stage(Entry entry, std::uint64_t index, Staged& staged) const;
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
+    [[nodiscard]] base::Result<Entry> read_and_keep(base::ByteView bytes, Staged& staged) const;
     base::Result<void> stage_followed(Entry entry, Staged& staged) const;
     base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
     void stage_new_mode(const GroupState& before, Staged& staged) const;
@@ -141,7 +147,7 @@ private:
     static void remove(std::vector<storage::Range> ranges, storage::Batch& batch);
     [[nodiscard]] std::vector<storage::Range> rows_of(const GroupState& of) const;
     [[nodiscard]] std::vector<storage::Range> rows_of(const Record& of) const;
-    [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
+    [[nodiscard]] storage::Range rows_of(const GroupState& state, Copied::Row::Of kind) const;
     void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
     bool is_stuck();
@@ -168,6 +174,7 @@ private:
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.
     base::Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
+    time::Hlc journal_trimmed_;      // Until then, since this process has the replica.
     Audited audited_;
     std::optional<multiraft::Mark> recorded_;  // The mark of the last durable record.
 };

@@ -1,5 +1,6 @@
 // Saving and loading all of a partition.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -95,13 +96,18 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     const Whole whole = CO_TRY(co_await begin_save(false));
     CHECK(whole.record.is_whole());
     const GroupState& state = whole.record.state;
-    for (const bool is_past : {false, true}) {
-        const storage::Range rows = is_past ? storage::past_rows(whole.rows_id)
-                                            : storage::slots(state.space(), state.slots);
-        const std::size_t shared = is_past ? rows.from.size() : kSpaceBytes;
+    using enum Copied::Row::Of;
+    std::map<Copied::Row::Of, storage::Range> ranges{
+        {kKeys, storage::slots(state.space(), state.slots)},
+        {kPast, storage::past_rows(whole.rows_id)}};
+    if (state.journal_ms > 0) {
+        ranges[kJournal] = storage::journal_rows(whole.rows_id);
+    }
+    for (const auto& [kind, rows] : ranges) {
+        const std::size_t shared = kind == kKeys ? kSpaceBytes : rows.from.size();
         const TakeNamed pass_on = [&](base::ByteView name,
                                       base::Bytes value) -> Task<Result<void>> {
-            return take({is_past, base::Bytes(name.substr(shared)), std::move(value)});
+            return take({kind, base::Bytes(name.substr(shared)), std::move(value)});
         };
         CO_TRY(co_await save_rows(store, rows, *whole.snapshot, pass_on));
     }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "model/journal.h"
 #include "model/past.h"
 #include "model/scan.h"
 #include "model/value_view.h"
@@ -45,10 +46,15 @@ public:
     world::Task<base::Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
     void forget_old_events();
 
+    // A page of the journal. kInvalid: it lacks some of the changes that are asked for.
+    world::Task<base::Result<model::JournalPage>> read_journal(base::GroupId id,
+                                                               model::JournalQuery query);
+
     // Reads of keys that were answered here.
     struct Counts {
         std::uint64_t by_followers = 0;
         std::uint64_t snapshots = 0;
+        std::uint64_t journal_changes = 0;
     };
     [[nodiscard]] const Counts& counts() const { return counts_; }
 
@@ -134,6 +140,10 @@ private:
 
     // listen.cc
     world::Task<base::Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
+
+    // read_journal.cc
+    base::Result<Attempt> try_journal(base::GroupId id, const model::JournalQuery& query, Way way,
+                                      model::JournalPage& page);
 
     // scan.cc
     world::Task<base::Result<void>> await_intents(base::GroupId id, time::Hlc until);

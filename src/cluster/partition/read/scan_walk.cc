@@ -68,10 +68,11 @@ bool ScanWalk::take(storage::ScannedKey key) {
         return false;
     }
     slot_ = key.name.slot;
-    if (model::hidden_kind(key.name.key) != scan_.hidden) {
+    if (scan_.is_for_copy ? !model::is_copied(key.name.key)
+                          : model::hidden_kind(key.name.key) != scan_.hidden) {
         ++others_;
     } else if (!key.expired) {
-        bytes_ += key.name.key.size();
+        bytes_ += scan_.is_for_copy ? key.bytes : key.name.key.size();
         page.keys.push_back(
             {.key = std::move(key.name.key), .type = static_cast<std::uint8_t>(key.type)});
     }

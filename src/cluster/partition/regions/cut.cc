@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/fields.h"
 #include "base/mutant.h"
+#include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
 #include "partition/regions/follower.h"
 
@@ -93,6 +94,10 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
             for (const TxnStep& step : std::views::reverse(outcome.steps)) {
                 staged.steps.emplace_back(time::Hlc{}, inverse_of(step, outcome));
             }
+        }
+        if (const GroupState& state = staged.state ? *staged.state : now_.state;
+            state.journal_ms > 0) {
+            remove_from_journal(rows_id(state), entry, staged.batch);
         }
         staged.seen = header.dependencies;
         staged.cuts.made[header.epoch] = staged.seen.newest();

@@ -46,7 +46,7 @@ constexpr auto kFailureFields = [](auto& f, auto& error) {
 bool has_hints(const Changes& changes) {
     return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
         return outcome.hints != Hints() || !outcome.messages.empty() || !outcome.steps.empty() ||
-               !outcome.span.empty();
+               !outcome.span.empty() || outcome.labels;
     });
 }
 
@@ -80,12 +80,26 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
         });
 }
 
+void label_fields(auto& f, Like<commands::Label> auto& label) {
+    f.bytes(label.key, base::limits::kKeyBytesMax);
+    f.bytes(label.event, kFrameBytesMax);
+    f.choice(label.type, crdt::Type::kStream, "type");
+    f(label.is_whole);
+    f.maybe(label.expires_ms, "expires");
+    constexpr base::BytesUpTo kAnyBytes{kFrameBytesMax};
+    f.table(
+        label.values, kUnbounded, "value",
+        [&](auto& f, auto& value) { f.maybe(value, "shows", kAnyBytes); }, kAnyBytes);
+}
+
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     bool has_messages = !outcome.messages.empty();
     bool has_steps = !outcome.steps.empty();
     bool has_span = !outcome.span.empty();
+    bool has_labels = outcome.labels.has_value();
+    bool has_decision = outcome.decided_at != time::Hlc{};
     f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps,
-           outcome.hints.is_guarded, has_span);
+           outcome.hints.is_guarded, has_span, has_labels, has_decision);
     f.list(outcome.hints.increments, kUnbounded, "increment",
            [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
     f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {
@@ -102,6 +116,14 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     if (has_span) {
         f(outcome.span.first, outcome.span.last);
         f.check(!outcome.span.empty(), "a request has an empty span");
+    }
+    if (has_labels) {
+        f.list(f.present(outcome.labels), kUnbounded, "label",
+               [](auto& f, auto& label) { label_fields(f, label); });
+    }
+    if (has_decision) {
+        f(outcome.decided_at);
+        f.check(outcome.decided_at != time::Hlc{} && has_steps, "only a finish names a decision");
     }
 }
 
@@ -143,7 +165,7 @@ void fields(auto& f, Like<Followed> auto& followed) {
 void fields(auto& f, Like<Copied> auto& copied) {
     f(copied.source, copied.index, copied.number);
     f.list(copied.rows, kUnbounded, "row", [](auto& f, auto& row) {
-        f(row.is_past);
+        f.choice(row.of, Copied::Row::Of::kJournal, "kind of row");
         f.bytes(row.name, kFrameBytesMax);
         f.bytes(row.value, kFrameBytesMax);
     });

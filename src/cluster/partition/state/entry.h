@@ -7,7 +7,7 @@
 //     kind 6, followed:  varint group, position before the first entry, position of the last,
 //                        number of entries, then bytes of each: those of another branch's log
 //     kind 7, copied:    varint group, position as of which it is copied, number of the piece,
-//                        number of rows; of each row: byte 1 if it is a name of the past, else 0,
+//                        number of rows; of each row: byte 0 keys, 1 past, 2 journal,
 //                        bytes name, bytes value; then bytes record, varint stamp, both empty or 0
 //                        but in the last piece; varint attempt
 //     kind 8, joined:    varint group, position; reigns (reigns.h); byte 1 has standbys, else 0
@@ -26,9 +26,10 @@
 //         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
 //       then, if any request has one of these, of each: byte 1 skips the standbys + 2 is strong + 4
-//         has messages + 8 has steps + 16 is guarded + 32 has a span; varint number of increments,
-//         of each: varint place, signed varint amount, sum; varint number of summaries, bytes of
-//         each; the messages (model/event.h); the steps (transactions.h); the span's two stamps
+//         has messages + 8 has steps + 16 is guarded + 32 has a span + 64 has labels + 128 names
+//         its decision; varint number of increments, of each: varint place, signed varint amount,
+//         sum; varint number of summaries, bytes of each; the messages (model/event.h); the steps
+//         (transactions.h); the span's two stamps; the labels; the stamp of the decision
 #pragma once
 
 #include <cstdint>
@@ -38,6 +39,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/result.h"
+#include "commands/labels.h"
 #include "model/context.h"
 #include "model/entry_header.h"
 #include "model/event.h"
@@ -90,6 +92,9 @@ struct Outcome {
     std::vector<model::Event> messages = {};
     std::vector<TxnStep> steps = {};
     Span span = {};
+    // Only a keyspace with a journal has these two (machine/journal.h).
+    std::optional<std::vector<commands::Label>> labels = {};
+    time::Hlc decided_at = {};  // Of a finish.
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
@@ -162,8 +167,9 @@ struct Followed {
 // beside the existing rows, and replaces them with the last piece.
 struct Copied {
     struct Row {
-        bool is_past = false;  // The row is in storage::past_rows(), else in storage::slots().
-        base::Bytes name;      // Without the prefix that says whose row it is.
+        enum class Of : std::uint8_t { kKeys, kPast, kJournal };
+        Of of = Of::kKeys;
+        base::Bytes name;  // Without the prefix that says whose row it is.
         base::Bytes value;
 
         bool operator==(const Row&) const = default;

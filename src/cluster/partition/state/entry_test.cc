@@ -71,7 +71,7 @@ Entry copied() {
                            .index = 20,
                            .attempt = 9,
                            .number = 3,
-                           .rows = {{false, "k", "v"}, {true, "", "w"}},
+                           .rows = {{{}, "k", "v"}, {Copied::Row::Of::kPast, "", "w"}},
                            .record = "r",
                            .past_from = time::Hlc{5}}};
 }
@@ -84,6 +84,15 @@ TEST(Entry, BundlesKeepTheirBytes) {
     EXPECT_EQ(decode_entry(bundle, {1}).error().detail, "expected a single entry, found a bundle");
     const Followed followed{.entries = {"single", "", bundle}};
     EXPECT_EQ(followed.unbundled().value(), (Views{"single", "x", "yz"}));
+}
+
+TEST(PartitionEntry, LabelsHaveGoldenBytes) {
+    Entry entry = changes();
+    std::get<Changes>(entry.what).outcomes[0].labels = {
+        {"k", "e", crdt::Type::kMap, true, 9, {{"f", "1"}, {"g", std::nullopt}}}};
+    EXPECT_EQ(encode(entry),
+              encode(changes()) + Bytes("\x40\0\0\1\1k\1e\12\1\1\11\2\1f\1\0011\1g\0", 21));
+    EXPECT_EQ(decode_entry(encode(entry), {1}).value(), entry);
 }
 
 TEST(PartitionEntry, GoldenBytes) {

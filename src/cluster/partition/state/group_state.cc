@@ -45,7 +45,10 @@ Result<void> GroupState::check_next(const GroupState& next) const {
 }
 
 void fields(auto& f, base::Like<GroupState> auto& state) {
-    f.version(1);
+    const auto needs_more = [&state] {
+        return state.journal_ms > 0 || state.access != model::Access::kReadWrite;
+    };
+    const bool has_more = f.version(needs_more() ? 2 : 1, 2) == 2;
     f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
     f(state.policy_version, state.lineage, state.epoch);
     f(state.slots.from, state.slots.until);
@@ -74,6 +77,11 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     if (state.is_active()) {
         f(state.is_paused);
         f.bytes(state.merge, base::limits::kMergeCodeBytesMax);
+    }
+    if (has_more) {
+        f(state.journal_ms);
+        f.choice(state.access, model::Access::kClosed, "access");
+        f.check(needs_more(), "version 2 has a journal or limited access");
     }
 }
 

@@ -1,7 +1,7 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version, 1
+//     byte    version: 2 with a journal or limited access, else 1
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -13,6 +13,7 @@
 //     varint  number of peers, each origin, if the flags have 32; a founder has 64, and one
 //             that has been active 128
 //     byte    only if it is active: 1 paused, else 0; then bytes merge
+//     varint  of version 2: the reach of the journal in milliseconds; byte the access
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,7 @@
 
 #include "base/codec.h"
 #include "base/result.h"
+#include "model/access.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
 #include "time/hlc.h"
@@ -61,6 +63,8 @@ struct GroupState {
     bool is_paused = false;   // It serves no clients, but goes on exchanging writes.
     base::Bytes merge = {};   // As in directory::Policy.
     bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
+    std::uint64_t journal_ms = 0;  // Invariant: if 0, the replica has no rows of a journal.
+    model::Access access = model::Access::kReadWrite;
 
     bool operator==(const GroupState&) const = default;
 

@@ -51,11 +51,17 @@ TEST(GroupState, GoldenBytes) {
         "\x0d\x04\x02\x05\x06\xac\x02\x04");
     EXPECT_EQ(encoded(with_everything()), bytes);
     EXPECT_EQ(decoded(bytes).value(), with_everything());
+
+    GroupState more = with_everything();
+    more.journal_ms = 7;
+    more.access = model::Access::kClosed;
+    EXPECT_EQ(encoded(more), "\2" + bytes.substr(1) + "\7\2");
+    EXPECT_EQ(decoded(encoded(more)).value(), more);
 }
 
 TEST(GroupState, WhatNoGroupIsInIsRefused) {
     for (const Bytes& bytes : {
-             Bytes("\x02\0\0\0\0\0\0\0", 8),                      // A newer version.
+             Bytes("\x03\0\0\0\0\0\0\0", 8),                      // A newer version.
              Bytes("\x01\x01\0\0\0\0\x01\x02", 8),                // Sealed twice.
              Bytes("\x01\x01\0\0\0\x02\x01\0", 8),                // Ends before it begins.
              Bytes("\x01\x01\0\0\0\0\x81\x80\x01\0", 10),         // More slots than there are.

@@ -273,6 +273,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     std::vector<Outcome> outcomes(1);
     outcomes[0] = TRY(decode_outcome(intent->changes, home.record().state.space()));
     outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
+    outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : time::Hlc{};
     return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
                                            std::move(outcomes), intent->keys))};
 }

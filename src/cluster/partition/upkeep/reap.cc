@@ -49,7 +49,10 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     const std::uint64_t term = leading->tenure.term;
     const time::MonoTime began = world_.mono_now();
     const auto reaped_until = [&] {
-        return std::min(replicas_.expiry_time(*leading), leading->active.news.closed_by_all(state));
+        return state.access != model::Access::kReadWrite
+                   ? time::Hlc{}  // The source of an import may still lift an expiry.
+                   : std::min(replicas_.expiry_time(*leading),
+                              leading->active.news.closed_by_all(state));
     };
     if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
         leading->reaping.next_expiry_ms_ > millis_of(reaped_until()) ||

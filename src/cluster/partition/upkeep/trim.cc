@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "partition/machine/journal.h"
 #include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
@@ -22,9 +23,12 @@ constexpr time::Duration kTrimEvery = 250ms;
 // For a keyspace that keeps no history: long enough to read several keys as of one moment.
 constexpr time::Duration kShortHistory = 3s;
 
-time::Duration history_of(const GroupState& state) {
+// Each step leaves a tombstone for a range, and those slow reads down. So they are few.
+constexpr int kStepsOfAJournal = 16;
+
+time::Duration kept_for(std::uint64_t millis) {
     constexpr auto kMillisMax = static_cast<std::uint64_t>(time::Duration::max() / 1ms);
-    return std::max<time::Duration>(kShortHistory, 1ms * std::min(state.history_ms, kMillisMax));
+    return std::max<time::Duration>(kShortHistory, 1ms * std::min(millis, kMillisMax));
 }
 
 }  // namespace
@@ -103,6 +107,32 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
     return Trimmed{};
 }
 
+// A fence above the last write would stop feeds that lack nothing, and a cut could remove one that
+// is not firm.
+Result<std::optional<storage::Range>> StoreMachine::trim_journal(time::Hlc until) {
+    const time::Hlc last =
+        std::min(now_.seen.newest(), now_.state.is_home() ? time::kHlcMax : now_.cuts.firm);
+    const time::Duration step = kept_for(now_.state.journal_ms) / kStepsOfAJournal;
+    if (journal_trimmed_ >= last || journal_trimmed_.ahead_by(step) > until) {
+        return std::nullopt;
+    }
+    until = std::min(until, last);
+    const storage::GroupId id = rows_id(now_.state);
+    storage::Range old{storage::journal_key(id, {{journal_trimmed_.word + 1}}),
+                       storage::journal_key(id, {{until.word + 1}})};
+    const storage::Presence found = TRY(store_.engine().first(old.from, old.until)).presence;
+    if (found == storage::Presence::kWouldBlock) {
+        return old;
+    }
+    if (found == storage::Presence::kFound) {
+        storage::Batch batch;
+        fence_journal(id, until, batch);
+        static_cast<void>(TRY(store_.engine().apply(batch)));
+    }
+    journal_trimmed_ = until;
+    return std::nullopt;
+}
+
 // Writes the record too: names from after the record are noted again from the log, and must not be
 // in the engine before older ones.
 Result<void> StoreMachine::write_past_down() {
@@ -132,8 +162,25 @@ Task<void> Upkeep::trim() {
             // Errors are ignored: the next round resumes where this one stopped.
             static_cast<void>(follower_.note_closed(group));
             static_cast<void>(co_await trim(group));
+            if (const StoreMachine* const machine = store_.find(group);
+                machine != nullptr && machine->now().state.journal_ms > 0) {
+                static_cast<void>(co_await trim_journal(group));
+            }
         }
     }
+}
+
+Task<Result<void>> Upkeep::trim_journal(GroupId id) {
+    static_cast<void>(CO_TRY(replicas_.here(id)));
+    StoreMachine& machine = *store_.find(id);
+    const time::Duration kept = kept_for(machine.now().state.journal_ms);
+    const time::WallTime now = clock_.stamping_wall();
+    if (machine.is_exact() && kept < now.time_since_epoch()) {
+        if (auto missing = CO_TRY(machine.trim_journal(time::Hlc::at(now - kept)))) {
+            CO_TRY(co_await store_.load_rows({*std::move(missing)}));
+        }
+    }
+    co_return Result<void>();
 }
 
 // Does nothing while the log is replayed: what a later entry supersedes is still current then.
@@ -144,7 +191,7 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
         if (!machine->is_exact() || !machine->now().is_whole()) {
             co_return Result<void>();
         }
-        const time::Duration kept = history_of(machine->now().state);
+        const time::Duration kept = kept_for(machine->now().state.history_ms);
         const time::WallTime now = clock_.stamping_wall();
         if (kept >= now.time_since_epoch()) {
             co_return Result<void>();

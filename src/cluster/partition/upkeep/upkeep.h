@@ -51,6 +51,7 @@ private:
 
     // trim.cc
     world::Task<base::Result<void>> trim(base::GroupId id);
+    world::Task<base::Result<void>> trim_journal(base::GroupId id);
 
     LocalReplicas& replicas_;
     Follower& follower_;

@@ -22,6 +22,9 @@ public:
         if (state.is_active()) {
             keys_.set_active({state.slots, state.origin, state.peers, state.merge});
         }
+        if (state.journal_ms > 0 && overlay != nullptr) {
+            keys_.make_labels();
+        }
     }
 
     [[nodiscard]] commands::Workspace& workspace() { return keys_; }

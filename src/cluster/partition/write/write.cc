@@ -74,6 +74,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.span = span_of(first, entry.header.hlc);
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
+    outcome.labels = std::move(written.labels);
     if (state.is_active()) {
         entry.header.causes = request.context.elsewhere;
     }
@@ -218,6 +219,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
         return base::fail(Errc::kRetry, "the branch has no copy yet");
     }
+    TRY(check_access(state, request));
     TRY(check_request_id(*leading, request));
     if (follows_true_time(state, request)) {
         leading->promises.raise_floor(TRY(replicas_.commit_wait().floor()));
@@ -436,6 +438,12 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     Entry entry =
         entry_of(header_of(leading, state, reply.at), here.machine.now().state, request, first,
                  long_replies_.keep(id, leading.tenure, request.id, reply), {}, plain_sets_.adds());
+    if (state.journal_ms > 0) {
+        auto& labels = std::get<Changes>(entry.what).outcomes[0].labels.emplace();
+        for (const model::Op& op : request.ops) {
+            labels.push_back({op.key, "set", crdt::Type::kString, true});
+        }
+    }
     // The entry borrows the changes, so that the next request finds their buffers again.
     storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
     std::swap(borrowed, plain_sets_.changes());

@@ -1,0 +1,53 @@
+// The journal: the home's entries, kept by stamp at every replica (decision 43).
+//
+//     name of a row   storage::journal_key()
+//     value           8 bytes stamp of the entry before; the entry, byte for byte
+//
+// So the rows are a chain, and a reader notices any that is missing. Two kinds are special:
+//
+//  - The finish of a transaction stands a second time under the stamp of its decision, outside the
+//    chain. A feed shows it there.
+//  - Trimming leaves a *fence*: a row without an entry, which names itself as the one before.
+#pragma once
+
+#include "model/journal.h"
+#include "partition/state/entry.h"
+#include "storage/version_key.h"
+
+namespace distkv::partition {
+
+// `bytes` is the encoded entry. Entries without a stamp are left out.
+void add_to_journal(storage::GroupId group, time::Hlc previous, const Entry& entry,
+                    base::ByteView bytes, storage::Batch& batch);
+void remove_from_journal(storage::GroupId group, const Entry& entry, storage::Batch& batch);
+// Removes the rows up to that stamp.
+void fence_journal(storage::GroupId group, time::Hlc until, storage::Batch& batch);
+
+// Makes the page for a query from the rows after its stamp, in their order.
+class JournalWalk {
+public:
+    // `page.until` is the safe time, and `page.newest` the replica's last write. The query must
+    // outlive the walk.
+    JournalWalk(const model::JournalQuery& query, model::SlotRange slots, model::JournalPage page);
+
+    // Returns whether it wants another row. Both fail with kNotFound if changes are missing.
+    base::Result<bool> take(base::ByteView name, base::ByteView value);
+    [[nodiscard]] base::Result<void> take_end() const;
+
+    // Ends the page early, at the last row of the chain. Returns false if that gains nothing.
+    [[nodiscard]] bool cut_short();
+
+    [[nodiscard]] model::JournalPage page() &&;
+
+private:
+    base::Result<void> add(const storage::JournalPlace& place, base::ByteView bytes);
+
+    const model::JournalQuery& query_;
+    model::SlotRange slots_;
+    model::JournalPage page_;
+    time::Hlc linked_;    // The chain is unbroken up to this stamp.
+    time::Hlc complete_;  // Invariant: all changes up to it are in the page.
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,101 @@
+// Pages of the journal. They end at the safe time, so they are admitted as snapshots are.
+#include <utility>
+
+#include "base/mutant.h"
+#include "partition/machine/journal.h"
+#include "partition/read/reads.h"
+#include "partition/route.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kFeedLagMax = std::chrono::seconds(2);  // Then a feed asks the home.
+
+// Returns what must come from the disk; nullopt once the walk has a page.
+Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, storage::Range rows,
+                                                   JournalWalk& walk) {
+    using enum storage::Cursor::Place;
+    const auto cursor = TRY(engine.cursor(rows, nullptr));
+    auto place = TRY(cursor->seek(rows.from));
+    for (; place == kAtKey; place = TRY(cursor->next())) {
+        if (!TRY(walk.take(cursor->key(), cursor->value()))) {
+            return std::nullopt;
+        }
+        rows.from.assign(cursor->key()).push_back('\0');
+    }
+    if (place == kWouldBlock) {
+        return walk.cut_short() ? std::nullopt : std::optional(std::move(rows));
+    }
+    TRY(walk.take_end());
+    return std::nullopt;
+}
+
+}  // namespace
+
+Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQuery query) {
+    const Way way = way_for(id, CO_TRY(replicas_.here(id)), consistency::need_of(query.context));
+    CO_TRY(co_await prepare(id, query.context, way));
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        model::JournalPage page;
+        Attempt attempt = CO_TRY(try_journal(id, query, way, page));
+        if (n == 0 && way == Way::kLease && page.until == time::Hlc{}) {
+            attempt = {AwaitCeiling{time::Hlc::at(clock_.stamping_wall())}};  // It was idle.
+        }
+        if (std::holds_alternative<Scanned>(attempt.result)) {
+            counts_.journal_changes += page.changes.size();
+            if (store_.find(id)->now().state.commit_wait && !page.changes.empty()) {
+                CO_TRY(co_await replicas_.commit_wait().await(page.changes.back().at));
+            }
+            co_return page;
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+    }
+    co_return base::fail(Errc::kRetry, "the journal left the cache before it could be read");
+}
+
+Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query, Way way,
+                                   model::JournalPage& page) {
+    const LocalReplica replica = TRY(replicas_.here(id));
+    const Record& record = replica.machine.now();
+    TRY(check_route(record.state, query.context.keyspace, query.policy_version));
+    TRY(check_slot(record.state, query.slot));
+    if (record.state.journal_ms == 0) {
+        return base::fail(Errc::kRetry, "the partition has not begun its journal yet");
+    }
+    if (way == Way::kLease) {
+        TRY(standbys_.check_permission(id, replica));
+    }
+    Basis basis{consistency::need_of(query.context), way};
+    TRY(admit(id, replica, query.epoch, basis));
+    page.newest = record.seen.newest();
+    page.until = std::max(basis.fresh.safe,
+                          MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : time::Hlc{});
+    if (page.until <= query.after) {
+        if (way != Way::kLease && basis.fresh.safe_age > kFeedLagMax) {
+            return base::fail(Errc::kRedirect, "this replica lags");
+        }
+        return Attempt{Scanned{}};
+    }
+    const storage::GroupId rows_id = replica.machine.rows_id(record.state);
+    JournalWalk walk(query, record.state.slots, page);
+    auto missing = walk_journal(store_.engine(),
+                                {storage::journal_key(rows_id, {time::Hlc{query.after.word + 1}}),
+                                 storage::journal_rows(rows_id).until},
+                                walk);
+    if (!missing && missing.error().code == Errc::kNotFound) {  // The home may have more.
+        missing.error().code = record.state.is_home() ? Errc::kInvalid : Errc::kRedirect;
+    }
+    if (std::optional<storage::Range> rows = TRY(std::move(missing))) {
+        return Attempt{NeedsRows{{*std::move(rows)}}};
+    }
+    page = std::move(walk).page();
+    return Attempt{Scanned{}};
+}
+
+}  // namespace distkv::partition
