@@ -30,6 +30,8 @@ void write_levels(const Running& node, MetricsText& text) {
         node.coordinator.polls().sent());
     one(text, "distkv_snapshot_reads_total", Kind::kCounter,
         "Reads of a partition here at the level prefix or causal.", reads.snapshots);
+    one(text, "distkv_journal_changes_read_total", Kind::kCounter,
+        "Changes that feeds have read from the journals here.", reads.journal_changes);
     one(text, "distkv_snapshot_second_rounds_total", Kind::kCounter,
         "Snapshots of several partitions that had to read one again.", asked.second_rounds);
     one(text, "distkv_reads_downgraded_total", Kind::kCounter,
@@ -216,23 +218,34 @@ void write_commit_wait(const Running& node, MetricsText& text) {
 
 // Writes the disk use of every keyspace that has partitions here.
 world::Task<void> write_disk_use(const Running& node, MetricsText& text) {
-    std::vector<partition::GroupState> here;
+    std::vector<std::pair<partition::GroupState, storage::GroupId>> here;
     for (const auto& [group, machine] : node.store.machines()) {
-        here.push_back(machine->now().state);
+        here.emplace_back(machine->now().state, machine->rows_id(machine->now().state));
     }
     std::map<std::string, std::uint64_t> bytes;
-    for (const partition::GroupState& state : here) {
+    std::map<std::string, std::uint64_t> journal_bytes;
+    for (const auto& [state, rows_id] : here) {
         const directory::Keyspace* const keyspace = node.directory.state().find(state.keyspace);
         if (keyspace == nullptr) {
             continue;
         }
-        std::uint64_t& its = bytes[keyspace->name];
-        its += (co_await node.store.engine().disk_bytes(storage::slots(state.space(), state.slots)))
-                   .value_or(0);
+        const std::string name = keyspace->name;
+        storage::Engine& engine = node.store.engine();
+        bytes[name] +=
+            (co_await engine.disk_bytes(storage::slots(state.space(), state.slots))).value_or(0);
+        if (state.journal_ms > 0) {
+            journal_bytes[name] +=
+                (co_await engine.disk_bytes(storage::journal_rows(rows_id))).value_or(0);
+        }
     }
     text.family("distkv_keyspace_disk_bytes", Kind::kGauge,
                 "Approximate disk space of a keyspace on this node.");
     for (const auto& [name, its] : bytes) {
+        text.sample({{"keyspace", name}}, its);
+    }
+    text.family("distkv_journal_disk_bytes", Kind::kGauge,
+                "Approximate disk space of a keyspace's journal on this node.");
+    for (const auto& [name, its] : journal_bytes) {
         text.sample({{"keyspace", name}}, its);
     }
 }

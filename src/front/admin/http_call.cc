@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "service/copies.h"
 #include "wire/http/http_response.h"
 #include "wire/http/http_writer.h"
 #include "wire/json.h"
@@ -57,7 +58,7 @@ base::Error explain(const base::Bytes& begin, base::Error error) {
 
 Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
     CO_TRY(co_await stream->write(std::move(request)));
-    wire::HttpResponseDecoder decoder;
+    wire::HttpResponseDecoder decoder({.body_bytes_max = service::kCopyBytesMax});
     base::Bytes begin;
     for (;;) {
         const auto response = decoder.next();

@@ -60,6 +60,9 @@ struct HttpReply {
     int status = 200;
     std::vector<Field> fields = {};
     base::Bytes body = {};
+    // If set, the body goes on with what this returns, until it returns nullopt. The request is
+    // gone by then, but not the caller.
+    std::function<world::Task<std::optional<base::Bytes>>()> more = nullptr;
 };
 
 struct HttpRoute {

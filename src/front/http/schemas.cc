@@ -39,8 +39,13 @@ constexpr base::ByteView kParameterSchemas = R"json({
 "history": {"type": "boolean", "description": "Lists the versions of the key, as JSON.",
   "examples": [true]},
 "limit": {"type": "integer", "minimum": 1, "maximum": 1000,
-  "description": "How many keys or versions to list. Default: 100.", "examples": [10]},
+  "description": "How many keys, versions or changes to list. Default: 100.", "examples": [10]},
 "after": {"type": "string", "description": "The `next` of the previous page.", "examples": ["0"]},
+"from": {"type": "string", "examples": ["now"],
+  "description": "Where a feed begins: now, snapshot, a moment like -10m, or a cursor."},
+"match": {"type": "string", "description": "A pattern for keys.", "examples": ["user:*"]},
+"wait_ms": {"type": "integer", "minimum": 0, "maximum": 10000, "examples": [100],
+  "description": "How long to wait for the first change."},
 "ttl": {"type": "number", "format": "double", "description": "The key expires after these seconds.",
   "examples": [1800]},
 "ttl_ms": {"type": "integer", "format": "int64", "description": "As ttl, in milliseconds.",
@@ -59,6 +64,7 @@ constexpr base::ByteView kParameterSchemas = R"json({
   "description": "For 24 hours, a request with this key gets the first answer and has no effect."},
 "X-DistKV-Fence": {"type": "string",
   "description": "The name of a lock, a blank and a token. The lock must be held with that token."},
+"Last-Event-ID": {"type": "string", "description": "A cursor, which takes the place of from."},
 "If-Match": {"type": "string", "description": "The key must have this ETag; with *, any."},
 "If-None-Match": {"type": "string", "description": "The key must not have this ETag; with *, any."},
 "ETag": {"type": "string", "description": "The version of the key, in quotes."},
@@ -78,6 +84,7 @@ constexpr base::ByteView kBodySchemas = R"json({
 "Html": {"type": "string", "contentMediaType": "text/html"},
 "Css": {"type": "string", "contentMediaType": "text/css"},
 "JavaScript": {"type": "string", "contentMediaType": "text/javascript"},
+"Events": {"type": "string", "contentMediaType": "text/event-stream"},
 "Empty": {"type": "object", "properties": {}},
 "OpenApi": {"type": "object", "additionalProperties": true},
 
@@ -122,6 +129,37 @@ constexpr base::ByteView kBodySchemas = R"json({
       "value_base64": {"type": "string", "description": "Instead of value, if that is not UTF-8."},
       "expires_ms": {"type": "integer", "format": "int64"}}}},
   "next": {"type": "string", "description": "The as_of for earlier versions."}}},
+
+"FeedPage": {"title": "FeedPage", "type": "object", "required": ["changes", "cursor"],
+  "properties": {
+  "changes": {"type": "array", "items": {
+    "title": "Change", "type": "object", "required": ["time", "event", "cursor"], "properties": {
+      "time": {"type": "string"},
+      "event": {"type": "string", "description": "As in keyspace notifications: set expire."},
+      "key": {"type": "string"},
+      "key_base64": {"type": "string", "description": "Instead of key, if that is not UTF-8."},
+      "slots": {"type": "array", "items": {"type": "integer"},
+        "description": "Instead of key: the first and the last slot that FLUSHDB has emptied."},
+      "type": {"type": "string"},
+      "whole": {"type": "boolean", "description": "The key holds nothing else."},
+      "value": {"type": "string"},
+      "value_base64": {"type": "string", "description": "Instead of value, if that is not UTF-8."},
+      "elements": {"type": "array", "items": {
+        "title": "ChangedElement", "type": "object", "properties": {
+          "name": {"type": "string"},
+          "name_base64": {"type": "string"},
+          "removed": {"type": "boolean"},
+          "values": {"type": "array", "items": {"type": "string"}},
+          "values_base64": {"type": "array", "items": {"type": "string"}}}}},
+      "expires_ms": {"type": "integer", "format": "int64"},
+      "client": {"type": "string"},
+      "cursor": {"type": "string", "description": "Goes on after this change."}}}},
+  "mark": {"type": "string",
+    "description": "No change at or below it will follow. Absent until a snapshot is complete."},
+  "cursor": {"type": "string", "description": "The from of the next page."}}},
+
+"FillCursor": {"title": "FillCursor", "type": "object", "required": ["run", "position"],
+  "properties": {"run": {"type": "integer"}, "position": {"type": "integer"}}},
 
 "WriteRequest": {"title": "WriteRequest", "type": "object", "required": ["key", "value"],
   "properties": {"key": {"type": "string"}, "value": {"type": "string"}}},

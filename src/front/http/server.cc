@@ -6,6 +6,8 @@
 #include "http/date.h"
 #include "http/problem.h"
 #include "http/routes/console.h"
+#include "http/routes/copies.h"
+#include "http/routes/feeds.h"
 #include "http/routes/keys.h"
 #include "http/routes/kv.h"
 #include "http/session.h"
@@ -20,7 +22,8 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
     all.push_back(page_files_route());
     all.push_back(login_route(service));
     all.push_back(keys_route(service));
-    for (auto& routes : {kv_routes(service), std::move(more)}) {
+    all.push_back(feeds_route(service));
+    for (auto& routes : {kv_routes(service), copies_routes(service), std::move(more)}) {
         all.insert(all.end(), routes.begin(), routes.end());
     }
     return all;
@@ -48,15 +51,16 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
                    }}) {}
 
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
-                       time::WallTime now) {
+                       time::WallTime now, wire::HttpStreamWriter* stream) {
     const base::Bytes date = http_date(now);
     // A cache may keep an answer, but has to ask whether it still holds.
     std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
     for (const HttpReply::Field& field : reply.fields) {
         fields.push_back({field.name, field.value});
     }
-    wire::append_http_answer(
-        out, {.status = reply.status, .fields = fields, .body = reply.body, .manner = manner});
+    const wire::HttpAnswer answer{
+        .status = reply.status, .fields = fields, .body = reply.body, .manner = manner};
+    stream == nullptr ? wire::append_http_answer(out, answer) : stream->begin(out, answer);
 }
 
 }  // namespace distkv::http

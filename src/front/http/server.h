@@ -12,6 +12,7 @@
 #include "http/route_table.h"
 #include "http/routes/node.h"
 #include "service/server.h"
+#include "wire/http/http_writer.h"
 
 namespace distkv::http {
 
@@ -34,8 +35,9 @@ private:
 };
 
 // Appends an answer of this server, dated `now`.
+// With a stream, it writes only the head.
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
-                       time::WallTime now);
+                       time::WallTime now, wire::HttpStreamWriter* stream = nullptr);
 
 // The answer to a connection for which there is no room.
 base::Bytes too_many_clients(world::World& world);

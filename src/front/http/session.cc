@@ -7,6 +7,7 @@
 #include "http/guards.h"
 #include "http/problem.h"
 #include "http/server.h"
+#include "service/copies.h"
 #include "time/duration_text.h"
 #include "wire/http/http_writer.h"
 
@@ -70,7 +71,8 @@ HttpSession::HttpSession(service::Service& service, const HttpRoutes& routes, wo
       routes_(routes),
       stream_(stream),
       peer_(stream.peer()),
-      caller_(service, stream) {}
+      caller_(service, stream),
+      decoder_({.body_bytes_max = service::kCopyBytesMax}) {}
 
 Task<void> HttpSession::run() {
     for (;;) {
@@ -151,7 +153,7 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     ++service_.http_counters().commands;
     std::optional<HttpReply> reply;
     awaits_body_ = false;
-    decoder_.set_body_bytes_max(wire::HttpLimits().body_bytes_max);
+    decoder_.set_body_bytes_max(service::kCopyBytesMax);  // No route takes more.
     // A head is judged before its body comes, and again if its user has changed meanwhile.
     const service::Login& login = caller_.login();
     if (!request.framing.has_body() ||
@@ -173,8 +175,35 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     }
     HttpManner manner = request.manner;
     manner.keep_alive = manner.keep_alive && !leaving_;
+    if (reply->more && !manner.head_only) {
+        co_await stream(*std::move(reply), manner);
+        co_return false;
+    }
     append(*reply, manner);
     co_return manner.keep_alive;
+}
+
+// It ends if the user's rights change, so the client's next request is judged by the new ones.
+Task<void> HttpSession::stream(HttpReply reply, HttpManner manner) {
+    ++service_.http_counters().answers[reply.status];
+    manner.keep_alive = false;
+    wire::HttpStreamWriter out;
+    append_http_reply(replies_, reply, manner, service_.world().wall_now(), &out);
+    service::Login& login = caller_.login();
+    const auto may_send = [&](const base::Bytes& piece) {
+        return login.is_valid() && login.rights_version() == rights_version_ &&
+               piece.size() <= login.reply_bytes_max() && login.hold(piece.size());
+    };
+    for (std::optional piece = std::move(reply.body); piece && may_send(*piece);) {
+        out.piece(replies_, *piece);
+        if (!co_await send() || leaving_) {
+            break;
+        }
+        idle_ = true;
+        piece = co_await reply.more();
+        idle_ = false;
+    }
+    out.end(replies_);
 }
 
 void HttpSession::limit_reply(HttpReply& reply) {

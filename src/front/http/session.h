@@ -39,6 +39,7 @@ private:
     world::Task<bool> answer(const wire::HttpRequest& request);
     std::optional<HttpReply> find_route(const wire::HttpRequest& head);
     world::Task<std::optional<HttpReply>> judge(const wire::HttpRequest& head);
+    world::Task<void> stream(HttpReply reply, wire::HttpManner manner);
     void limit_reply(HttpReply& reply);
     void append(const HttpReply& reply, const wire::HttpManner& manner);
     world::Task<bool> send();

@@ -164,6 +164,8 @@ constexpr Row kCommands[] = {
      "Calls a function in the partition of its keys.", answer::fcall},
     {"fcall_ro", -3, kReadonly | kNoScript, kScriptKeys, "scripting", "7.0.0",
      "Calls a read-only function.", answer::fcall},
+    {"feed", -3, kReadonly | kNoMulti, kNoKeys, "generic", "-",
+     "Returns the changes of the keyspace after a cursor or a moment.", answer::feed},
     {"fence", -4, kWrite, commands::kOneKey, "coordination", "-",
      "Runs a command only while a lock is held with that token.", answer::guard},
     {"flag|help", 2, 0, kNoKeys, "active", "-",
@@ -364,7 +366,7 @@ std::vector<Command> all_rows() {
                         std::ranges::count(kActs, each.name) > 0});
     }
     for (const commands::Command& each : commands::table().all()) {
-        if (each.name != commands::kGuardedRow &&
+        if ((each.flags & commands::flag::kInternal) == 0 &&
             !std::ranges::binary_search(kCommands, each.name, {}, &Row::name)) {
             rows.push_back(
                 {{each.name, each.arity, each.flags, each.keys, each.group, each.since,

@@ -26,6 +26,7 @@
 #include "base/id.h"
 #include "base/result.h"
 #include "model/event.h"
+#include "model/journal.h"
 #include "model/key_name.h"
 #include "model/losses.h"
 #include "model/memory_limit.h"
@@ -58,6 +59,7 @@ struct ScanFrom {
     // Begin at a random place instead, and wrap around. Only an empty keyspace gives no key then.
     bool is_anywhere = false;
     std::optional<model::Hidden> hidden = {};  // Finds the keys of that kind instead.
+    bool is_for_copy = false;                  // See model::Scan.
 };
 struct ScannedKey {
     base::Bytes key;
@@ -67,6 +69,15 @@ struct ScanPage {
     std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
     std::vector<ScannedKey> keys;
     time::Hlc at;  // It shows nothing that was written later.
+};
+
+// What a feed must know of its keyspace.
+struct Journal {
+    model::KeyspaceId keyspace;  // It stands in for none (database.h).
+    std::string name;
+    std::uint64_t revision = 0;  // Cluster::losses() has all losses up to this one.
+    bool is_active = false;
+    base::Result<void> is_kept = {};  // kInvalid, with the remedy, if there is no journal.
 };
 
 struct Region {
@@ -151,6 +162,15 @@ public:
     virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
     // Waits a while for events of one partition. After an error the caller may ask again.
     virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
+
+    // As this node knows it.
+    virtual base::Result<Journal> journal_of(model::KeyspaceId /*keyspace*/) {
+        return base::fail(base::Errc::kInvalid, "this cluster keeps no journal");
+    }
+    // The query names Journal::keyspace.
+    virtual world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) {
+        co_return std::unexpected(journal_of(query.context.keyspace).error());
+    }
 
     // The next three read at the level of the context.
     // Returns kInvalid if there is no such cursor.

@@ -9,6 +9,7 @@
 #include "admin/http_call.h"
 #include "http/problem.h"
 #include "http/server.h"
+#include "service/copies.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_writer.h"
 #include "world/deadline.h"
@@ -262,7 +263,7 @@ private:
     const std::function<bool()>& is_ready_;
     world::Stream& stream_;
     std::optional<geo::Coordinates> place_by_address_;
-    HttpRequestDecoder decoder_;
+    HttpRequestDecoder decoder_{{.body_bytes_max = service::kCopyBytesMax}};
     bool idle_ = false;
     bool leaving_ = false;
 };

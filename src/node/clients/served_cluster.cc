@@ -210,10 +210,10 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
         co_return service::ScanPage{};
     }
     context.keyspace = *keyspace;
-    auto scan =
-        from.is_anywhere
-            ? coordinator_.scan_around(context, {world_.rng().below(model::kSlots)}, from.keys_max)
-            : coordinator_.scan(context, {from.cursor}, from.keys_max, from.hidden);
+    auto scan = from.is_anywhere ? coordinator_.scan_around(
+                                       context, {world_.rng().below(model::kSlots)}, from.keys_max)
+                                 : coordinator_.scan(context, {from.cursor}, from.keys_max,
+                                                     from.hidden, from.is_for_copy);
     model::ScanPage found = CO_TRY(co_await std::move(scan));
     service::ScanPage page{
         .next = found.next.value_or(model::ScanPlace()).word, .keys = {}, .at = found.at};

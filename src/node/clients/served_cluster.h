@@ -44,6 +44,10 @@ public:
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;
+    base::Result<service::Journal> journal_of(model::KeyspaceId chosen) override;
+    world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
+        return coordinator_.read_journal(std::move(query));
+    }
     world::Task<base::Result<service::ScanPage>> scan(model::Context context,
                                                       service::ScanFrom from) override;
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;

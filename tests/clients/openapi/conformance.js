@@ -130,6 +130,28 @@ async function keys() {
   await call('write');
 }
 
+async function feeds() {
+  const keyspace = 'fed';
+  await call('readFeed', {keyspace: 'shared'}, 400);  // It is active.
+  await call('createKeyspace', {body: {name: keyspace, partitions: 1, journal: '1h'}});
+  await call('runCommands', {keyspace, body: {command: ['HSET', 'h', 'f', '1']}});
+  await call('putKey', {keyspace, key: 'k', ttl: 100, body: Buffer.from([255])}, 201);
+  const {body} = await call('readFeed', {keyspace, from: '-1h', match: 'k', wait_ms: 10000});
+  assert.equal(body.changes[0].value_base64, '/w==');
+  await call('readFeed', {keyspace, from: '-1h', limit: 10});
+  const events = await call('readFeed', {keyspace, accept: 'text/event-stream',
+                                         'Last-Event-ID': body.cursor});
+  assert.match(events.body, /^event: mark\nid: /);
+  await call('readFeed', {keyspace, from: 'snapshot', limit: 1});
+  await call('readCopy', {keyspace, from: 'snapshot', wait_ms: 100});
+  await call('setKeyspaceAccess', {name: keyspace, body: {access: 'closed'}});
+  await call('emptyKeyspace', {keyspace});
+  const fill = Buffer.from([1, 7, 0, 1, 0]);  // Run 7 goes from position 0 to 1, without steps.
+  await call('fillKeyspace', {keyspace, body: fill});
+  assert.deepEqual((await call('getFillCursor', {keyspace})).body, {run: 7, position: 1});
+  await call('dropKeyspace', {name: keyspace});
+}
+
 async function commands() {
   const run = (body, more, status) =>
     call('runCommands', {keyspace: 'default', body, ...more}, status);
@@ -307,8 +329,8 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, commands, transactions, coordination, users, reads, changes, conflicts,
-                      disaster]) {
+  for (const part of [keys, feeds, commands, transactions, coordination, users, reads, changes,
+                      conflicts, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

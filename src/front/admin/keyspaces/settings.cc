@@ -23,6 +23,8 @@ using wire::Json;
 
 namespace {
 
+constexpr std::string_view kAccessNames[] = {"readwrite", "readonly", "closed"};
+
 // Each list has the order of its enum.
 constexpr std::string_view kAcknowledge[] = {"async", "semi-sync", "sync"};
 constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
@@ -136,6 +138,24 @@ constexpr Setting kKeyspaceSettings[] = {
      },
      .show = [](const Policy& policy, const State&) {
          return Json(history_text(policy.history_ms));
+     }},
+    {.name = "journal", .example = "24h", .by_default = "`0s`",
+     .help = "How long changes are kept for feeds: 90s, 15m, 24h, 30d or forever. 0s keeps none.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(parse_history(*value.text()), draft.policy.journal_ms);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(history_text(policy.journal_ms));
+     }},
+    {.name = "access", .example = "readonly", .by_default = "`readwrite`",
+     .help = "What clients may do: readwrite, readonly or closed. A restore or an import sets it.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         const auto* const found = std::ranges::find(kAccessNames, *value.text());
+         draft.policy.access = static_cast<model::Access>(found - std::begin(kAccessNames));
+         return require(found != std::end(kAccessNames), "must be readwrite, readonly or closed");
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(std::string(kAccessNames[std::to_underlying(policy.access)]));
      }},
     {.name = "level", .example = "session",
      .by_default = "`session` with several regions, else `strong`",

@@ -56,7 +56,7 @@ world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time
     const KeyspaceId space = space_of(keyspace);
     if (space != KeyspaceId{}) {
         heard_[space] = {space, keyspace.name, keyspace.name};
-        return feeds_.begun({space}, budget);
+        return watch_.begun({space}, budget);
     }
     std::vector<KeyspaceId> databases;
     for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
@@ -65,7 +65,7 @@ world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time
             databases.push_back(database->id);
         }
     }
-    return feeds_.begun(std::move(databases), budget);
+    return watch_.begun(std::move(databases), budget);
 }
 
 void Channels::subscribe(Connection& client, Kind kind, ByteView name) {

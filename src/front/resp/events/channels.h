@@ -10,17 +10,17 @@
 #include <string>
 
 #include "resp/connection.h"
-#include "service/feeds.h"
+#include "service/event_watch.h"
 
 namespace distkv::resp {
 
-class Channels final : service::Feeds::Listener {
+class Channels final : service::EventWatch::Listener {
 public:
     using Kind = Subscriptions::Kind;
     using Subscribers = std::map<base::Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
 
     Channels(world::World& world, service::Cluster& cluster)
-        : cluster_(cluster), feeds_(world, cluster, model::Topic::kMessages, *this) {}
+        : cluster_(cluster), watch_(world, cluster, model::Topic::kMessages, *this) {}
 
     // Keyspaces with the same space share their channels. All numbered databases have the same.
     static model::KeyspaceId space_of(const service::Keyspace& keyspace);
@@ -60,7 +60,7 @@ private:
     std::map<model::KeyspaceId, Heard> heard_;
     std::map<model::KeyspaceId, Space> spaces_;  // 0 stands for all databases.
     Subscribers nobody_;
-    service::Feeds feeds_;
+    service::EventWatch watch_;
 };
 
 }  // namespace distkv::resp

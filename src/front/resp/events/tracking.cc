@@ -26,7 +26,7 @@ Tracking::Watch& Tracking::join(const Connection& client) {
     Watch& watch = watches_[client.keyspace->id];
     if (watch.clients.insert(client.id).second) {
         watch.keyspace = client.keyspace->name;
-        feeds_.listen(client.keyspace->id);
+        watch_.listen(client.keyspace->id);
         if (client.tracked->broadcasts) {
             watch.broadcast.insert(client.id);
         }
@@ -114,7 +114,7 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
     }
     for (const model::Op& op : ops) {
         if (!MUTANT(resp_tracks_stale_reads)) {
-            feeds_.catch_up(context, model::slot_of(op.key));
+            watch_.catch_up(context, model::slot_of(op.key));
         }
     }
 }
@@ -124,7 +124,7 @@ time::Duration Tracking::age(const Connection& client) {
     time::Duration oldest = client.pushes.empty() ? time::Duration() : consistency::kAnyAge;
     for (const auto& [keyspace, watch] : watches_) {
         if (watch.clients.contains(client.id)) {
-            oldest = std::max(oldest, feeds_.age(keyspace));
+            oldest = std::max(oldest, watch_.age(keyspace));
         }
     }
     return oldest;

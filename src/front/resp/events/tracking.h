@@ -10,21 +10,21 @@
 #include <span>
 
 #include "resp/connection.h"
-#include "service/feeds.h"
+#include "service/event_watch.h"
 
 namespace distkv::resp {
 
 struct RespSessions;
 
-class Tracking final : service::Feeds::Listener {
+class Tracking final : service::EventWatch::Listener {
 public:
     Tracking(world::World& world, service::Cluster& cluster, const RespSessions& sessions)
         : cluster_(cluster),
           sessions_(sessions),
-          feeds_(world, cluster, model::Topic::kChanges, *this) {}
+          watch_(world, cluster, model::Topic::kChanges, *this) {}
 
     world::Task<base::Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
-        return feeds_.begun({keyspace}, budget);
+        return watch_.begun({keyspace}, budget);
     }
     // The client's `tracked` and keyspace must be set.
     void start(Connection& client);
@@ -70,7 +70,7 @@ private:
     const RespSessions& sessions_;
     std::map<std::uint64_t, Connection*> clients_;
     std::map<model::KeyspaceId, Watch> watches_;
-    service::Feeds feeds_;
+    service::EventWatch watch_;
 };
 
 }  // namespace distkv::resp

@@ -209,7 +209,7 @@ void Waiters::Waiter::begin_attempt(model::Context& context) {
     has_turn_ = std::exchange(is_woken_, false);
     offers_tried_.merge(offers_next_);
     for (const model::SlotId slot : slots_) {
-        all_.feeds_.catch_up(context, slot);
+        all_.watch_.catch_up(context, slot);
     }
 }
 
@@ -218,7 +218,7 @@ void Waiters::Waiter::found_nothing() {
     all_.give_back(offers_tried_);
     all_.blocked_.emplace(client_, this);
     for (const model::SlotId slot : slots_) {
-        all_.feeds_.listen(keyspace_, slot);
+        all_.watch_.listen(keyspace_, slot);
     }
 }
 

@@ -18,17 +18,17 @@
 #include <span>
 #include <vector>
 
-#include "service/feeds.h"
+#include "service/event_watch.h"
 
 namespace distkv::resp {
 
-class Waiters final : service::Feeds::Listener {
+class Waiters final : service::EventWatch::Listener {
 public:
     class Waiter;
     enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
 
     Waiters(world::World& world, service::Cluster& cluster)
-        : world_(world), feeds_(world, cluster, model::Topic::kChanges, *this) {}
+        : world_(world), watch_(world, cluster, model::Topic::kChanges, *this) {}
 
     // Returns the client's waiter if it has found nothing and is blocked; else null.
     [[nodiscard]] Waiter* find(std::uint64_t client) const;
@@ -67,7 +67,7 @@ private:
     std::size_t takers_ = 0;  // Waiters that get offers.
     std::uint64_t last_offer_ = 0;
     std::map<std::uint64_t, Offer*> offers_;  // Those whose clients still wait.
-    service::Feeds feeds_;
+    service::EventWatch watch_;
 };
 
 // A waiter is in line from before its first attempt, so that it misses no change.

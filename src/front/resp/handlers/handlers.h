@@ -66,6 +66,9 @@ Task<void> saga_list(Turn& turn);
 Task<void> conflicts_list(Turn& turn);
 base::Result<void> saga_show(const Turn& turn, Plan& plan);
 
+// feed.cc
+Task<void> feed(Turn& turn);
+
 // functions.cc
 Task<void> function_load(Turn& turn);
 Task<void> function_delete(Turn& turn);

@@ -1,4 +1,4 @@
-#include "service/feeds.h"
+#include "service/event_watch.h"
 
 #include <algorithm>
 
@@ -23,7 +23,8 @@ constexpr time::Duration kMessagesUnheardMax = 15s;  // Partitions keep messages
 
 }  // namespace
 
-Feeds::Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener)
+EventWatch::EventWatch(world::World& world, Cluster& cluster, model::Topic topic,
+                       Listener& listener)
     : world_(world),
       cluster_(cluster),
       topic_(topic),
@@ -31,23 +32,24 @@ Feeds::Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener
       begun_(world.scheduler()),
       loops_(world.scheduler()) {}
 
-void Feeds::start(KeyspaceId keyspace, model::SlotRange slots) {
-    const auto [place, is_new] = feeds_.try_emplace({keyspace, slots.until}, Feed{.slots = slots});
+void EventWatch::start(KeyspaceId keyspace, model::SlotRange slots) {
+    const auto [place, is_new] =
+        partitions_.try_emplace({keyspace, slots.until}, Partition{.slots = slots});
     place->second.asked_at = world_.mono_now();
     if (is_new) {
-        loops_.spawn("feed", run(keyspace, place->second));
+        loops_.spawn("listen", run(keyspace, place->second));
     }
 }
 
-void Feeds::listen(KeyspaceId keyspace) {
+void EventWatch::listen(KeyspaceId keyspace) {
     for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
         start(keyspace, slots);
     }
 }
 
-void Feeds::listen(KeyspaceId keyspace, SlotId slot) {
+void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
     if (heard(keyspace, slot) != time::Hlc{}) {
-        feeds_.upper_bound({keyspace, slot})->second.asked_at = world_.mono_now();
+        partitions_.upper_bound({keyspace, slot})->second.asked_at = world_.mono_now();
         return;
     }
     for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
@@ -57,35 +59,35 @@ void Feeds::listen(KeyspaceId keyspace, SlotId slot) {
     }
 }
 
-time::Hlc Feeds::heard(KeyspaceId keyspace, SlotId slot) const {
-    const auto found = feeds_.upper_bound({keyspace, slot});
-    const bool runs =
-        found != feeds_.end() && found->first.first == keyspace && found->second.slots.from <= slot;
+time::Hlc EventWatch::heard(KeyspaceId keyspace, SlotId slot) const {
+    const auto found = partitions_.upper_bound({keyspace, slot});
+    const bool runs = found != partitions_.end() && found->first.first == keyspace &&
+                      found->second.slots.from <= slot;
     return runs ? found->second.heard : time::Hlc{};
 }
 
-void Feeds::catch_up(model::Context& context, SlotId slot) const {
+void EventWatch::catch_up(model::Context& context, SlotId slot) const {
     consistency::catch_up(context, heard(context.keyspace, slot));
 }
 
-time::Duration Feeds::age(KeyspaceId keyspace) {
+time::Duration EventWatch::age(KeyspaceId keyspace) {
     const time::MonoTime now = world_.mono_now();
     time::Duration oldest{};
     SlotId covered;
-    for (auto each = feeds_.lower_bound({keyspace, {}});
-         each != feeds_.end() && each->first.first == keyspace; ++each) {
-        Feed& feed = each->second;
-        feed.eager_until = now + kLinger;
-        if (feed.complete && feed.slots.from <= covered) {
-            covered = feed.slots.until;
-            oldest = std::max(oldest, now - feed.complete->time);
+    for (auto each = partitions_.lower_bound({keyspace, {}});
+         each != partitions_.end() && each->first.first == keyspace; ++each) {
+        Partition& partition = each->second;
+        partition.eager_until = now + kLinger;
+        if (partition.complete && partition.slots.from <= covered) {
+            covered = partition.slots.until;
+            oldest = std::max(oldest, now - partition.complete->time);
         }
     }
     return covered.value == model::kSlots ? oldest : consistency::kAnyAge;
 }
 
 // A transaction is acknowledged while its intents are open, and their events come later.
-void Feeds::Feed::take(const model::Coverage& coverage, time::MonoTime sent_at) {
+void EventWatch::Partition::take(const model::Coverage& coverage, time::MonoTime sent_at) {
     const Heard now{sent_at - std::chrono::microseconds(coverage.age_us), coverage.newest};
     if (now.stamp <= coverage.finished || MUTANT(listener_ignores_intents)) {
         complete = now;
@@ -97,7 +99,7 @@ void Feeds::Feed::take(const model::Coverage& coverage, time::MonoTime sent_at) 
     }
 }
 
-Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
+Task<Result<void>> EventWatch::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
     const auto is_beginning = [&keyspaces](const auto& each) {
         return each.second.heard == time::Hlc{} &&
                std::ranges::count(keyspaces, each.first.first) > 0;
@@ -106,13 +108,13 @@ Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
         for (const KeyspaceId keyspace : keyspaces) {
             listen(keyspace);
         }
-        if (std::ranges::none_of(feeds_, is_beginning)) {
+        if (std::ranges::none_of(partitions_, is_beginning)) {
             co_return Result<void>();
         }
     }
 }
 
-Task<Result<void>> Feeds::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
+Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
     co_return done
@@ -120,21 +122,21 @@ Task<Result<void>> Feeds::begun(std::vector<KeyspaceId> keyspaces, time::Budget 
         : base::fail(base::Errc::kRetry, "timed out subscribing to a partition's events");
 }
 
-Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
+Task<void> EventWatch::run(KeyspaceId keyspace, Partition& partition) {
     const bool is_changes = topic_ == model::Topic::kChanges;
     std::uint64_t epoch = 0;
     bool was_at_home = false;
     time::MonoTime answered_at = world_.mono_now();
-    while (listener_.wants(keyspace) || world_.mono_now() - feed.asked_at < kLinger) {
+    while (listener_.wants(keyspace) || world_.mono_now() - partition.asked_at < kLinger) {
         const time::MonoTime sent_at = world_.mono_now();
         const Result<model::EventPage> page =
             co_await cluster_.listen({.keyspace = keyspace,
-                                      .slot = feed.slots.from,
+                                      .slot = partition.slots.from,
                                       .topic = topic_,
-                                      .after = feed.heard,
-                                      .is_eager = sent_at < feed.eager_until});
+                                      .after = partition.heard,
+                                      .is_eager = sent_at < partition.eager_until});
         if (!page && cluster_.partitions(keyspace).empty()) {  // The keyspace was dropped.
-            listener_.miss(keyspace, feed.slots);
+            listener_.miss(keyspace, partition.slots);
             break;
         }
         if (!page) {
@@ -142,36 +144,36 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
             if (world_.mono_now() - answered_at > patience &&
                 !MUTANT(listener_is_not_told_of_gaps)) {
                 answered_at = world_.mono_now();
-                listener_.miss(keyspace, feed.slots);
+                listener_.miss(keyspace, partition.slots);
             }
             co_await world_.sleep_for(kListenAgainAfter);
             continue;
         }
         answered_at = world_.mono_now();
-        const bool begins = std::exchange(feed.heard, page->until) == time::Hlc{};
+        const bool begins = std::exchange(partition.heard, page->until) == time::Hlc{};
         // A branch that was not listened to may have shown writes that it has taken back since.
         const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
         if (is_changes && epoch < page->epoch && page->coverage) {
             // The last changes may be lost, and the new home may stamp below them.
-            feed.heard = std::max(page->coverage->newest, time::Hlc{1});
-            feed.unfinished.reset();
+            partition.heard = std::max(page->coverage->newest, time::Hlc{1});
+            partition.unfinished.reset();
         }
         epoch = page->epoch;
         was_at_home = page->is_from_home;
         if (is_changes ? page->has_gap || has_moved : page->has_gap && !begins) {
-            listener_.miss(keyspace, feed.slots);
+            listener_.miss(keyspace, partition.slots);
         }
         for (const model::Event& event : page->events) {
             listener_.hear(keyspace, event);
         }
         if (page->coverage) {
-            feed.take(*page->coverage, sent_at);
+            partition.take(*page->coverage, sent_at);
         }
         if (begins) {
             begun_.wake_all();
         }
     }
-    feeds_.erase({keyspace, feed.slots.until});
+    partitions_.erase({keyspace, partition.slots.until});
     begun_.wake_all();
 }
 

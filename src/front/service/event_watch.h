@@ -11,7 +11,7 @@
 
 namespace distkv::service {
 
-class Feeds {
+class EventWatch {
 public:
     class Listener {
     public:
@@ -28,7 +28,7 @@ public:
         virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
     };
 
-    Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
+    EventWatch(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
 
     // Both start the loops that are not running yet.
     void listen(model::KeyspaceId keyspace);
@@ -50,7 +50,7 @@ private:
         time::MonoTime time;
         time::Hlc stamp;
     };
-    struct Feed {
+    struct Partition {
         model::SlotRange slots;
         time::Hlc heard;
         time::MonoTime asked_at;
@@ -61,18 +61,19 @@ private:
 
         void take(const model::Coverage& coverage, time::MonoTime sent_at);
     };
-    using Place = std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the feed's last.
+    using Place =
+        std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the partition's last.
 
     [[nodiscard]] time::Hlc heard(model::KeyspaceId keyspace, model::SlotId slot) const;
     void start(model::KeyspaceId keyspace, model::SlotRange slots);
-    world::Task<void> run(model::KeyspaceId keyspace, Feed& feed);
+    world::Task<void> run(model::KeyspaceId keyspace, Partition& partition);
     world::Task<base::Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
 
     world::World& world_;
     Cluster& cluster_;
     model::Topic topic_;
     Listener& listener_;
-    std::map<Place, Feed> feeds_;
+    std::map<Place, Partition> partitions_;
     world::Signal begun_;
     world::Scope loops_;
 };

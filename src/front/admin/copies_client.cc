@@ -1,0 +1,82 @@
+#include "admin/copies_client.h"
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "wire/http/http_target.h"
+#include "wire/json.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kCopiesPatience = std::chrono::minutes(1);
+constexpr time::Duration kCopiesPause = std::chrono::milliseconds(500);
+
+base::Error error_of_copy(const HttpCallResult& said) {
+    const bool may_pass = said.status >= 502 && said.status <= 504;
+    return {said.is_problem(http::Problem::kLostInFailover)   ? Errc::kSessionLost
+            : said.is_problem(http::Problem::kNoSuchKeyspace) ? Errc::kNotFound
+            : may_pass                                        ? Errc::kRetry
+                                                              : Errc::kInvalid,
+            said.problem()};
+}
+
+}  // namespace
+
+// The question's target is what follows the name of the keyspace.
+Task<Result<base::Bytes>> CopiesClient::call(HttpQuestion question) const {
+    std::string path = "/v1/copies";
+    wire::append_path_segment(path, keyspace_);
+    question.target.insert(0, path);
+    for (const auto due = world_.mono_now() + kCopiesPatience;;
+         co_await world_.sleep_for(kCopiesPause)) {
+        Result<HttpCallResult> said = co_await send_(question);
+        if (said && said->status == 200) {
+            co_return std::move(said->body);
+        }
+        base::Error error = said ? error_of_copy(*said) : std::move(said).error();
+        if ((error.code != Errc::kRetry && error.code != Errc::kUnknown) ||
+            world_.mono_now() >= due) {
+            co_return std::unexpected(std::move(error));
+        }
+    }
+}
+
+Task<Result<service::CopyPage>> CopiesClient::read(std::string from,
+                                                   time::Duration patience) const {
+    HttpQuestion question{.target =
+                              fmt::format("?wait_ms={}", patience / std::chrono::milliseconds(1))};
+    wire::append_query_parameter(question.target, "from", from);
+    const base::Bytes body = CO_TRY(co_await call(std::move(question)));
+    co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
+}
+
+Task<Result<void>> CopiesClient::fill(const commands::Fill& batch) const {
+    HttpQuestion question{
+        .method = "POST", .target = "", .body = base::to_bytes(batch, base::ByType{})};
+    static_cast<void>(CO_TRY(co_await call(std::move(question))));
+    co_return Result<void>();
+}
+
+Task<Result<commands::FillCursor>> CopiesClient::fill_cursor() const {
+    HttpQuestion question{.target = "/cursor"};
+    const wire::Json json = CO_TRY(wire::parse_json(CO_TRY(co_await call(std::move(question)))));
+    const wire::Json* const run = json.find("run");
+    const wire::Json* const position = json.find("position");
+    if (run == nullptr || position == nullptr || !run->number() || !position->number()) {
+        co_return base::fail(Errc::kCorrupt, "the node's answer is no cursor");
+    }
+    co_return commands::FillCursor{*run->number(), *position->number()};
+}
+
+Task<Result<void>> CopiesClient::empty() const {
+    HttpQuestion question{.method = "DELETE", .target = ""};
+    static_cast<void>(CO_TRY(co_await call(std::move(question))));
+    co_return Result<void>();
+}
+
+}  // namespace distkv::admin

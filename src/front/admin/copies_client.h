@@ -1,0 +1,39 @@
+// Calls /v1/copies of one keyspace (service/copies.h). Each call may be repeated, so it is: while a
+// node or a partition does not answer, for up to a minute.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "admin/http_call.h"
+#include "service/copies.h"
+
+namespace distkv::admin {
+
+class CopiesClient {
+public:
+    // It adds the endpoint and the login. Its kInvalid is final.
+    using Send = std::function<world::Task<base::Result<HttpCallResult>>(HttpQuestion)>;
+
+    CopiesClient(world::World& world, Send send, std::string keyspace)
+        : world_(world), send_(std::move(send)), keyspace_(std::move(keyspace)) {}
+
+    // kSessionLost: a failover has lost what the cursor has passed. kInvalid: the cursor is too old
+    // or of another keyspace, or the node refuses for another reason. kNotFound: no such keyspace.
+    world::Task<base::Result<service::CopyPage>> read(std::string from,
+                                                      time::Duration patience = {}) const;
+
+    world::Task<base::Result<void>> fill(const commands::Fill& batch) const;
+    world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
+    // Removes all keys and cursors. The keyspace must be primary, and must not be read-only.
+    world::Task<base::Result<void>> empty() const;
+
+private:
+    world::Task<base::Result<base::Bytes>> call(HttpQuestion question) const;
+
+    world::World& world_;
+    Send send_;
+    std::string keyspace_;
+};
+
+}  // namespace distkv::admin

@@ -1,0 +1,180 @@
+#include "http/routes/feeds.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/format.h"
+#include "base/glob.h"
+#include "commands/copies/shown.h"
+#include "http/caller.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/routes/past.h"
+#include "service/feed.h"
+#include "wire/base64.h"
+#include "wire/json_string.h"
+
+namespace distkv::http {
+
+using base::Bytes;
+using base::Result;
+using service::Feed;
+using wire::Json;
+using world::Task;
+
+namespace {
+
+constexpr base::ByteView kEventStream = "text/event-stream";
+constexpr time::Duration kMarkEvery = std::chrono::seconds(1);
+
+Json json_of_changed(const commands::ShownElement& element) {
+    Json::Object json;
+    add_bytes(json, "name", element.name);
+    const bool is_text = std::ranges::all_of(element.values, wire::is_text);
+    Json::Array values;
+    for (const Bytes& value : element.values) {
+        values.emplace_back(is_text ? value : wire::to_base64(value));
+    }
+    if (element.is_removed) {
+        json.emplace_back("removed", true);
+    } else {
+        json.emplace_back(is_text ? "values" : "values_base64", std::move(values));
+    }
+    return json;
+}
+
+Json json_of_item(const Feed::Item& item) {
+    const model::Change& change = item.change;
+    Json::Object json{{"time", to_string(change.at)}, {"event", change.event}};
+    if (change.is_flush()) {
+        json.emplace_back("slots", Json::Array{change.slot.value, change.flushed_until.value - 1});
+    } else {
+        add_bytes(json, "key", change.key);
+        json.emplace_back("type", Bytes(commands::shown_type(change)));
+        json.emplace_back("whole", change.is_whole);
+    }
+    if (change.value) {
+        add_bytes(json, "value", *change.value);
+    }
+    if (!change.elements.empty()) {
+        Json::Array elements;
+        std::ranges::transform(commands::shown_elements(change), std::back_inserter(elements),
+                               json_of_changed);
+        json.emplace_back("elements", std::move(elements));
+    }
+    if (change.expires_ms) {
+        json.emplace_back("expires_ms", *change.expires_ms);
+    }
+    if (!change.client.empty() && wire::is_text(change.client)) {
+        json.emplace_back("client", change.client);
+    }
+    json.emplace_back("cursor", item.after.text());
+    return json;
+}
+
+Bytes server_event(base::ByteView name, const service::FeedCursor& cursor, const Json& data) {
+    return fmt::format("event: {}\nid: {}\ndata: {}\n\n", name, cursor.text(), data.line());
+}
+
+// Returns nullopt if the feed cannot go on. The client then connects again, and hears why.
+std::optional<Bytes> events_of(const Feed& feed, const Result<std::vector<Feed::Item>>& items) {
+    const Json mark = Json::Object{{"time", to_string(feed.cursor().passed())}};
+    if (!items && model::is_lost_in_failover(items.error())) {
+        return server_event("lost", feed.cursor(), mark);
+    }
+    if (!items) {
+        const bool passes = items.error().code == base::Errc::kRetry;
+        return passes ? ": " + Json(items.error().detail).line() + "\n\n" : std::optional<Bytes>();
+    }
+    Bytes events;
+    for (const Feed::Item& item : *items) {
+        events += server_event("change", item.after, json_of_item(item));
+    }
+    return events + (feed.cursor().mark() ? server_event("mark", feed.cursor(), mark)
+                                          : "id: " + feed.cursor().text() + "\n\n");
+}
+
+Task<std::optional<Bytes>> more_events(world::World& world, Feed& feed) {
+    const auto items = co_await feed.next(service::kFeedCountMax, kMarkEvery);
+    if (!items) {
+        co_await world.sleep_for(kMarkEvery);
+    }
+    co_return events_of(feed, items);
+}
+
+HttpReply feed_page(const Feed& feed, const std::vector<Feed::Item>& items) {
+    Json::Array changes;
+    std::ranges::transform(items, std::back_inserter(changes), json_of_item);
+    Json::Object page{{"changes", std::move(changes)}};
+    if (const auto mark = feed.cursor().mark()) {
+        page.emplace_back("mark", to_string(*mark));
+    }
+    page.emplace_back("cursor", feed.cursor().text());
+    return http_json(Json(std::move(page)).line() + '\n');
+}
+
+Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& turn,
+                                   const HttpContext& context) {
+    const auto limit = CO_TRY(http_number(turn.target, "limit", {1, service::kFeedCountMax}));
+    const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
+    auto shows = [&caller = *turn.caller, name = context.keyspace_name,
+                  pattern = Bytes(turn.target.find("match").value_or("*"))](base::ByteView key) {
+        return base::matches(pattern, key) && caller.may_see(name, key);
+    };
+    const auto feed = std::make_shared<Feed>(service.world(), service.cluster(),
+                                             Feed::Options{.context = {.keyspace = context.keyspace,
+                                                                       .seen = context.seen,
+                                                                       .client = context.client},
+                                                           .shows = std::move(shows)});
+    const auto& fields = turn.request.fields;
+    CO_TRY(co_await feed->open(wire::find_field(fields, "Last-Event-ID")
+                                   .value_or(turn.target.find("from").value_or("now"))));
+    const bool streams = wire::find_field(fields, "Accept").value_or("").contains(kEventStream);
+    // A router passes only whole answers on. So the stream ends, and the client connects again.
+    const bool is_routed = wire::find_field(fields, "Via").value_or("").contains("distkv");
+    const time::Duration patience = !streams    ? std::chrono::milliseconds(wait.value_or(0))
+                                    : is_routed ? kMarkEvery
+                                                : time::Duration::zero();
+    const auto items = co_await feed->next(limit.value_or(service::kFeedCountUsual), patience);
+    const std::optional<Bytes> events = streams ? events_of(*feed, items) : std::nullopt;
+    if (!events) {
+        co_return feed_page(*feed, CO_TRY(items));
+    }
+    HttpReply reply{.fields = {{"Content-Type", Bytes(kEventStream)}}, .body = *events};
+    if (is_routed) {
+        reply.body += "retry: 50\n\n";
+    } else {
+        reply.more = [&service, feed] { return more_events(service.world(), *feed); };
+    }
+    co_return reply;
+}
+
+Task<HttpReply> tell_feed(service::Service& service, const HttpTurn& turn) {
+    const auto context = http_context(service, turn, turn.target.segments.at(2), {"feed"});
+    if (!context) {
+        co_return context.error();
+    }
+    Result<HttpReply> reply = co_await begin_feed(service, turn, *context);
+    if (!reply && model::is_lost_in_failover(reply.error())) {
+        co_return http_problem(Problem::kLostInFailover, reply.error().detail);
+    }
+    co_return reply ? *std::move(reply) : http_problem(reply.error(), false);
+}
+
+}  // namespace
+
+HttpRoute feeds_route(service::Service& service) {
+    return {.method = "GET",
+            .path = "/v1/feeds/{keyspace}",
+            .what =
+                "Lists the changes of a keyspace after ?from=. With Accept: text/event-stream "
+                "it follows them.",
+            .answer = [&service](const HttpTurn& turn) { return tell_feed(service, turn); },
+            .permission = Permission::kUser,
+            .name = "readFeed",
+            .query = {"from", "match", "limit", "wait_ms"},
+            .headers = {"X-Region", "X-DistKV-Session", "Last-Event-ID"},
+            .answers = {{200, {"FeedPage", "Events"}}}};
+}
+
+}  // namespace distkv::http

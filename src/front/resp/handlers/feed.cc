@@ -1,0 +1,138 @@
+// FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] [BLOCK ms]
+#include "service/feed.h"
+
+#include "base/format.h"
+#include "commands/copies/shown.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr ByteView kFeedSyntax =
+    "ERR syntax error; use FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] "
+    "[COUNT n] [BLOCK ms]";
+
+struct FeedWords {
+    ByteView pattern = "*";
+    model::SlotRange slots = {{0}, {model::kSlots}};
+    std::uint64_t count = service::kFeedCountUsual;
+    std::uint64_t block_ms = 0;
+};
+
+Result<std::uint64_t> feed_number(ByteView name, ByteView word, std::uint64_t min,
+                                  std::uint64_t max) {
+    const auto number = integer_in(word);
+    if (!number || std::cmp_less(*number, min) || std::cmp_greater(*number, max)) {
+        return refuse(fmt::format("ERR {} takes a number from {} to {}", name, min, max));
+    }
+    return static_cast<std::uint64_t>(*number);
+}
+
+Result<FeedWords> feed_words(wire::RespArguments words) {
+    if (!says(words[1], "FROM")) {
+        return refuse(kFeedSyntax);
+    }
+    FeedWords feed;
+    for (auto rest = words.subspan(3); !rest.empty(); rest = rest.subspan(2)) {
+        const ByteView name = rest.size() > 1 ? rest[0] : "";
+        if (says(name, "MATCH")) {
+            feed.pattern = rest[1];
+        } else if (says(name, "COUNT")) {
+            feed.count = TRY(feed_number("COUNT", rest[1], 1, service::kFeedCountMax));
+        } else if (says(name, "BLOCK")) {
+            feed.block_ms = TRY(feed_number("BLOCK", rest[1], 1, service::kFeedWaitMsMax));
+        } else if (says(name, "SLOTS") && rest.size() > 2) {
+            const std::uint64_t first = TRY(feed_number("SLOTS", rest[1], 0, model::kSlots - 1));
+            const std::uint64_t last = TRY(feed_number("SLOTS", rest[2], first, model::kSlots - 1));
+            feed.slots = {{first}, {last + 1}};
+            rest = rest.subspan(1);
+        } else {
+            return refuse(kFeedSyntax);
+        }
+    }
+    return feed;
+}
+
+void say_texts(wire::RespWriter& out, std::initializer_list<ByteView> texts) {
+    for (const ByteView text : texts) {
+        out.bulk(text);
+    }
+}
+
+void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
+    out.array(2);
+    out.bulk(element.name);
+    element.is_removed ? out.null() : out.array(element.values.size());
+    for (const base::Bytes& value : element.values) {
+        out.bulk(value);
+    }
+}
+
+void say_change(const model::Change& change, wire::RespWriter& out) {
+    out.map(change.is_flush() ? 3 : 9);
+    say_texts(out, {"time", to_string(change.at), "event", change.event});
+    if (change.is_flush()) {
+        out.bulk("slots");
+        out.array(2);
+        out.integer(static_cast<std::int64_t>(change.slot.value));
+        out.integer(static_cast<std::int64_t>(change.flushed_until.value - 1));
+        return;
+    }
+    say_texts(out, {"key", change.key, "type", commands::shown_type(change), "whole"});
+    out.integer(change.is_whole ? 1 : 0);
+    out.bulk("value");
+    change.value ? out.bulk(*change.value) : out.null();
+    out.bulk("elements");
+    const std::vector<commands::ShownElement> elements = commands::shown_elements(change);
+    out.array(elements.size());
+    for (const commands::ShownElement& element : elements) {
+        say_changed(element, out);
+    }
+    out.bulk("expires_ms");
+    change.expires_ms ? out.integer(static_cast<std::int64_t>(*change.expires_ms)) : out.null();
+    say_texts(out, {"client", change.client});
+}
+
+Task<Result<void>> say_feed(Turn& turn) {
+    const FeedWords words = CO_TRY(feed_words(turn.words));
+    const auto shows = [&](ByteView key) {
+        return matches(words.pattern, key) && turn.client.may_see(turn.client.keyspace_name(), key);
+    };
+    service::Feed feed(turn.service.world(), turn.service.cluster(),
+                       {.context = CO_TRY(context_of(turn)), .shows = shows, .slots = words.slots});
+    const ByteView from = turn.words[2];
+    CO_TRY(co_await feed.open(says(from, "NOW")        ? "now"
+                              : says(from, "SNAPSHOT") ? "snapshot"
+                                                       : from));
+    const auto items =
+        CO_TRY(co_await feed.next(words.count, std::chrono::milliseconds(words.block_ms)));
+    turn.out.map(3);
+    const auto mark = feed.cursor().mark();
+    say_texts(turn.out, {"cursor", feed.cursor().text(), "mark"});
+    mark ? turn.out.bulk(to_string(*mark)) : turn.out.null();
+    turn.out.bulk("changes");
+    turn.out.array(items.size());
+    for (const service::Feed::Item& item : items) {
+        say_change(item.change, turn.out);
+        turn.client.seen = std::max(turn.client.seen, item.change.at);
+    }
+    co_return Result<void>();
+}
+
+}  // namespace
+
+// A LOST here concerns the cursor, so it does not count as told to the connection's session.
+Task<void> feed(Turn& turn) {
+    if (const Result<void> said = co_await say_feed(turn); !said) {
+        turn.out.error(error_text(said.error(), false));
+    }
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,170 @@
+#include "service/copies.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/fields.h"
+#include "model/slot.h"
+#include "service/feed.h"
+#include "world/scope.h"
+
+namespace distkv::service {
+
+using base::Bytes;
+using base::Result;
+using commands::Fill;
+using world::Task;
+
+void fields(auto& f, base::Like<CopyPage> auto& page) {
+    f.version(1);
+    f.list(page.changes, base::kUnbounded, "change");
+    f.bytes(page.cursor, kCopyBytesMax);
+    f.maybe(page.mark, "has a mark");
+    f(page.scanned_slots, page.has_journal, page.now);
+}
+
+namespace {
+
+constexpr std::size_t kCopyPageChanges = 8192;
+constexpr time::Duration kFillTimeout = std::chrono::seconds(10);
+// A partition gets this much in one request, unless a single step is larger.
+constexpr std::size_t kLaneBytesMax = std::size_t{128} << 10;
+constexpr std::size_t kBesideWordBytes = 32;
+
+// The steps that wait to be sent to one partition.
+struct Lane {
+    model::SlotRange slots;
+    Bytes name = {};  // The least number whose slot is there.
+    Fill fill = {};
+    std::size_t bytes = 0;
+};
+
+Lane& lane_of(std::vector<Lane>& lanes, base::ByteView key) {
+    return *std::ranges::upper_bound(lanes, model::slot_of(key), {},
+                                     [](const Lane& lane) { return lane.slots.until; });
+}
+
+Result<std::vector<Lane>> lanes_of(Cluster& cluster, model::KeyspaceId keyspace) {
+    std::vector<Lane> lanes;
+    for (const model::SlotRange slots : cluster.partitions(keyspace)) {
+        lanes.push_back({slots});
+    }
+    if (lanes.empty()) {
+        return base::fail(base::Errc::kNotFound, "the keyspace has been dropped");
+    }
+    for (std::size_t number = 0, named = 0; named < lanes.size(); ++number) {
+        if (Lane& lane = lane_of(lanes, std::to_string(number)); lane.name.empty()) {
+            lane.name = std::to_string(number);
+            ++named;
+        }
+    }
+    return lanes;
+}
+
+Task<Result<void>> send_lane(Cluster& cluster, model::Context context, Lane& lane) {
+    std::vector<model::Op> ops;
+    ops.push_back(CO_TRY(commands::fill_partition(lane.name, lane.fill)));
+    const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
+    if (const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer)) {
+        co_return std::unexpected(*error);
+    }
+    lane.fill.from = lane.fill.until;
+    lane.fill.steps.clear();
+    lane.bytes = 0;
+    co_return Result<void>();
+}
+
+// Sends each lane that has something to say, side by side.
+Task<Result<void>> send_lanes(world::World& world, Cluster& cluster, model::Context context,
+                              std::vector<Lane>& lanes) {
+    context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
+    Result<void> outcome;
+    const auto send = [&](Lane& lane) -> Task<void> {
+        const Result<void> sent = co_await send_lane(cluster, context, lane);
+        outcome = outcome ? sent : outcome;
+    };
+    world::Scope calls(world.scheduler());
+    for (Lane& lane : lanes) {
+        if (lane.fill.from < lane.fill.until) {
+            calls.spawn("fill", send(lane));
+        }
+    }
+    co_await calls.join();
+    co_return outcome;
+}
+
+}  // namespace
+
+void CopyPage::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<CopyPage> CopyPage::decode(base::Decoder& in) {
+    return base::read_fields<CopyPage>(in);
+}
+
+Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::Context context,
+                                 Bytes from, time::Duration patience) {
+    CopyPage page{.now = cluster.now()};
+    Feed feed(world, cluster, {.context = std::move(context), .is_copy = true});
+    CO_TRY(co_await feed.open(from));
+    for (Feed::Item& item : CO_TRY(co_await feed.next(kCopyPageChanges, patience))) {
+        page.changes.push_back(std::move(item.change));
+    }
+    const FeedCursor& cursor = feed.cursor();
+    page.cursor = cursor.text();
+    page.mark = cursor.mark();
+    page.scanned_slots = cursor.scan ? cursor.scan->place.slot().value : model::kSlots;
+    page.has_journal = cursor.has_journal;
+    co_return page;
+}
+
+// A step with keys of several partitions is a transaction. It runs alone, so that it has its place
+// in each of them.
+Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context, Fill batch) {
+    context.passes_closed = true;
+    std::vector<Lane> lanes = CO_TRY(lanes_of(cluster, context.keyspace));
+    for (Lane& lane : lanes) {
+        lane.fill = {batch.run, batch.from, batch.from};
+    }
+    for (Fill::Step& step : batch.steps) {
+        const std::vector<base::ByteView> keys = CO_TRY(commands::keys_of(step));
+        Lane& lane = lane_of(lanes, keys.front());
+        const bool spans = std::ranges::any_of(std::span(keys).subspan(1), [&](base::ByteView key) {
+            return &lane_of(lanes, key) != &lane;
+        });
+        std::size_t bytes = 0;
+        for (const Bytes& word : step.words) {
+            bytes += kBesideWordBytes + word.size();
+        }
+        if (spans || (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax)) {
+            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+        }
+        lane.bytes += bytes;
+        lane.fill.until = step.position;
+        lane.fill.steps.push_back(std::move(step));
+        if (spans) {
+            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+        }
+    }
+    for (Lane& lane : lanes) {
+        lane.fill.until = batch.until;
+    }
+    co_return co_await send_lanes(world, cluster, context, lanes);
+}
+
+Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context) {
+    context.passes_closed = true;
+    std::vector<model::Op> ops;
+    for (const Lane& lane : CO_TRY(lanes_of(cluster, context.keyspace))) {
+        ops.push_back(commands::read_fill_cursor(lane.name));
+    }
+    commands::FillCursor all{.position = UINT64_MAX};
+    for (const Result<model::Done>& done : co_await cluster.run_each(std::move(context), ops)) {
+        const auto one = CO_TRY(commands::fill_cursor_in(CO_TRY(done).reply));
+        all = {std::max(all.run, one.run), std::min(all.position, one.position)};
+    }
+    co_return all;
+}
+
+}  // namespace distkv::service

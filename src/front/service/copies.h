@@ -1,0 +1,47 @@
+// Copies a keyspace out, and fills one (docs/decisions/0044-copies.md). Backups, restores, exports
+// and imports need nothing else of a node.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "commands/copies/fill.h"
+#include "service/cluster.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+// The bound on an encoded CopyPage or commands::Fill. The largest value fits beside a usual batch.
+inline constexpr std::size_t kCopyBytesMax = std::size_t{40} << 20;
+
+// A page of a feed, with hidden keys and all elements as they are stored. The pages from
+// "snapshot" on, applied in order, give the keyspace as of any mark or any later change's stamp.
+struct CopyPage {
+    std::vector<model::Change> changes;  // Those of the scan have the event kSnapshotEvent.
+    std::string cursor;                  // Where the next page begins.
+    // No change at or below it follows. It is unset until all that the scan has seen is passed.
+    std::optional<time::Hlc> mark = {};
+    std::uint64_t scanned_slots = 0;  // model::kSlots once the scan has ended.
+    bool has_journal = false;         // Else the copy ends with the scan, and has no mark.
+    time::Hlc now = {};               // By the node's clock.
+
+    void encode(base::Encoder& out) const;
+    static base::Result<CopyPage> decode(base::Decoder& in);
+};
+
+// `from` is "snapshot", "now" or a cursor. It waits up to `patience` for the first change.
+world::Task<base::Result<CopyPage>> read_copy(world::World& world, Cluster& cluster,
+                                              model::Context context, base::Bytes from,
+                                              time::Duration patience);
+
+// Runs the steps, those of each key in their order. The keyspace must not have access=readwrite.
+// After any error a part may have happened, and the same batch may be sent again.
+world::Task<base::Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,
+                                     commands::Fill batch);
+
+// Returns the position that all partitions have reached. A fill may go on from there.
+world::Task<base::Result<commands::FillCursor>> fill_cursor(Cluster& cluster,
+                                                            model::Context context);
+
+}  // namespace distkv::service

@@ -1,0 +1,333 @@
+#include "service/feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/digits.h"
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "model/slot.h"
+#include "time/moment_text.h"
+#include "world/scope.h"
+
+namespace distkv::service {
+
+using base::Errc;
+using base::Result;
+using model::JournalPage;
+using model::JournalQuery;
+using time::Hlc;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kFeedLooksEvery = 50ms;
+constexpr std::size_t kUsualEntryBytes = 192;
+constexpr std::size_t kFirstPageBytesMin = 1024;
+constexpr std::size_t kFeedBatchBytesMax = std::size_t{2} << 20;  // One more step may follow.
+constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes that one call looks at.
+constexpr std::size_t kWorkOfAPage = 16;
+
+}  // namespace
+
+void fields(auto& f, base::Like<FeedCursor> auto& cursor) {
+    f.version(1);
+    f(cursor.cluster, cursor.keyspace, cursor.checked, cursor.next.at, cursor.next.slot,
+      cursor.next.number, cursor.scanned_until.word, cursor.has_journal);
+    f.maybe(cursor.scan, "scans", [](auto& f, auto& scan) {
+        f(scan.place.word);
+        f.bytes(scan.key, base::limits::kKeyBytesMax);
+        f.bytes(scan.piece, 2 * base::limits::kElementBytesMax);
+    });
+    f.check(cursor.next.at != Hlc{} || cursor.scan || !cursor.has_journal, "it stands nowhere");
+}
+
+std::string FeedCursor::text() const {
+    return base::hex(base::to_bytes(*this));
+}
+
+std::optional<FeedCursor> FeedCursor::parse(base::ByteView text) {
+    base::Bytes bytes;
+    for (std::size_t i = 0; i < text.size(); i += 2) {
+        bytes += static_cast<char>(base::to_number<unsigned>(text.substr(i, 2), 16).value_or(0));
+    }
+    const Result<FeedCursor> cursor = base::from_bytes<FeedCursor>(bytes);
+    return cursor && cursor->text() == text ? std::optional(*cursor) : std::nullopt;
+}
+
+void Feed::Batch::add(model::Change change, const FeedCursor& after) {
+    bytes += change.bytes();
+    items.push_back({std::move(change), after});
+}
+
+bool Feed::Batch::is_full() const {
+    return items.size() >= count || bytes >= kFeedBatchBytesMax || work >= kFeedWorkMax;
+}
+
+bool Feed::shows(base::ByteView key) const {
+    const model::SlotId slot = model::slot_of(key);
+    return options_.slots.from <= slot && slot < options_.slots.until &&
+           (options_.is_copy || !model::is_hidden(key)) && (!options_.shows || options_.shows(key));
+}
+
+// ---- Where it begins
+
+Task<Result<void>> Feed::open(base::ByteView from) {
+    const Journal journal = CO_TRY(cluster_.journal_of(options_.context.keyspace));
+    for (const model::SlotRange slots : cluster_.partitions(journal.keyspace)) {
+        if (slots.from < options_.slots.until && options_.slots.from < slots.until) {
+            sources_.push_back({slots});
+        }
+    }
+    CHECK(!sources_.empty());
+    is_active_ = journal.is_active;
+    cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
+    cursor_.checked = CO_TRY(unchecked_loss()).revision;  // It has seen nothing that is lost.
+    cursor_.has_journal = true;
+    if (const auto given = FeedCursor::parse(from)) {
+        cursor_ = *given;
+    } else if (from == "snapshot") {
+        cursor_.has_journal = journal.is_kept.has_value();
+        begin_snapshot();
+    } else if (from == "now") {
+        CO_TRY(journal.is_kept);
+        cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
+    } else if (const Result<Hlc> moment = time::parse_past(from, world_.wall_now())) {
+        cursor_.next = FeedCursor::Place::after(*moment);
+    } else {
+        co_return base::fail(Errc::kInvalid,
+                             "a feed begins now, with a snapshot, at a cursor, or at a moment; " +
+                                 moment.error().detail);
+    }
+    rewind();
+    co_return Result<void>();
+}
+
+// Only the safe time is below all writes that are still to come. It must pass those that were made.
+Task<Result<Hlc>> Feed::find_now() {
+    std::vector<JournalQuery> queries;
+    for (Source& source : sources_) {
+        source.until = time::kHlcMax;
+        queries.push_back(query_for(source));
+    }
+    std::optional<Hlc> newest;
+    for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
+         co_await world_.sleep_for(kFeedLooksEvery)) {
+        const std::vector<JournalPage> pages = CO_TRY(co_await ask(queries));
+        newest = newest.value_or(
+            std::max(options_.context.seen,
+                     std::ranges::max_element(pages, {}, &JournalPage::newest)->newest));
+        const Hlc safe = std::ranges::min_element(pages, {}, &JournalPage::until)->until;
+        if (safe >= *newest && safe != Hlc{}) {
+            co_return safe;
+        }
+    }
+    co_return base::fail(Errc::kRetry, "a partition lags, or waits for a transaction to end");
+}
+
+void Feed::begin_snapshot() {
+    cursor_.next = {};
+    cursor_.scan = {model::ScanPlace::at(options_.slots.from)};
+    cursor_.scanned_until = {};
+}
+
+void Feed::rewind() {
+    for (Source& source : sources_) {
+        source = {.slots = source.slots, .until = cursor_.passed()};
+    }
+}
+
+// ---- Losses
+
+// A replica refuses a query if it and this node know different homes. So a page rests on no loss
+// that is not known here when it arrives.
+Result<Feed::Loss> Feed::unchecked_loss() {
+    const Journal journal = TRY(cluster_.journal_of(options_.context.keyspace));
+    if (cursor_.has_journal || !options_.is_copy) {
+        TRY(journal.is_kept);
+    }
+    if (cursor_.cluster != cluster_.id() || cursor_.keyspace != journal.keyspace) {
+        return base::fail(Errc::kInvalid,
+                          "the cursor belongs to another keyspace, or to one that was dropped");
+    }
+    if (journal.revision < cursor_.checked) {
+        return base::fail(Errc::kRetry, "this node has not heard of the last failover yet");
+    }
+    Loss all{.revision = cursor_.checked};
+    for (const model::Losses::Loss& one : cluster_.losses().all) {
+        if (one.revision <= cursor_.checked || one.keyspace != journal.name ||
+            one.region != model::RegionId{}) {
+            continue;
+        }
+        all.revision = std::max(all.revision, one.revision);
+        all.spoils_scan = all.spoils_scan || one.kept_until < cursor_.scanned_until;
+        if (!one.only_quorum) {  // The safe time passes no write that the standbys lack.
+            all.kept_until = std::min(all.kept_until, one.kept_until);
+        }
+    }
+    return all;
+}
+
+Result<void> Feed::take(Loss loss) {
+    const FeedCursor::Place kept = FeedCursor::Place::after(loss.kept_until);
+    const bool has_passed = kept < cursor_.next && !MUTANT(feed_hides_losses);
+    cursor_.checked = loss.revision;
+    if (loss.spoils_scan) {
+        begin_snapshot();
+        return std::unexpected(model::lost_in_failover(
+            "a failover may have lost what the snapshot has shown; undo all, and go on from " +
+            cursor_.text()));
+    }
+    cursor_.next = has_passed ? kept : cursor_.next;
+    rewind();
+    if (!has_passed) {
+        return {};
+    }
+    return std::unexpected(model::lost_in_failover(
+        fmt::format("a failover may have lost changes after {}; undo them, and go on from {}",
+                    to_string(loss.kept_until), cursor_.text())));
+}
+
+// ---- Merging
+
+// The cursor has passed the items of a batch, so an error must not replace them. It comes again.
+Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Duration patience) {
+    CHECK(count > 0);
+    const time::MonoTime due = world_.mono_now() + patience;
+    Batch batch{count};
+    for (bool is_new_round = true;;) {
+        const Result<Loss> loss = unchecked_loss();
+        if (!loss || loss->revision != cursor_.checked) {
+            if (!batch.items.empty()) {
+                break;
+            }
+            CO_TRY(take(CO_TRY(loss)));
+        }
+        is_new_round = !cursor_.scan && cursor_.has_journal && merge_round(batch, is_new_round);
+        if (batch.is_full() || (!cursor_.scan && !cursor_.has_journal) ||
+            (is_new_round && (!batch.items.empty() || world_.mono_now() >= due))) {
+            break;
+        }
+        if (is_new_round) {
+            batch.work = 0;
+            co_await world_.sleep_until(std::min(due, world_.mono_now() + kFeedLooksEvery));
+            continue;
+        }
+        Task<Result<void>> step = cursor_.scan ? scan_on(batch) : fill(batch);
+        if (const Result<void> done = co_await std::move(step); !done) {
+            CO_TRY(batch.items.empty() ? done : Result<void>());
+            break;
+        }
+    }
+    co_return std::move(batch.items);
+}
+
+// A round asks each partition until it has reached its safe time. Returns whether it has ended.
+bool Feed::merge_round(Batch& batch, bool is_new_round) {
+    for (Source& source : sources_) {
+        source.is_at_end = source.is_at_end && !is_new_round;
+    }
+    merge(batch);
+    const Hlc least = std::ranges::min_element(sources_, {}, &Source::until)->until;
+    return std::ranges::any_of(
+        sources_, [least](const Source& one) { return one.until == least && one.is_at_end; });
+}
+
+void Feed::merge(Batch& batch) {
+    const Hlc least = std::ranges::min_element(sources_, {}, &Source::until)->until;
+    const auto first_place = [](const Source& one) {
+        return one.waiting.empty() ? FeedCursor::Place{time::kHlcMax} : one.waiting.front().first;
+    };
+    for (; !batch.is_full(); ++batch.work) {
+        Source& source = *std::ranges::min_element(sources_, {}, first_place);
+        if (source.waiting.empty() || first_place(source).at > least) {
+            cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(least));
+            return;
+        }
+        auto& [place, change] = source.waiting.front();
+        cursor_.next = {place.at, place.slot, place.number + 1};
+        if (change.is_flush() || shows(change.key)) {
+            batch.add(std::move(change), cursor_);
+        }
+        source.waiting.pop_front();
+    }
+}
+
+// Pages begin small, because a call uses few changes of each partition. Only the partition that
+// holds all others back may bring a change of any size, so the memory of a feed stays bounded.
+Task<Result<void>> Feed::fill(Batch& batch) {
+    const Source* const last = &*std::ranges::min_element(sources_, {}, &Source::until);
+    CHECK(last->waiting.empty());
+    const std::size_t first_bytes =
+        std::max(kFirstPageBytesMin, batch.count * kUsualEntryBytes / sources_.size());
+    std::vector<Source*> asked;
+    std::vector<JournalQuery> queries;
+    for (Source& source : sources_) {
+        if (source.waiting.empty() && !source.is_at_end) {
+            source.bytes_max = std::clamp<std::uint64_t>(2 * source.bytes_max, first_bytes,
+                                                         model::kJournalPageBytesMax);
+            asked.push_back(&source);
+            queries.push_back(query_for(source));
+            queries.back().insists = &source == last;
+        }
+    }
+    std::vector<JournalPage> pages = CO_TRY(co_await ask(std::move(queries)));
+    batch.work += kWorkOfAPage * pages.size();
+    for (std::size_t i = 0; i < pages.size(); ++i) {
+        take(*asked[i], std::move(pages[i]));
+    }
+    co_return Result<void>();
+}
+
+void Feed::take(Source& source, JournalPage page) const {
+    FeedCursor::Place place;
+    for (model::Change& change : page.changes) {
+        const bool is_beside = place.at == change.at && place.slot == change.slot;
+        place = {change.at, change.slot, is_beside ? place.number + 1 : 0};
+        if (place >= cursor_.next) {
+            source.waiting.emplace_back(place, std::move(change));
+        }
+    }
+    source.until = std::max(source.until, page.until);
+    source.is_at_end = !page.has_more;
+}
+
+JournalQuery Feed::query_for(const Source& source) const {
+    // A session that has seen nothing would be asked for no epoch.
+    return {.context = {.keyspace = cursor_.keyspace,
+                        .level = model::Level::kPrefix,
+                        .seen = Hlc{1},
+                        .client = options_.context.client,
+                        .passes_closed = options_.context.passes_closed,
+                        .budget = options_.context.budget},
+            .slot = source.slots.from,
+            .after = source.until,
+            .bytes_max = source.bytes_max};
+}
+
+Task<Result<std::vector<JournalPage>>> Feed::ask(std::vector<JournalQuery> queries) {
+    std::vector<JournalPage> pages(queries.size());
+    Result<void> outcome;
+    world::Scope calls(world_.scheduler());
+    const auto ask_one = [&](std::size_t i) -> Task<void> {
+        queries[i].context.budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout);
+        Result<JournalPage> page = co_await cluster_.read_journal(std::move(queries[i]));
+        if (page) {
+            pages[i] = *std::move(page);
+        } else if (outcome) {
+            outcome = std::unexpected(std::move(page).error());
+        }
+    };
+    for (std::size_t i = 0; i < queries.size(); ++i) {
+        calls.spawn("read_journal", ask_one(i));
+    }
+    co_await calls.join();
+    CO_TRY(outcome);
+    co_return pages;
+}
+
+}  // namespace distkv::service

@@ -1,0 +1,142 @@
+// A feed: the changes of a keyspace in one order, causes first (decision 43). It merges the
+// journals of the partitions by stamp, up to the least of their safe times. All that a consumer
+// needs to go on, at any node, is in its cursor.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "service/cluster.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+inline constexpr std::size_t kFeedCountUsual = 100;
+inline constexpr std::size_t kFeedCountMax = 1000;
+inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
+inline constexpr base::ByteView kSnapshotEvent = "snapshot";
+// For one call to a partition. It is longer than a failover without loss.
+inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
+
+// Where the scan of a snapshot goes on.
+struct FeedScan {
+    model::ScanPlace place;
+    base::Bytes key = {};  // If `piece` is not empty, the rest of this key comes first.
+    base::Bytes piece = {};
+};
+
+struct FeedCursor {
+    // It names no partition, so it holds however the slots are divided.
+    struct Place {
+        time::Hlc at;
+        model::SlotId slot = {};
+        std::uint64_t number = 0;  // Among the changes of that stamp and slot, by key.
+
+        // Returns the place that follows all changes up to that stamp.
+        static Place after(time::Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
+        auto operator<=>(const Place&) const = default;
+    };
+    base::ClusterId cluster;
+    model::KeyspaceId keyspace;
+    std::uint64_t checked = 0;  // The revision of the last loss that it was checked against.
+    // The consumer has all changes before this. 0: a snapshot has not begun, or has no journal.
+    Place next = {};
+    std::optional<FeedScan> scan = {};  // Set until a snapshot has read all keys.
+    time::Hlc scanned_until = {};       // The snapshot has shown no later write.
+    bool has_journal = true;            // Only a copy can do without.
+
+    [[nodiscard]] time::Hlc passed() const {
+        return {std::max<std::uint64_t>(next.at.word, 1) - 1};
+    }
+    // No change at or below the mark will follow, and no key is ahead of the changes.
+    [[nodiscard]] std::optional<time::Hlc> mark() const {
+        return scan || !has_journal || passed() < scanned_until ? std::nullopt
+                                                                : std::optional(passed());
+    }
+    [[nodiscard]] std::string text() const;
+    static std::optional<FeedCursor> parse(base::ByteView text);
+};
+
+class Feed {
+public:
+    struct Options {
+        model::Context context;  // Its keyspace, its client, and what its session has seen.
+        std::function<bool(base::ByteView key)> shows = nullptr;  // Null: all.
+        model::SlotRange slots = {{0}, {model::kSlots}};
+        bool is_copy = false;  // It shows hidden keys, and its snapshot needs no journal.
+    };
+    struct Item {
+        model::Change change;
+        FeedCursor after;
+    };
+
+    Feed(world::World& world, Cluster& cluster, Options options)
+        : world_(world), cluster_(cluster), options_(std::move(options)) {}
+
+    // `from` is "now", "snapshot", a moment (time/moment_text.h) or a cursor. Call it first.
+    world::Task<base::Result<void>> open(base::ByteView from);
+
+    // Returns at most `count` changes, and waits up to `patience` for the first. It may return none
+    // earlier, if it has passed over many. With kSessionLost, the cursor has gone back to the last
+    // stamp that a failover has kept, or to a new snapshot. After any error the feed can go on.
+    world::Task<base::Result<std::vector<Item>>> next(std::size_t count, time::Duration patience);
+
+    [[nodiscard]] const FeedCursor& cursor() const { return cursor_; }
+
+private:
+    struct Source {
+        model::SlotRange slots;
+        time::Hlc until = {};  // Its changes up to this are shown, or wait.
+        std::deque<std::pair<FeedCursor::Place, model::Change>> waiting = {};
+        std::uint64_t bytes_max = 0;  // For its next page.
+        bool is_at_end = false;       // Its last page has reached the safe time.
+    };
+    // What one call of next() gathers.
+    struct Batch {
+        std::size_t count;
+        std::vector<Item> items = {};
+        std::size_t bytes = 0;
+        std::size_t work = 0;
+
+        void add(model::Change change, const FeedCursor& after);
+        [[nodiscard]] bool is_full() const;
+    };
+    struct Loss {
+        std::uint64_t revision = 0;
+        time::Hlc kept_until = time::kHlcMax;
+        bool spoils_scan = false;
+    };
+
+    world::Task<base::Result<time::Hlc>> find_now();
+    base::Result<Loss> unchecked_loss();
+    base::Result<void> take(Loss loss);
+    void begin_snapshot();
+    void rewind();
+    [[nodiscard]] bool shows(base::ByteView key) const;
+    bool merge_round(Batch& batch, bool is_new_round);
+    void merge(Batch& batch);
+    world::Task<base::Result<void>> fill(Batch& batch);
+    void take(Source& source, model::JournalPage page) const;
+    [[nodiscard]] model::JournalQuery query_for(const Source& source) const;
+    world::Task<base::Result<std::vector<model::JournalPage>>> ask(
+        std::vector<model::JournalQuery> queries);
+
+    // feed_scan.cc
+    [[nodiscard]] model::Context context_of_scan() const;
+    world::Task<base::Result<void>> scan_on(Batch& batch);
+    world::Task<base::Result<void>> take_piece(base::Bytes key,
+                                               const base::Result<model::Done>& read, Batch& batch);
+
+    world::World& world_;
+    Cluster& cluster_;
+    Options options_;
+    FeedCursor cursor_;
+    bool is_active_ = false;
+    std::vector<Source> sources_;
+};
+
+}  // namespace distkv::service

@@ -1,0 +1,103 @@
+// The scan with which a feed from a snapshot begins. It reads each key at another moment. The
+// journal then plays from before the scan, and so brings all keys to one moment.
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "commands/copies/pieces.h"
+#include "model/slot.h"
+#include "service/feed.h"
+
+namespace distkv::service {
+
+using base::Result;
+using commands::Piece;
+using model::ScanPlace;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kScannedAtOnce = 2048;
+constexpr std::size_t kWorkOfAScan = 512;
+
+}  // namespace
+
+// Only the home is certain to have all that the safe time has passed.
+model::Context Feed::context_of_scan() const {
+    return {.keyspace = cursor_.keyspace,
+            .level = is_active_ ? model::Level::kSession : model::Level::kStrong,
+            .seen = time::Hlc{1},
+            .client = options_.context.client,
+            .passes_closed = options_.context.passes_closed,
+            .budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout)};
+}
+
+// Takes the next keys, or the next piece of a large one.
+Task<Result<void>> Feed::scan_on(Batch& batch) {
+    if (cursor_.has_journal && cursor_.next.at == time::Hlc{}) {
+        cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
+        rewind();
+    }
+    const FeedScan from = cursor_.scan.value();
+    const std::size_t room = batch.count - batch.items.size();
+    ScanPage page{.next = from.place.word, .keys = {{from.key}}};
+    if (from.piece.empty()) {
+        page = CO_TRY(
+            co_await cluster_.scan(context_of_scan(), {.cursor = from.place.word,
+                                                       .keys_max = std::min(room, kScannedAtOnce),
+                                                       .is_for_copy = true}));
+    }
+    batch.work += std::max(kWorkOfAScan, page.keys.size());
+    cursor_.scanned_until = std::max(cursor_.scanned_until, page.at);
+    std::erase_if(page.keys, [this](const ScannedKey& one) { return !shows(one.key); });
+    std::vector<model::Op> ops;
+    for (std::size_t i = 0; i < std::min(room, page.keys.size()); ++i) {
+        ops.push_back(commands::read_piece(page.keys[i].key, from.piece));
+    }
+    const auto read = co_await cluster_.run_each(context_of_scan(), ops);
+    for (std::size_t i = 0; i < read.size(); ++i) {
+        CO_TRY(co_await take_piece(std::move(page.keys[i].key), read[i], batch));
+        if (!cursor_.scan->piece.empty()) {
+            co_return Result<void>();
+        }
+    }
+    if (read.size() == page.keys.size()) {
+        cursor_.scan = {ScanPlace{page.next}};
+        if (page.next == 0 || cursor_.scan->place.slot() >= options_.slots.until) {
+            cursor_.scan.reset();
+        }
+    }
+    if (!cursor_.scan && MUTANT(snapshot_plays_from_its_end)) {
+        cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(cursor_.scanned_until));
+        rewind();
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& read,
+                                    Batch& batch) {
+    if (!read) {
+        co_return std::unexpected(read.error());
+    }
+    Piece piece = CO_TRY(commands::piece_in(read->reply, key));
+    time::Hlc at = read->at;
+    if (piece.lacks_value) {
+        std::vector<model::Op> get(1, {key, model::Get{}});
+        model::Reply reply = CO_TRY(co_await cluster_.run(context_of_scan(), std::move(get), {}));
+        auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
+        piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
+        piece.change = piece.change->value ? std::move(piece.change) : std::nullopt;
+        at = std::max(at, reply.at);
+    }
+    cursor_.scanned_until = std::max(cursor_.scanned_until, at);
+    cursor_.scan = {ScanPlace::at(model::slot_of(key), model::scan_hash(key)),
+                    piece.next.empty() ? base::Bytes() : std::move(key), std::move(piece.next)};
+    if (piece.change) {
+        piece.change->at = at;
+        piece.change->event = kSnapshotEvent;
+        batch.add(*std::move(piece.change), cursor_);
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::service
