@@ -38,6 +38,7 @@ STEPS=(
     "failover      | waits | docs/operate/failover.md, to the letter           | release"
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
+    "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -151,6 +152,7 @@ step_swarm() {
     swarm short-cluster 5 cluster
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
+    swarm short-feeds 2 cluster --feeds --regions 3 --nodes-per-region 1 --disasters
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -167,6 +169,7 @@ step_cluster_swarm() {
 }
 step_txn_swarm() {
     swarm txn "$TXN_SEEDS" cluster --transactions
+    swarm txn-feeds "$PLANET_SEEDS" cluster --transactions --feeds --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
@@ -212,6 +215,11 @@ step_torture_judge() {
 # The page ends when a region that was paused has what was written meanwhile.
 step_active() {
     timeout 300 tests/system/try_page.sh docs/guide/active.md
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_feeds() {
+    timeout 180 tests/system/try_page.sh docs/guide/feeds.md
     echo "1 0 0" >"$COUNTS"
 }
 

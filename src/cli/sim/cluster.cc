@@ -22,6 +22,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .applications = !options.transactions && !options.active,
             .transactions = options.transactions,
             .active = options.active,
+            .feeds = options.feeds,
             .length = options.length};
 }
 
@@ -50,6 +51,9 @@ std::string options_of(const SimCluster& options) {
     text += options.active ? " --active" : "";
     if (options.transactions) {
         text += text.empty() ? "--transactions" : " --transactions";
+    }
+    if (options.feeds) {
+        text += text.empty() ? "--feeds" : " --feeds";
     }
     return text;
 }

@@ -14,6 +14,7 @@ struct SimCluster : SwarmOptions {
     bool disasters = false;
     bool transactions = false;
     bool active = false;
+    bool feeds = false;
 };
 
 Scenario cluster_scenario(const SimCluster& options);

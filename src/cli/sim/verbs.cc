@@ -86,6 +86,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--active", cluster_.active,
              "Clients write to an active keyspace in all regions, which are cut off in turn (needs "
              "--regions)");
+    add_flag(app, "--feeds", cluster_.feeds,
+             "Consumers follow the changes of the keyspace through any node, and replay them; one "
+             "restores a copy");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");

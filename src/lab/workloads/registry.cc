@@ -42,7 +42,9 @@ namespace distkv::workloads {
     X(twins, run.transactions&& run.branches)        \
     X(true_time, run.transactions)                   \
     X(ambushes, run.transactions && !run.calm)       \
-    X(leftovers, run.transactions)
+    X(leftovers, run.transactions)                   \
+    X(feeds, run.feeds)                              \
+    X(restores, run.feeds)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

@@ -1,0 +1,63 @@
+// Whole nodes with clients who follow a feed.
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "scenario/cluster/run.h"
+#include "scenario/swarm_test.h"
+
+namespace distkv::scenario {
+namespace {
+
+using namespace std::chrono_literals;
+
+#if DISTKV_MUTANTS
+ClusterReport follow_in_one_region(std::uint64_t seed) {
+    return run_cluster({.seed = seed, .calm = true, .feeds = true, .length = 60s});
+}
+
+// These seeds have a standby (faults/disasters.cc), so a finish comes long after its decision.
+ClusterReport follow_with_a_standby(std::uint64_t number) {
+    return run_cluster({.seed = 8 * number,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .disasters = true,
+                        .feeds = true,
+                        .length = 120s});
+}
+
+// These seeds have an async keyspace.
+ClusterReport follow_through_losses(std::uint64_t number) {
+    return run_cluster({.seed = (8 * number) + 6,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .disasters = true,
+                        .feeds = true,
+                        .length = 120s});
+}
+
+TEST(PlantedBugs, AFeedBeyondTheSafeTimeIsNoticed) {
+    expect_caught("journal_passes_the_safe_time", "a feed shows", 10, follow_with_a_standby);
+}
+
+TEST(PlantedBugs, AFeedThatTearsATransactionIsNoticed) {
+    expect_caught("journal_shows_the_finish", "tears", 5, follow_in_one_region);
+}
+
+TEST(PlantedBugs, ASnapshotThatMissesConcurrentWritesIsNoticed) {
+    expect_caught("snapshot_plays_from_its_end", "differs from the keyspace", 5,
+                  follow_in_one_region);
+}
+
+TEST(PlantedBugs, ABatchThatIsAppliedTwiceIsNoticed) {
+    expect_caught("fill_ignores_the_cursor", "restore", 5, follow_in_one_region);
+}
+
+TEST(PlantedBugs, AFeedThatHidesALossIsNoticed) {
+    expect_caught("feed_hides_losses", "differs from the keyspace", 40, follow_through_losses);
+}
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario

@@ -1,0 +1,240 @@
+// Copies and fills (decision 44), story by story.
+#include <gtest/gtest.h>
+
+#include "admin/copies_client.h"
+#include "commands/copies/pieces.h"
+#include "scenario/nodes/talk_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using commands::Fill;
+
+// Client 0 uses the keyspace `from`, and client 1 the keyspace `to`.
+struct Copier {
+    [[nodiscard]] admin::CopiesClient of(std::string keyspace) const {
+        const auto send =
+            [this](admin::HttpQuestion one) -> Task<base::Result<admin::HttpCallResult>> {
+            co_return co_await ask_http(talk.world, 2, std::move(one), 30s);
+        };
+        return {talk.world, send, std::move(keyspace)};
+    }
+
+    Task<void> manage(std::string method, std::string target, std::string body) const {
+        admin::HttpQuestion question{.method = std::move(method),
+                                     .target = "/v1/keyspaces" + target,
+                                     .body = std::move(body),
+                                     .is_json = true};
+        const auto answer = co_await ask_http(talk.world, 1, std::move(question), 30s);
+        EXPECT_EQ(answer.status / 100, 2) << answer.body;
+        co_await talk.world.sleep_for(3s);
+    }
+    Task<void> set_access(std::string access) const {
+        return manage("PUT", "/to/access", fmt::format(R"({{"access":"{}"}})", access));
+    }
+
+    // Returns the error's text, or "OK".
+    Task<std::string> fill(Fill batch) const {
+        const admin::CopiesClient client = of("to");
+        const base::Result<void> done = co_await client.fill(batch);
+        co_return done ? "OK" : done.error().detail;
+    }
+
+    // Returns whether the copy has reached the present.
+    Task<bool> copy_page() {
+        const admin::CopiesClient client = of("from");
+        const service::CopyPage page = (co_await client.read(cursor)).value();
+        Fill batch{1, position, position};
+        for (const model::Change& change : page.changes) {
+            batch.steps.push_back({++batch.until, commands::write_piece(change)});
+        }
+        position = batch.until;
+        cursor = page.cursor;
+        EXPECT_EQ(co_await fill(std::move(batch)), "OK");
+        co_return page.has_journal ? page.mark&& page.changes.empty()
+                                   : page.scanned_slots == model::kSlots;
+    }
+
+    Task<void> finish() {
+        co_await talk.world.sleep_for(1s);
+        while (!co_await copy_page()) {
+        }
+        co_await set_access("readwrite");
+    }
+
+    Task<void> expect_equal(std::string reads) const {
+        for (const auto part : std::views::split(reads, std::string_view("; "))) {
+            const std::string read(part.begin(), part.end());
+            const std::string original = co_await talk.say(0, read);
+            EXPECT_FALSE(original.starts_with("ERR")) << read << ": " << original;
+            EXPECT_TRUE(original == co_await talk.say(1, read)) << read;
+        }
+    }
+
+    Talk& talk;
+    std::string cursor = "snapshot";
+    std::uint64_t position = 0;
+};
+
+using CopyStory = std::function<Task<void>(Talk&, Copier&)>;
+
+void with_a_copier(ThreeNodes&& planet, std::string from, std::string to, const CopyStory& story) {
+    for (std::uint64_t other = kServers + 1; other <= 2 * kServers; ++other) {
+        planet.at(5s, [other](ThreeNodes& its) { its.planet().node({other}).kill(); });
+    }
+    planet.act(20s, 1, [&](node::Running& running) -> Task<void> {
+        Talk talk(planet, running.world);
+        Copier copier{talk};
+        co_await copier.manage("POST", "", R"({"name":"from","partitions":2)" + from + "}");
+        co_await copier.manage("POST", "",
+                               R"({"name":"to","partitions":4,"access":"closed")" + to + "}");
+        co_await talk.say(0, "SELECT from");
+        co_await talk.say(1, "SELECT to");
+        co_await story(talk, copier);
+    });
+    planet.play();
+}
+
+void with_a_copier(const CopyStory& story) {
+    with_a_copier(ThreeNodes(1, 150s), R"(,"journal":"1h")", "", story);
+}
+
+constexpr std::string_view kOfEachType =
+    "SET s v PX 900000, INCRBY n 5, HSET h z 1 a 2, HINCRBY h a 3, SADD set x y, ZADD z 1.5 m, "
+    "ZINCRBY z 1 m, RPUSH l a b c, LINSERT l BEFORE b x, PEXPIRE l 900000, PFADD hll a b c, "
+    "XADD x 1-1 f v, XADD x 2-1 f w, XDEL x 2-1, XGROUP CREATE x g 0, "
+    "XREADGROUP GROUP g me STREAMS x >, IDEMPOTENT once INCR n";
+constexpr std::string_view kReadsOfEachType =
+    "DBSIZE; GET s; PEXPIRETIME s; GET n; HMGET h z a; SMEMBERS set; ZSCORE z m; LRANGE l 0 -1; "
+    "PEXPIRETIME l; PFCOUNT hll; XINFO STREAM x; XPENDING x g; IDEMPOTENT once INCR n; GET n; "
+    "LPUSH l first; LRANGE l 0 -1";
+
+TEST(Copies, EachTypeComesThroughTheScan) {
+    with_a_copier(ThreeNodes(1, 150s), "", "", [](Talk& talk, Copier& copier) -> Task<void> {
+        co_await talk.say(0, std::string(kOfEachType));
+        co_await copier.finish();
+        co_await copier.expect_equal(std::string(kReadsOfEachType) + "; HKEYS h");
+    });
+}
+
+TEST(Copies, EachTypeComesThroughTheJournal) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        co_await talk.say(0, "SET h was-a-string, SADD set old, SET gone 1");
+        co_await copier.copy_page();
+        co_await talk.say(0, "DEL h set gone, " + std::string(kOfEachType));
+        co_await copier.finish();
+        co_await copier.expect_equal(std::string(kReadsOfEachType));
+    });
+}
+
+TEST(Copies, TheTypesOfAnActiveKeyspaceComeThrough) {
+    const std::string active = R"(,"mode":"active")";
+    with_a_copier(ThreeNodes(1, 150s, three_continents(), true), active, active,
+                  [](Talk& talk, Copier& copier) -> Task<void> {
+                      co_await talk.say(
+                          0, "FLAG ENABLE f, RWSET ADD r a b, BCOUNTER INCRBY c 9, INCR n");
+                      co_await talk.world.sleep_for(2s);
+                      co_await copier.finish();
+                      co_await copier.expect_equal(
+                          "DBSIZE; FLAG GET f; RWSET MEMBERS r; BCOUNTER GET c; GET n");
+                  });
+}
+
+TEST(Copies, TheLargestValueComesThrough) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        const std::string value(base::limits::kValueBytesMax, 'v');
+        co_await talk.ask(0, {"SET", "a", value});
+        co_await copier.copy_page();
+        co_await talk.ask(0, {"SET", "b", value});
+        co_await copier.finish();
+        co_await copier.expect_equal("STRLEN a; STRLEN b");
+    });
+}
+
+// Between two pages, elements leave before the cursor, and move from behind it to before it.
+TEST(Copies, ALargeCollectionThatChangesComesInPieces) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        co_await talk.script(0,
+                             "for i = 1, 900 do local long = i .. string.rep('x', 3000) "
+                             "redis.call('RPUSH', '{a}l', long) "
+                             "redis.call('ZADD', '{a}z', i, long) end",
+                             "a");
+        int pages = 0;
+        for (; !co_await copier.copy_page() && pages < 4; ++pages) {
+            co_await talk.say(0, "LPOP {a}l 7, ZPOPMIN {a}z 5");
+            co_await talk.ask(
+                0, {"ZADD", "{a}z", "0", std::to_string(900 - pages) + std::string(3000, 'x')});
+        }
+        EXPECT_GE(pages, 2);
+        co_await copier.finish();
+        co_await copier.expect_equal("LRANGE {a}l 0 -1; ZRANGE {a}z 0 -1 WITHSCORES");
+    });
+}
+
+TEST(Fills, NoKeyExpiresBeforeTheKeyspaceIsOpen) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        co_await copier.set_access("readonly");
+        const Fill early{
+            1, 0, 2, {{1, {"SET", "a", "1", "PXAT", "5"}}, {2, {"SET", "b", "1", "PXAT", "5"}}}};
+        EXPECT_EQ(co_await copier.fill(early), "OK");
+        co_await talk.world.sleep_for(10s);
+        EXPECT_EQ(co_await talk.say(1, "EXISTS a"), "0");
+        const Fill late{1, 2, 3, {{3, {"PERSIST", "a"}}}};
+        EXPECT_EQ(co_await copier.fill(late), "OK");
+        co_await copier.set_access("readwrite");
+        EXPECT_EQ(co_await talk.say(1, "EXISTS a"), "1");
+        EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "1") << "the other is reaped";
+    });
+}
+
+TEST(Fills, ClientsAndFillsExcludeEachOther) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        const Fill batch{1, 0, 1, {{1, {"INCR", "a"}}}};
+        EXPECT_EQ(co_await copier.fill(batch), "OK");
+        for (const char* const command : {"GET a", "SET a 2", "FLUSHDB", "SCAN 0", "MGET a b"}) {
+            EXPECT_SAYS(co_await talk.say(1, command), "LOADING");
+        }
+        co_await copier.set_access("readonly");
+        for (const char* const command :
+             {"SET a 2", "FLUSHDB", "MULTI, INCR a, INCR b, EXEC", "BEGIN, SET a 2, COMMIT"}) {
+            EXPECT_SAYS(co_await talk.say(1, command), "READONLY");
+        }
+        EXPECT_EQ(co_await talk.say(1, "GET a"), R"("1")");
+        EXPECT_SAYS(co_await talk.say(1, "fill 1 a b"), "unknown command");
+        co_await copier.set_access("readwrite");
+        EXPECT_SAYS(co_await copier.fill(batch), "open to writers");
+    });
+}
+
+TEST(Fills, EachStepRunsOnceWhateverTheBatches) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        const Fill::Step push{1, {"RPUSH", "a", "x", "y"}};
+        const Fill::Step move{2, {"RPOPLPUSH", "a", "b"}};
+        const Fill::Step more{3, {"RPUSH", "b", "z"}};
+        const std::pair<Fill, const char*> batches[] = {
+            {{1, 0, 2, {push, move}}, "OK"},
+            {{1, 0, 3, {push, move, more}}, "OK"},
+            {{1, 0, 1, {push}}, "OK"},
+            {{2, 0, 1, {push}}, "another restore or import"},
+            {{1, 4, 5}, "filled up to 3, not 4"},
+            {{1, 3, 5, {{4, {"RPUSH", "a", "lost"}}, {5, {"INCR", "a"}}}},
+             "INCR of 'a' has failed"},
+            {{1, 3, 4, {{4, {"GET", "a"}}}}, "no step"},
+            {{1, 3, 4, {{4, {"writepiece", "a", "junk"}}}}, "has failed"},
+            {{1, 3, 3, {{4, {"INCR", "c"}}}}, "the body is no fill"}};
+        for (const auto& [batch, answer] : batches) {
+            EXPECT_SAYS(co_await copier.fill(batch), answer);
+        }
+        const admin::CopiesClient client = copier.of("to");
+        EXPECT_EQ((co_await client.fill_cursor()).value(), (commands::FillCursor{1, 3}));
+        co_await copier.set_access("readonly");
+        EXPECT_EQ(co_await talk.say(1, "LRANGE a 0 -1"), R"(["x"])");
+        EXPECT_EQ(co_await talk.say(1, "LRANGE b 0 -1"), R"(["y", "z"])");
+        co_await copier.set_access("closed");
+        EXPECT_TRUE(co_await client.empty());
+        EXPECT_EQ((co_await client.fill_cursor()).value(), commands::FillCursor());
+    });
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
