@@ -92,6 +92,7 @@ void add_region_verbs(AdminVerbs& verbs);
 void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
 void add_conflicts_verbs(AdminVerbs& verbs);
+void add_feed_verb(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);
 void add_idempotency_verbs(AdminVerbs& verbs);

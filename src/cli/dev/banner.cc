@@ -85,7 +85,7 @@ void print_commands(const std::vector<Try>& all, const Output& output) {
 
 }  // namespace
 
-void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
+void welcome(const DevPlan& plan, const std::string& data, time::Duration took, bool is_new,
              const Output& output) {
     const auto proxies = proxies_of(plan.nodes);
     const Settings& near = *proxies.front();
@@ -107,6 +107,10 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
                    << (each > 1 ? "; single nodes are at the next ports" : "") << '\n';
     }
     output.out << "Data: " << data << '\n';
+    if (is_new) {
+        output.out << "The keyspace default keeps an hour of journal and history, unlike a "
+                      "server's. Try `distkv feed`.\n";
+    }
     const std::string read = plan.http + "/read/greeting";
     if (planet) {
         const std::string from = "curl -H 'X-Region: " + far.region + "' ";

@@ -11,7 +11,7 @@
 namespace distkv::cli {
 
 // Prints where the nodes are, how far apart, and commands to begin with.
-void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
+void welcome(const DevPlan& plan, const std::string& data, time::Duration took, bool is_new,
              const Output& output);
 
 // {"http":"127.0.0.1:8009","nodes":[{"region":"us-east","resp":"127.0.0.1:7001",

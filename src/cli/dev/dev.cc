@@ -86,7 +86,7 @@ Result<void> run(const Dev& options, const Output& output) {
         outcome = ready.write(plan);
     }
     if (outcome) {
-        welcome(plan, data.path(), since.elapsed(), output);
+        welcome(plan, data.path(), since.elapsed(), is_new, output);
     }
     if (outcome && plan.is_planet()) {
         outcome = tell_news(plan, nodes.faults(), together, output);

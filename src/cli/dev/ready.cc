@@ -103,6 +103,16 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
     co_return outcome;
 }
 
+Task<Result<void>> keep_an_hour(world::World& world, const DevPlan& plan) {
+    const AdminClient client(world, plan.nodes.front().advertise_http);
+    for (const std::string setting : {"journal", "history"}) {
+        admin::ChangeSetting request{std::string(directory::kDefaultKeyspace), setting};
+        request.values.values = {{setting, wire::Json("1h")}};
+        CO_TRY(co_await client.ask(admin::kChangeSetting, request));
+    }
+    co_return co_await await_nodes(world, plan);
+}
+
 Task<Result<void>> create_active_keyspace(world::World& world, const DevPlan& plan) {
     admin::CreateKeyspace request{.name = kDevActiveKeyspace};
     request.settings.values = {{"mode", wire::Json("active")},
@@ -120,6 +130,9 @@ Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool 
     Result<void> outcome = base::fail(base::Errc::kRetry, "it was stopped");
     client->start([&](world::World& world) -> Task<void> {
         outcome = co_await await_nodes(world, plan);
+        if (outcome && is_new) {
+            outcome = co_await keep_an_hour(world, plan);
+        }
         if (outcome && is_new && plan.is_planet()) {
             outcome = co_await create_active_keyspace(world, plan);
         }
