@@ -16,7 +16,7 @@ Hello example() {
 
 TEST(Hello, GoldenBytes) {
     const base::Bytes bytes = encode_hello(example());
-    EXPECT_EQ(bytes, base::Bytes("DKVP\x0a"
+    EXPECT_EQ(bytes, base::Bytes("DKVP\x0b"
                                  "\x22\x11\x00\x00\x00\x00\x00\x00"
                                  "\x07\x00\x00\x00\x00\x00\x00\x00"
                                  "\x01\x00\x00\x00\x00\x00\x00\x00"
