@@ -1,7 +1,5 @@
 #include "crdt/types/sketch.h"
 
-#include <xxhash.h>
-
 #include <algorithm>
 #include <bit>
 #include <cmath>
@@ -26,10 +24,26 @@ constexpr unsigned kRegisterMask = (1U << kRegisterBits) - 1;
 constexpr std::size_t kDenseBytes = Sketch::kRegisters * kRegisterBits / 8;
 static_assert(Sketch::kRankMax <= kRegisterMask);
 
+std::uint64_t murmur_hash(base::ByteView bytes) {
+    constexpr std::uint64_t kSeed = 0xadc83b19;
+    constexpr std::uint64_t kFactor = 0xc6a4a7935bd1e995;
+    const auto fold = [](std::uint64_t word) { return word ^ (word >> 47U); };
+    std::uint64_t hash = kSeed ^ (bytes.size() * kFactor);
+    for (std::size_t at = 0; at < bytes.size(); at += 8) {
+        const base::ByteView part = bytes.substr(at, 8);
+        std::uint64_t word = 0;
+        for (std::size_t i = 0; i < part.size(); ++i) {
+            word |= std::uint64_t{static_cast<std::uint8_t>(part[i])} << (8 * i);
+        }
+        hash = (hash ^ (part.size() == 8 ? fold(word * kFactor) * kFactor : word)) * kFactor;
+    }
+    return fold(fold(hash) * kFactor);
+}
+
 }  // namespace
 
 bool Sketch::add(base::ByteView element) {
-    const std::uint64_t hash = XXH64(element.data(), element.size(), 0);
+    const std::uint64_t hash = murmur_hash(element);
     const std::uint64_t rest = hash >> kIndexBits | std::uint64_t{1} << kRankBits;
     const auto rank = static_cast<std::uint8_t>(std::countr_zero(rest) + 1);
     std::uint8_t& known = ranks_[hash & (kRegisters - 1)];
@@ -130,7 +144,7 @@ base::Bytes Sketch::encode() const {
 
 namespace {
 
-using Ranks = std::array<std::uint8_t, Sketch::kRegisters>;
+using Ranks = Sketch::Ranks;
 
 std::unexpected<base::Error> bad(std::string_view what) {
     return fail(Errc::kCorrupt, "a HyperLogLog " + std::string(what));

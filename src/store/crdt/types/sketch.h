@@ -2,8 +2,9 @@
 // rank among the hashes that fell to it (HyperLogLog; Flajolet et al., 2007). The relative error is
 // about 1.04 / sqrt(16384) = 0.8 %.
 //
-// The hash is XXH64 with seed 0: its low 14 bits name the register, and the number of trailing
-// zeros of the other 50, plus one, is the rank. It is part of what is stored, as the bytes below:
+// The hash is MurmurHash64A with the seed of Redis, so that a sketch can move in and out. Its low
+// 14 bits name the register, and the number of trailing zeros of the other 50, plus one, is the
+// rank. It is part of what is stored, as the bytes below:
 //
 //     byte    version, 1
 //     byte    0 sparse, 1 dense: whichever is shorter
@@ -32,6 +33,12 @@ public:
     static constexpr unsigned kRankBits = 64 - kIndexBits;
     static constexpr std::uint8_t kRankMax = kRankBits + 1;  // Of a hash whose 50 bits are zeros.
 
+    using Ranks = std::array<std::uint8_t, kRegisters>;
+
+    Sketch() = default;
+    explicit Sketch(const Ranks& ranks) : ranks_(ranks) {}  // None may be above kRankMax.
+    [[nodiscard]] const Ranks& ranks() const { return ranks_; }
+
     // Both return whether a register changed.
     bool add(base::ByteView element);
     bool join(const Sketch& other);
@@ -44,7 +51,7 @@ public:
     bool operator==(const Sketch&) const = default;
 
 private:
-    std::array<std::uint8_t, kRegisters> ranks_{};
+    Ranks ranks_{};
 };
 
 }  // namespace distkv::crdt

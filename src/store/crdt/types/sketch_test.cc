@@ -90,9 +90,9 @@ TEST(Sketch, GoldenBytes) {
     Sketch sketch;
     EXPECT_EQ(sketch.encode(), Bytes("\x01\x00\x00", 3));
     sketch.add("");
-    sketch.add("DistKV");
-    // Register 2576, rank 1. XXH64 of "" is ef46db3751d8e999: 8072 on, register 10649, rank 1.
-    const Bytes golden("\x01\x00\x02\x81\x88\x0a\x81\xc4\x1f", 9);
+    sketch.add("a");
+    // As in Redis: register 5938, rank 2; 6772 skipped, register 12711, rank 2.
+    const Bytes golden("\x01\x00\x02\x82\x99\x17\x82\xba\x1a", 9);
     EXPECT_EQ(sketch.encode(), golden);
     EXPECT_EQ(*Sketch::decode(golden), sketch);
 }
