@@ -48,8 +48,10 @@ Result<const Command*> row_of_step(wire::RespArguments words) {
         return refuse("ERR a step has no words");
     }
     const Command* const row = TRY(admit(table(), words, Caller::kClient));
-    if ((row->flags & (flag::kWrite | flag::kAnyKeys)) != flag::kWrite ||
-        row->keys.in(words).empty()) {
+    const auto is_pattern = [](ByteView word) { return word.contains('*'); };
+    const bool uses_others = row->name == "sort" ? std::ranges::any_of(words, is_pattern)
+                                                 : (row->flags & flag::kAnyKeys) != 0;
+    if ((row->flags & flag::kWrite) == 0 || uses_others || row->keys.in(words).empty()) {
         return refuse(fmt::format("ERR {} does not write the keys that it names, so it is no step",
                                   upper_case(row->name)));
     }

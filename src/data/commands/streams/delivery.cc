@@ -318,7 +318,7 @@ Result<void> xclaim(Invocation& call) {
     const RespArguments rest = call.words.subspan(5);
     const auto options = std::ranges::find_if(rest, [](ByteView word) { return !id_in(word); });
     const std::vector<EntryId> ids = TRY(ids_in({rest.begin(), options}));
-    TRY(read_claim_options({options, rest.end()}, call.keys.now_ms(), claim));
+    TRY(read_claim_options({options, rest.end()}, delivery_ms(call.keys), claim));
     want_all(open, ids);
     if (claim.last_id > open.facts.last_id) {
         open.facts.last_id = claim.last_id;

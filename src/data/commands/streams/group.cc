@@ -35,6 +35,10 @@ void fields(auto& f, base::Like<PendingEntry> auto& entry) {
     f(entry.delivered_ms, entry.deliveries);
 }
 
+std::uint64_t delivery_ms(const Workspace& keys) {
+    return keys.now_ms() > 0 ? keys.now_ms() : keys.writer().dot.hlc.micros() / 1000;
+}
+
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms) {
     return static_cast<std::int64_t>(keys.now_ms() - std::min(keys.now_ms(), since_ms));
 }
@@ -159,7 +163,7 @@ Result<bool> StreamGroup::has_consumer(ByteView consumer) {
 
 Result<void> StreamGroup::see(Workspace& keys, ByteView key, ByteView consumer) {
     if (TRY(stream_.all().put(prefix(kConsumer).append(consumer),
-                              to_stream_value(keys.now_ms())))) {
+                              to_stream_value(delivery_ms(keys))))) {
         keys.notify('t', "xgroup-createconsumer", key);
     }
     return {};
