@@ -4,7 +4,8 @@
 #include <bit>
 
 #include "base/fields.h"
-#include "commands/streams/stream.h"
+#include "base/limits.h"
+#include "commands/streams/group.h"
 
 namespace distkv::commands {
 
@@ -16,6 +17,30 @@ void fields(auto& f, base::Like<EntryId> auto& id) {
         f.derive(*number, std::byteswap(word));
     }
 }
+
+void fields(auto& f, base::Like<StreamFacts> auto& facts) {
+    f(facts.last_id, facts.deleted_id_max, facts.removed);
+}
+
+void fields(auto& f, base::Like<GroupFacts> auto& facts) {
+    std::uint64_t read = facts.entries_read ? *facts.entries_read + 1 : 0;
+    f(facts.last_id, read);
+    f.derive(facts.entries_read, read > 0 ? std::optional(read - 1) : std::nullopt);
+}
+
+// Its id is in the name of the element.
+void fields(auto& f, base::Like<PendingEntry> auto& entry) {
+    f.bytes(entry.consumer, base::limits::kValueBytesMax);
+    f(entry.delivered_ms, entry.deliveries);
+}
+
+inline constexpr auto kFieldsAndValues = [](auto& f, auto& words) {
+    f.until_end(words, [&words](auto& f, auto& word) {
+        f.bytes(word, base::limits::kValueBytesMax);
+        f.check(words.size() <= base::limits::kRespArgumentsMax, "too many fields");
+    });
+    f.check(words.size() % 2 == 0, "a field has no value");
+};
 
 auto versioned(auto each) {
     return [each](auto& f, auto& value) {

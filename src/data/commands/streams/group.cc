@@ -23,18 +23,6 @@ constexpr std::size_t kNameOfReaderBytesMax = base::limits::kElementBytesMax / 4
 
 }  // namespace
 
-void fields(auto& f, base::Like<GroupFacts> auto& facts) {
-    std::uint64_t read = facts.entries_read ? *facts.entries_read + 1 : 0;
-    f(facts.last_id, read);
-    f.derive(facts.entries_read, read > 0 ? std::optional(read - 1) : std::nullopt);
-}
-
-// Its id is in the name of the element.
-void fields(auto& f, base::Like<PendingEntry> auto& entry) {
-    f.bytes(entry.consumer, base::limits::kValueBytesMax);
-    f(entry.delivered_ms, entry.deliveries);
-}
-
 std::uint64_t delivery_ms(const Workspace& keys) {
     return keys.now_ms() > 0 ? keys.now_ms() : keys.writer().dot.hlc.micros() / 1000;
 }

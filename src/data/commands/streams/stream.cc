@@ -17,21 +17,9 @@ constexpr std::size_t kIdBytes = 16;
 constexpr const char* kFacts = "m";
 constexpr const char* kEntry = "x";
 
-constexpr auto kFieldsAndValues = [](auto& f, auto& words) {
-    f.until_end(words, [&words](auto& f, auto& word) {
-        f.bytes(word, base::limits::kValueBytesMax);
-        f.check(words.size() <= base::limits::kRespArgumentsMax, "too many fields");
-    });
-    f.check(words.size() % 2 == 0, "a field has no value");
-};
-
 }  // namespace
 
 // ---- Bytes
-
-void fields(auto& f, base::Like<StreamFacts> auto& facts) {
-    f(facts.last_id, facts.deleted_id_max, facts.removed);
-}
 
 std::string EntryId::text() const {
     return fmt::format("{}-{}", ms, sequence);

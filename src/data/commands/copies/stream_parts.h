@@ -1,0 +1,54 @@
+// All that a stream holds, for imports and exports. Its elements are stored in this order:
+// consumers, groups, the head, pending entries, entries.
+#pragma once
+
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "model/journal.h"
+
+namespace distkv::commands::stream_parts {
+
+struct Id {
+    std::uint64_t ms = 0;
+    std::uint64_t sequence = 0;
+
+    auto operator<=>(const Id&) const = default;
+    [[nodiscard]] std::string text() const;
+};
+
+// A stream may lack it.
+struct Head {
+    Id last;  // The last entry may be above it.
+    Id deleted_max;
+    std::uint64_t removed = 0;  // The entries that were added, and are gone.
+};
+struct Entry {
+    Id id;
+    std::vector<base::Bytes> words = {};  // Fields and values.
+};
+struct Group {
+    base::Bytes name;
+    Id last;
+    std::optional<std::uint64_t> entries_read = {};
+};
+struct Consumer {
+    base::Bytes group;
+    base::Bytes name;
+    std::uint64_t seen_ms = 0;
+};
+struct Pending {
+    base::Bytes group;
+    Id id;
+    base::Bytes consumer;
+    std::uint64_t delivered_ms = 0;
+    std::uint64_t deliveries = 0;
+};
+using Part = std::variant<Head, Entry, Group, Consumer, Pending>;
+
+std::vector<model::Change::Element> elements_of(const Part& part);
+// Returns nullopt if the element is removed, or only an index of others.
+base::Result<std::optional<Part>> part_in(const model::Change::Element& element);
+
+}  // namespace distkv::commands::stream_parts
