@@ -55,6 +55,19 @@ Task<Result<service::CopyPage>> CopiesClient::read(std::string from,
     co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
 }
 
+Task<Result<service::CopyPage>> CopiesClient::read(const service::NamedKeys& named) const {
+    HttpQuestion question{
+        .method = "POST", .target = "/keys", .body = base::to_bytes(named, base::ByType{})};
+    const base::Bytes body = CO_TRY(co_await call(std::move(question)));
+    co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
+}
+
+Task<Result<void>> CopiesClient::put_note(std::string name, base::Bytes text) const {
+    HttpQuestion question{.method = "PUT", .target = "/notes/" + name, .body = std::move(text)};
+    static_cast<void>(CO_TRY(co_await call(std::move(question))));
+    co_return Result<void>();
+}
+
 Task<Result<void>> CopiesClient::fill(const commands::Fill& batch) const {
     HttpQuestion question{
         .method = "POST", .target = "", .body = base::to_bytes(batch, base::ByType{})};

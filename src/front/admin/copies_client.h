@@ -23,6 +23,9 @@ public:
     world::Task<base::Result<service::CopyPage>> read(std::string from,
                                                       time::Duration patience = {}) const;
 
+    world::Task<base::Result<service::CopyPage>> read(const service::NamedKeys& named) const;
+
+    world::Task<base::Result<void>> put_note(std::string name, base::Bytes text) const;
     world::Task<base::Result<void>> fill(const commands::Fill& batch) const;
     world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
     // Removes all keys and cursors. The keyspace must be primary, and must not be read-only.

@@ -12,6 +12,7 @@ namespace {
 
 constexpr base::ByteView kParameterSchemas = R"json({
 "keyspace": {"type": "string", "description": "The name of a keyspace.", "examples": ["default"]},
+"note": {"type": "string", "description": "The name of a note.", "examples": ["import"]},
 "name": {"type": "string", "description": "The name of a keyspace.", "examples": ["default"]},
 "key": {"type": "string", "description": "Any bytes, at most 64 KiB.", "examples": ["user:123"]},
 "kind": {"type": "string", "description": "The last segment of the type of a problem."},

@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/limits.h"
+#include "commands/copies/pieces.h"
+#include "model/hidden.h"
 #include "model/slot.h"
 #include "service/feed.h"
 #include "world/scope.h"
@@ -23,8 +26,18 @@ void fields(auto& f, base::Like<CopyPage> auto& page) {
     f(page.scanned_slots, page.has_journal, page.now);
 }
 
+void fields(auto& f, base::Like<NamedKeys> auto& named) {
+    f.version(1);
+    f.list(named.keys, kNamedKeysMax, "key", base::BytesUpTo{base::limits::kKeyBytesMax});
+    f.bytes(named.from, 2 * base::limits::kElementBytesMax);
+}
+
 namespace {
 
+// Their sizes are not known, so few are read together.
+constexpr std::size_t kNamedAtOnce = 32;
+constexpr std::size_t kNamedPageBytes = std::size_t{1} << 20;
+constexpr std::uint8_t kTypeOfNote = 1;  // A string.
 constexpr std::size_t kCopyPageChanges = 8192;
 constexpr time::Duration kFillTimeout = std::chrono::seconds(10);
 // A partition gets this much in one request, unless a single step is larger.
@@ -93,6 +106,22 @@ Task<Result<void>> send_lanes(world::World& world, Cluster& cluster, model::Cont
     co_return outcome;
 }
 
+Task<Result<commands::Piece>> piece_with_value(Cluster& cluster, model::Context context, Bytes key,
+                                               const model::OpReply& read) {
+    commands::Piece piece = CO_TRY(commands::piece_in(read, key));
+    if (piece.lacks_value) {
+        std::vector<model::Op> get(1, {key, model::Get{}});
+        model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
+        auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
+        piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
+        piece.change = piece.change->value ? std::move(piece.change) : std::nullopt;
+    }
+    if (!piece.change) {
+        piece.change = {.key = std::move(key), .is_whole = true};
+    }
+    co_return piece;
+}
+
 }  // namespace
 
 void CopyPage::encode(base::Encoder& out) const {
@@ -117,6 +146,54 @@ Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::C
     page.scanned_slots = cursor.scan ? cursor.scan->place.slot().value : model::kSlots;
     page.has_journal = cursor.has_journal;
     co_return page;
+}
+
+void NamedKeys::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<NamedKeys> NamedKeys::decode(base::Decoder& in) {
+    return base::read_fields<NamedKeys>(in);
+}
+
+Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named) {
+    CopyPage page;
+    std::size_t bytes = 0;
+    const auto is_full = [&] { return bytes >= kNamedPageBytes || !page.cursor.empty(); };
+    for (std::size_t first = 0; first < named.keys.size() && !is_full(); first += kNamedAtOnce) {
+        std::vector<model::Op> ops;
+        for (std::size_t i = first; i < std::min(first + kNamedAtOnce, named.keys.size()); ++i) {
+            ops.push_back(commands::read_piece(named.keys[i], i == 0 ? named.from : Bytes()));
+        }
+        const auto read = co_await cluster.run_each(context, ops);
+        for (std::size_t i = 0; i < read.size() && !is_full(); ++i) {
+            if (!read[i]) {
+                co_return std::unexpected(read[i].error());
+            }
+            commands::Piece piece = CO_TRY(
+                co_await piece_with_value(cluster, context, named.keys[first + i], read[i]->reply));
+            bytes += piece.change->bytes();
+            page.now = std::max(page.now, read[i]->at);
+            page.changes.push_back(*std::move(piece.change));
+            page.cursor = std::move(piece.next);
+        }
+    }
+    page.now = std::max(page.now, cluster.now());
+    co_return page;
+}
+
+Bytes key_of_note(base::ByteView name) {
+    return model::hidden_key(model::Hidden::kCursor, "{" + Bytes(name) + "}note");
+}
+
+// Each note is a fill with a cursor of its own. Its position is the time, so the latest text stays.
+Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name, Bytes text) {
+    const std::uint64_t now = cluster.now().word;
+    const model::Change note{
+        .key = key_of_note(name), .type = kTypeOfNote, .is_whole = true, .value = std::move(text)};
+    Lane lane{.name = "{" + name + "}",
+              .fill = {.run = 1, .until = now, .steps = {{now, commands::write_piece(note)}}}};
+    co_return co_await send_lane(cluster, std::move(context), lane);
 }
 
 // A step with keys of several partitions is a transaction. It runs alone, so that it has its place

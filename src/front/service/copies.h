@@ -35,6 +35,26 @@ world::Task<base::Result<CopyPage>> read_copy(world::World& world, Cluster& clus
                                               model::Context context, base::Bytes from,
                                               time::Duration patience);
 
+struct NamedKeys {
+    std::vector<base::Bytes> keys;
+    base::Bytes from = {};  // Where the first key goes on, or empty.
+
+    void encode(base::Encoder& out) const;
+    static base::Result<NamedKeys> decode(base::Decoder& in);
+};
+inline constexpr std::size_t kNamedKeysMax = 512;
+
+// Returns a change for each of the first keys, and at least one. Its type is 0 if the key is
+// missing. If the page has a cursor, the last of them goes on there. `now` is after the reads.
+world::Task<base::Result<CopyPage>> read_named(Cluster& cluster, model::Context context,
+                                               NamedKeys named);
+
+// A *note* is a text that those who fill a keyspace leave in it. No client sees it, and no backup
+// has it. It goes when the keyspace is emptied, and can be written only while a fill can.
+base::Bytes key_of_note(base::ByteView name);
+world::Task<base::Result<void>> put_note(Cluster& cluster, model::Context context, base::Bytes name,
+                                         base::Bytes text);
+
 // Runs the steps, those of each key in their order. The keyspace must not have access=readwrite.
 // After any error a part may have happened, and the same batch may be sent again.
 world::Task<base::Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,

@@ -152,6 +152,15 @@ async function feeds() {
   await call('dropKeyspace', {name: keyspace});
 }
 
+async function imports() {
+  const keyspace = 'moved';
+  await call('createKeyspace', {body: {name: keyspace, partitions: 1, access: 'closed'}});
+  await call('putFillNote', {keyspace, note: 'import', body: Buffer.from('text')});
+  await call('readNamedKeys', {keyspace, body: Buffer.from('\x01\x01\x01k\x00')});
+  await call('readNamedKeys', {keyspace, body: Buffer.from('no keys')}, 400);
+  await call('dropKeyspace', {name: keyspace});
+}
+
 async function commands() {
   const run = (body, more, status) =>
     call('runCommands', {keyspace: 'default', body, ...more}, status);
@@ -329,8 +338,8 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, feeds, commands, transactions, coordination, users, reads, changes,
-                      conflicts, disaster]) {
+  for (const part of [keys, feeds, imports, commands, transactions, coordination, users, reads,
+                      changes, conflicts, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

@@ -138,7 +138,7 @@ Result<void> run_write_piece(Invocation& call) {
     Change& change = *decoded;
     change.key = call.words[1];
     const auto type = static_cast<Type>(change.type);
-    if (change.type >= crdt::kTypes || !model::is_copied(change.key) ||
+    if (change.type >= crdt::kTypes || !model::travels(change.key) ||
         change.value.value_or("").size() > base::limits::kValueBytesMax) {
         return refuse("ERR no key can have this name, type or size");
     }

@@ -26,6 +26,25 @@ Task<Result<HttpReply>> tell_copy(Service& service, const HttpTurn& turn, model:
                         .body = base::to_bytes(page, base::ByType{})};
 }
 
+Task<Result<HttpReply>> tell_named(Service& service, const HttpTurn& turn, model::Context context) {
+    auto named = base::from_bytes<service::NamedKeys>(turn.request.body, {}, base::ByType{});
+    if (!named) {
+        co_return http_problem(Problem::kMalformed,
+                               "the body names no keys: " + named.error().detail);
+    }
+    const service::CopyPage page = CO_TRY(
+        co_await service::read_named(service.cluster(), std::move(context), *std::move(named)));
+    co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
+                        .body = base::to_bytes(page, base::ByType{})};
+}
+
+Task<Result<HttpReply>> take_note(Service& service, const HttpTurn& turn, model::Context context) {
+    CO_TRY(co_await service::put_note(service.cluster(), std::move(context),
+                                      base::Bytes(turn.target.segments.at(4)),
+                                      base::Bytes(turn.request.body)));
+    co_return http_json("{}\n");
+}
+
 Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model::Context context) {
     auto batch = base::from_bytes<commands::Fill>(turn.request.body, {}, base::ByType{});
     if (!batch) {
@@ -58,7 +77,7 @@ Task<Result<HttpReply>> empty_for_fill(Service& service, const HttpTurn& turn,
 using CopyAnswer = Task<Result<HttpReply>> (*)(Service&, const HttpTurn&, model::Context);
 
 Task<HttpReply> answer_for_copy(Service& service, const HttpTurn& turn, CopyAnswer answer) {
-    const bool writes = turn.request.method != "GET";
+    const bool writes = turn.request.method != "GET" && answer != tell_named;
     const auto keyspace = service.cluster().find_keyspace(turn.target.segments.at(2));
     if (!keyspace) {
         co_return http_problem(keyspace.error(), false);
@@ -78,7 +97,8 @@ Task<HttpReply> answer_for_copy(Service& service, const HttpTurn& turn, CopyAnsw
 
 // A copy has every key, so only who manages the keyspace and may use all keys gets through.
 HttpRoute copy_route(Service& service, CopyAnswer answer, HttpRoute route) {
-    const KeyUse use = route.method == "GET" ? KeyUse::kRead : KeyUse::kReadWrite;
+    const KeyUse use =
+        route.method == "GET" || answer == tell_named ? KeyUse::kRead : KeyUse::kReadWrite;
     route.answer = [&service, answer](const HttpTurn& turn) {
         return answer_for_copy(service, turn, answer);
     };
@@ -102,6 +122,22 @@ std::vector<HttpRoute> copies_routes(Service& service) {
                         .name = "readCopy",
                         .query = {"from", "wait_ms"},
                         .answers = {{200, {"Bytes"}}}}),
+            copy_route(service, tell_named,
+                       {.method = "POST",
+                        .path = "/v1/copies/{keyspace}/keys",
+                        .what = "Returns the named keys, for an export or a comparison.",
+                        .body_bytes_max = service::kCopyBytesMax,
+                        .name = "readNamedKeys",
+                        .body = "Bytes",
+                        .answers = {{200, {"Bytes"}}}}),
+            copy_route(service, take_note,
+                       {.method = "PUT",
+                        .path = "/v1/copies/{keyspace}/notes/{note}",
+                        .what = "Stores a note of an import, which clients do not see.",
+                        .body_bytes_max = std::size_t{16} << 10,
+                        .name = "putFillNote",
+                        .body = "Bytes",
+                        .answers = {{200, {"Empty"}}}}),
             copy_route(service, take_fill,
                        {.method = "POST",
                         .path = "/v1/copies/{keyspace}",
