@@ -36,6 +36,7 @@ struct LoginOptions {
     std::string key;
     std::string user;
     std::string password_file;
+    std::optional<os::TlsOptions> other_tls = {};  // For a server that is no node of DistKV.
 };
 void add_login_options(CLI::App& app, LoginOptions& into);
 

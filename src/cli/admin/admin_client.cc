@@ -41,6 +41,16 @@ Result<ServerUrl> http_url(const std::string& at) {
     return url;
 }
 
+// All connections of a process trust the same authorities.
+Result<std::unique_ptr<os::Node>> node_for(const Login& login, const LoginOptions& options) {
+    const auto& other = options.other_tls;
+    if (login.tls && other && !other->ca_file.empty() && other->ca_file != login.tls->ca_file) {
+        return base::fail(Errc::kInvalid,
+                          "both servers use TLS; put both authorities into the file of --ca");
+    }
+    return calling_node({.tls = login.tls ? login.tls : other});
+}
+
 }  // namespace
 
 Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion question) const {
@@ -71,7 +81,7 @@ Exit converse(const std::string& at, const LoginOptions& options, const Output& 
               const Conversation& talk) {
     const Result<ServerUrl> url = http_url(at);
     Result<Login> login = url ? settle_login(*url, options, output) : std::unexpected(url.error());
-    const auto node = login ? calling_node(*login) : std::unexpected(login.error());
+    const auto node = login ? node_for(*login, options) : std::unexpected(login.error());
     if (!node) {
         return complain(output, Exit::kBadUsage, node.error().detail);
     }

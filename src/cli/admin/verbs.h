@@ -70,6 +70,8 @@ public:
     }
     Verb add(const char* name, const char* one_line, Conversation talk);
 
+    LoginOptions& login() { return login_; }  // A Check may change it.
+
 private:
     void begin_family(const char* name, const char* one_line, std::string_view text,
                       std::string examples);
@@ -93,6 +95,7 @@ void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
 void add_conflicts_verbs(AdminVerbs& verbs);
 void add_feed_verb(AdminVerbs& verbs);
+void add_migrate_verbs(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);
 void add_idempotency_verbs(AdminVerbs& verbs);

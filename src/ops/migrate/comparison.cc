@@ -1,0 +1,145 @@
+#include "migrate/comparison.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "commands/words.h"
+#include "migrate/digest.h"
+#include "model/hidden.h"
+#include "model/slot.h"
+
+namespace distkv::migrate {
+
+using base::Bytes;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kOpenBytesMax = std::size_t{32} << 20;
+constexpr std::size_t kBesideOpenKeyBytes = 96;
+constexpr std::size_t kComparedAtOnce = 512;
+constexpr std::size_t kLargeKeyBytes = std::size_t{4} << 20;
+constexpr std::size_t kLargeKeysMax = 256;
+constexpr time::Duration kRestAfterRound = std::chrono::milliseconds(500);
+
+// Each side hides a key by its own clock.
+Digest as_of(std::uint64_t now_ms, const Digest& digest) {
+    return digest.type == 0 || digest.expires_ms.value_or(UINT64_MAX) <= now_ms ? Digest() : digest;
+}
+
+}  // namespace
+
+void Comparison::touch(base::ByteView key) {
+    if (open_.insert_or_assign(Bytes(key), std::nullopt).second) {
+        open_bytes_ += kBesideOpenKeyBytes + key.size();
+        ++owed_;
+    }
+    if (open_bytes_ > kOpenBytesMax) {
+        *this = Comparison(*keyspace_);
+    }
+}
+
+Task<Result<void>> Comparison::sweep_on(Source& source) {
+    if (source_cursor_) {
+        Source::Page page = CO_TRY(co_await source.scan(*source_cursor_));
+        swept_ += page.keys.size();
+        std::erase_if(page.keys, [this](const Bytes& key) { return open_.contains(key); });
+        CO_TRY(co_await compare(source, std::move(page.keys)));
+        source_cursor_ = page.cursor == "0" ? std::nullopt : std::optional(page.cursor);
+    } else if (keyspace_cursor_) {  // It finds keys that the source lacks.
+        service::CopyPage page = CO_TRY(co_await keyspace_->copies().read(*keyspace_cursor_));
+        Words keys;
+        for (model::Change& change : page.changes) {
+            if (change.is_whole && !change.is_flush() && !model::is_hidden(change.key)) {
+                keys.push_back(std::move(change.key));
+            }
+        }
+        CO_TRY(co_await compare(source, CO_TRY(co_await source.missing_among(keys))));
+        swept_ += keys.size();
+        keyspace_cursor_ =
+            page.scanned_slots == model::kSlots ? std::nullopt : std::optional(page.cursor);
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Comparison::compare_some(Source& source, std::uint64_t applied) {
+    world::World& world = keyspace_->world();
+    if (world.mono_now() < rests_until_) {
+        co_return Result<void>();
+    }
+    for (std::size_t steps = 1 + (std::exchange(owed_, 0) / kComparedAtOnce); steps > 0; --steps) {
+        CO_TRY(co_await compare(source, CO_TRY(next_open(kComparedAtOnce, applied, false))));
+        if (round_at_.empty()) {
+            rests_until_ = world.mono_now() + kRestAfterRound;
+            break;
+        }
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Comparison::compare_rest(Source& source, std::uint64_t applied) {
+    round_at_.clear();
+    do {
+        CO_TRY(co_await compare(source, CO_TRY(next_open(kComparedAtOnce, applied, true))));
+    } while (!round_at_.empty());
+    co_return Result<void>();
+}
+
+Result<Words> Comparison::next_open(std::size_t count, std::uint64_t applied, bool takes_large) {
+    Words keys;
+    auto each = open_.lower_bound(round_at_);
+    for (; each != open_.end() && keys.size() < count; ++each) {
+        const auto& [key, differed_at] = *each;
+        if (differed_at && *differed_at <= applied) {
+            return commands::refuse(
+                fmt::format("key {} differs from the source, though it has had the same commands",
+                            commands::quoted(key)));
+        }
+        if (!differed_at && (takes_large || !large_.contains(key))) {
+            keys.push_back(key);
+        }
+    }
+    round_at_ = each == open_.end() ? Bytes() : each->first;
+    return keys;
+}
+
+Task<Result<void>> Comparison::compare(Source& source, Words keys) {
+    if (keys.empty()) {
+        co_return Result<void>();
+    }
+    struct Sides {
+        Digest there;
+        Digest here;
+        std::size_t bytes = 0;
+    };
+    std::map<Bytes, Sides> all;
+    const Source::Sink there = [&all](model::Change piece) -> Task<Result<void>> {
+        all[piece.key].bytes += piece.bytes();
+        co_return all[piece.key].there.add(piece);
+    };
+    const Keyspace::Sink here = [&all](const model::Change& piece) {
+        return all[piece.key].here.add(piece);
+    };
+    CO_TRY(co_await source.dump(keys, there));
+    const std::uint64_t offset = CO_TRY(co_await source.offset());
+    const time::Hlc read_at = CO_TRY(co_await keyspace_->read(keys, here));
+    const std::uint64_t now_ms =
+        std::max(read_at.micros() / 1000, CO_TRY(co_await source.now_ms()));
+    for (const auto& [key, sides] : all) {
+        if (sides.bytes > kLargeKeyBytes && large_.size() < kLargeKeysMax) {
+            large_.insert(key);
+        }
+        const std::size_t bytes = kBesideOpenKeyBytes + key.size();
+        if (as_of(now_ms, sides.there) == as_of(now_ms, sides.here)) {
+            open_bytes_ -= open_.erase(key) * bytes;
+            ++compared_;
+        } else if (open_.insert_or_assign(key, offset).second) {
+            open_bytes_ += bytes;
+        }
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::migrate

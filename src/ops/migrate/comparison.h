@@ -1,0 +1,55 @@
+// Compares a source with the keyspace that follows it, while both change.
+//
+// A *sweep* visits all keys of both sides once. A key is *open* if a command has changed it since
+// it was last found equal. So both sides are equal once the sweep has ended, no key is open, and
+// the keyspace has all commands. If too many keys are open, a new sweep takes their place.
+//
+// No command may be applied while a step runs.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "migrate/keyspace.h"
+#include "migrate/source.h"
+
+namespace distkv::migrate {
+
+class Comparison {
+public:
+    explicit Comparison(const Keyspace& keyspace) : keyspace_(&keyspace) {}
+
+    void touch(base::ByteView key);
+
+    // Each does a bounded part. `applied` is the source's offset that the keyspace has reached.
+    // They fail with kInvalid, naming the key, if one differs for good.
+    world::Task<base::Result<void>> sweep_on(Source& source);
+    // Takes open keys in rounds, with a rest after each. It keeps up with touch().
+    world::Task<base::Result<void>> compare_some(Source& source, std::uint64_t applied);
+    // Takes all open keys.
+    world::Task<base::Result<void>> compare_rest(Source& source, std::uint64_t applied);
+
+    [[nodiscard]] bool has_swept() const { return !source_cursor_ && !keyspace_cursor_; }
+    [[nodiscard]] std::size_t open() const { return open_.size(); }
+    [[nodiscard]] std::uint64_t swept() const { return swept_; }
+    [[nodiscard]] std::uint64_t compared() const { return compared_; }
+
+private:
+    base::Result<Words> next_open(std::size_t count, std::uint64_t applied, bool takes_large);
+    world::Task<base::Result<void>> compare(Source& source, Words keys);
+
+    const Keyspace* keyspace_;
+    std::optional<base::Bytes> source_cursor_ = "0";
+    std::optional<base::Bytes> keyspace_cursor_ = "snapshot";
+    // With an offset, the key differed at or before it. A command up to there must explain that.
+    std::map<base::Bytes, std::optional<std::uint64_t>, std::less<>> open_;
+    std::size_t open_bytes_ = 0;
+    std::set<base::Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().
+    base::Bytes round_at_;         // The first key that this round has not taken.
+    time::MonoTime rests_until_;
+    std::size_t owed_ = 0;  // Keys that were opened since the last step.
+    std::uint64_t swept_ = 0;
+    std::uint64_t compared_ = 0;
+};
+
+}  // namespace distkv::migrate

@@ -1,0 +1,63 @@
+#include "migrate/digest.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/format.h"
+#include "base/overloaded.h"
+#include "crdt/field.h"
+
+namespace distkv::migrate {
+
+using base::ByteView;
+using base::Result;
+namespace parts = commands::stream_parts;
+
+namespace {
+
+std::uint64_t hash_of(ByteView name, ByteView value) {
+    const std::hash<ByteView> hash;
+    return hash(fmt::format("{} {}", hash(name), hash(value)));
+}
+
+// A stream without a head equals one whose head says nothing.
+std::uint64_t hash_of_part(const model::Change::Element& element, const parts::Part& part,
+                           parts::Id& last_id) {
+    const auto head = [&](const parts::Head& one) {
+        last_id = std::max(last_id, one.last);
+        return hash_of(one.deleted_max.text(), std::to_string(one.removed)) - hash_of("0-0", "0");
+    };
+    const auto entry = [&](const parts::Entry& one) {
+        last_id = std::max(last_id, one.id);
+        return hash_of(element.name, *element.value);
+    };
+    return std::visit(
+        base::Overloaded{
+            head, entry,
+            [&](const parts::Group& one) { return hash_of(element.name, one.last.text()); },
+            [&](const parts::Pending& one) { return hash_of(element.name, one.consumer); },
+            [](const parts::Consumer&) { return std::uint64_t{0}; }},
+        part);
+}
+
+}  // namespace
+
+Result<void> Digest::add(const model::Change& piece) {
+    if (piece.is_whole) {
+        *this = {piece.type, piece.expires_ms, hash_of("", piece.value.value_or(""))};
+    }
+    for (const model::Change::Element& element : piece.elements) {
+        if (static_cast<crdt::Type>(piece.type) == crdt::Type::kStream) {
+            const std::optional<parts::Part> part = TRY(parts::part_in(element));
+            sum += part ? hash_of_part(element, *part, last_id) : 0;
+        } else {
+            const bool is_list = static_cast<crdt::Type>(piece.type) == crdt::Type::kList;
+            sum += hash_of(is_list ? std::to_string(elements) : element.name,
+                           element.value.value_or(""));
+            ++elements;
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::migrate

@@ -1,0 +1,27 @@
+// Writes a keyspace as commands for `redis-cli --pipe` (docs/decisions/0046-moving.md).
+#pragma once
+
+#include <functional>
+
+#include "migrate/keyspace.h"
+#include "migrate/report.h"
+
+namespace distkv::migrate {
+
+struct Export {
+    const Keyspace& from;
+    // It then also writes the changes, until the keyspace takes no more and all are written.
+    bool follows = false;
+    std::function<base::Result<void>(base::ByteView commands)> write;
+    Report report;
+};
+
+struct Exported {
+    std::uint64_t keys = 0;
+    std::uint64_t changes = 0;
+    std::uint64_t hidden = 0;  // Locks, sequences and their kin are left out.
+};
+
+world::Task<base::Result<Exported>> export_keyspace(const Export& job);
+
+}  // namespace distkv::migrate

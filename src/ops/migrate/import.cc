@@ -1,0 +1,126 @@
+// The imports that copy once.
+#include "migrate/import.h"
+
+#include <utility>
+
+#include "base/format.h"
+#include "migrate/load.h"
+#include "migrate/replica.h"
+
+namespace distkv::migrate {
+
+using base::Bytes;
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+// Returns how many bytes it has given to the reader.
+Result<std::size_t> feed_from(const RdbFile& file, std::uint64_t offset, RdbReader& reader) {
+    const Bytes chunk = TRY(file.read(offset));
+    if (chunk.empty()) {
+        return damaged_rdb("it ends too early");
+    }
+    reader.feed(chunk);
+    return chunk.size();
+}
+
+// Returns the number of keys that will be imported.
+Result<std::uint64_t> check_file(const Import& import, const RdbFile& file, RdbReader& reader) {
+    Imported counts;
+    std::uint64_t offset = 0;
+    while (!reader.is_done()) {
+        offset += TRY(feed_from(file, offset, reader));
+        while (const std::optional<model::Change> change = TRY(reader.next())) {
+            if (reader.database() != import.database.value_or(0)) {
+                TRY(leave_out(import, reader.database(), counts));
+            } else if (change->is_whole) {
+                ++counts.keys;
+            }
+        }
+        import.report.progress("checked bytes", offset, file.bytes);
+    }
+    if (offset - reader.rest().size() != file.bytes) {
+        return damaged_rdb("more follows its end; of an append-only file, import the server");
+    }
+    return counts.keys;
+}
+
+Task<Result<void>> load_file(const RdbFile& file, Load& load) {
+    RdbReader reader;
+    for (std::uint64_t offset = 0; !reader.is_done();) {
+        offset += CO_TRY(feed_from(file, offset, reader));
+        CO_TRY(co_await load.add_all(reader));
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> load_by_scan(Source& source, Load& load) {
+    const Source::Sink add = [&load](model::Change change) { return load.add(std::move(change)); };
+    Source::Page page{"0"};
+    do {
+        page = CO_TRY(co_await source.scan(page.cursor));
+        CO_TRY(co_await source.dump(page.keys, add));
+    } while (page.cursor != "0");
+    co_return Result<void>();
+}
+
+Task<Result<Words>> load_server(const Import& import, const Server& server, Load& load) {
+    Source source =
+        CO_TRY(co_await Source::open(import.into.world(), server, load.note().database));
+    CO_TRY(check_source(import, source.facts()));
+    const std::uint64_t keys = source.facts().keys_in(load.note().database);
+    Link link = CO_TRY(co_await Link::open(import.into.world(), server));
+    // The source then keeps no commands for this connection. An older one does not know it.
+    static_cast<void>(co_await link.ask({"REPLCONF", "rdb-only", "1"}));
+    const Result<SyncAnswer> answer = co_await ask_to_sync(link, {});
+    if (answer) {
+        CO_TRY(co_await load.begin(keys));
+        co_return CO_TRY(co_await load_rdb(link, load)).libraries();
+    }
+    if (answer.error().code != Errc::kInvalid) {
+        co_return std::unexpected(answer.error());
+    }
+    import.report.say(fmt::format(
+        "PSYNC is refused ({}). So it copies key by key, and may miss what is written meanwhile.",
+        answer.error().detail));
+    Words libraries = CO_TRY(co_await source.libraries());
+    CO_TRY(co_await load.begin(keys));
+    CO_TRY(co_await load_by_scan(source, load));
+    co_return libraries;
+}
+
+Task<Result<Imported>> end_import(const Import& import, Load& load, Result<Words> libraries) {
+    Result<void> done = libraries ? co_await import.into.add_libraries(*libraries)
+                                  : std::unexpected(libraries.error());
+    done = done ? co_await load.open_keyspace() : done;
+    if (!done) {
+        co_return load.as_stop(done.error());
+    }
+    load.counts().libraries = libraries->size();
+    co_return load.counts();
+}
+
+}  // namespace
+
+Task<Result<Imported>> import_file(const Import& import, RdbFile file) {
+    Load load(import, false);
+    CO_TRY(co_await load.inspect());
+    RdbReader checked;
+    const std::uint64_t keys = CO_TRY(check_file(import, file, checked));
+    CO_TRY(co_await import.into.add_libraries(checked.libraries()));  // They may be refused.
+    Result<void> loaded = co_await load.begin(keys);
+    loaded = loaded ? co_await load_file(file, load) : loaded;
+    co_return co_await end_import(
+        import, load,
+        loaded ? Result<Words>(checked.libraries()) : std::unexpected(loaded.error()));
+}
+
+Task<Result<Imported>> import_once(const Import& import, Server source) {
+    Load load(import, false);
+    CO_TRY(co_await load.inspect());
+    co_return co_await end_import(import, load, co_await load_server(import, source, load));
+}
+
+}  // namespace distkv::migrate

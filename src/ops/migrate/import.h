@@ -1,0 +1,44 @@
+// Moves one database of Redis or Valkey into a keyspace that is empty or new
+// (docs/decisions/0046-moving.md). The keyspace is closed to clients until all is there.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "migrate/keyspace.h"
+#include "migrate/report.h"
+
+namespace distkv::migrate {
+
+struct Import {
+    const Keyspace& into;
+    // If it is unset, that is 0, and a key in any other database stops the import.
+    std::optional<std::uint64_t> database;
+    Report report;
+};
+
+struct Imported {
+    std::uint64_t keys = 0;       // Of the last full copy that this process has made.
+    std::uint64_t commands = 0;   // That followed it.
+    std::uint64_t compared = 0;   // How often a key was found equal.
+    std::uint64_t libraries = 0;  // Of functions.
+    std::uint64_t elsewhere = 0;  // The keys and writes of other databases.
+};
+
+struct RdbFile {
+    std::uint64_t bytes = 0;
+    // Returns some bytes from that offset on; none at the end.
+    std::function<base::Result<base::Bytes>(std::uint64_t offset)> read;
+};
+
+// Checks the whole file before it changes anything.
+world::Task<base::Result<Imported>> import_file(const Import& import, RdbFile file);
+world::Task<base::Result<Imported>> import_once(const Import& import, Server source);
+// Returns once finish_import() has had it open the keyspace. It goes on where an earlier call,
+// in any process, has stopped.
+world::Task<base::Result<Imported>> import_and_follow(const Import& import, Server source);
+
+// Returns how many keys were left to compare.
+world::Task<base::Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report);
+
+}  // namespace distkv::migrate

@@ -1,0 +1,123 @@
+#include "migrate/keyspace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "admin/api/cluster.h"
+#include "admin/api/keyspaces.h"
+#include "model/slot.h"
+
+namespace distkv::migrate {
+
+using base::Bytes;
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+template <class Request, class Answer>
+Task<Result<Answer>> ask_node(const admin::CopiesClient::Send& send, const Server& node,
+                              admin::Operation<Request, Answer> operation,
+                              std::type_identity_t<Request> request) {
+    const admin::HttpCallResult said =
+        CO_TRY(co_await send(admin::question_for(operation, std::move(request), node.endpoint)));
+    co_return admin::answer_in(operation, said);
+}
+
+}  // namespace
+
+Task<Result<std::optional<Keyspace::Settings>>> Keyspace::settings() const {
+    const auto list =
+        CO_TRY(co_await ask_node(send_, node_, admin::kListKeyspaces, {.rpo = false}));
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        if (each.name == name_ && each.state != "dropping") {
+            co_return Settings{each.policy.text("access"), each.mode == "active"};
+        }
+    }
+    co_return std::nullopt;
+}
+
+Task<Result<void>> Keyspace::create_closed() const {
+    admin::CreateKeyspace request{name_};
+    static_cast<void>(CO_TRY(request.settings.take("access=closed", true)));
+    static_cast<void>(CO_TRY(co_await ask_node(send_, node_, admin::kCreateKeyspace, request)));
+    co_return Result<void>();
+}
+
+Task<Result<void>> Keyspace::set_access(std::string access) const {
+    admin::ChangeSetting request{.name = name_, .setting = "access"};
+    static_cast<void>(CO_TRY(request.values.take("access=" + access, false)));
+    static_cast<void>(CO_TRY(co_await ask_node(send_, node_, admin::kChangeSetting, request)));
+    co_return Result<void>();
+}
+
+// A copy also shows locks, sequences and their kin, which a count of keys does not.
+Task<Result<bool>> Keyspace::is_empty() const {
+    for (service::CopyPage page{.cursor = "snapshot"}; page.changes.empty();) {
+        if (page.scanned_slots == model::kSlots) {
+            co_return true;
+        }
+        page = CO_TRY(co_await copies_.read(page.cursor));
+    }
+    co_return false;
+}
+
+Task<Result<time::Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
+    service::CopyPage page;
+    for (std::span<const Bytes> left = keys; !left.empty();) {
+        const auto asked = left.first(std::min(left.size(), service::kNamedKeysMax));
+        const service::NamedKeys named{{asked.begin(), asked.end()}, page.cursor};
+        page = CO_TRY(co_await copies_.read(named));
+        if (page.changes.empty() || page.changes.size() > asked.size()) {
+            co_return base::fail(Errc::kCorrupt,
+                                 "the node answers with other keys than were named");
+        }
+        for (const model::Change& change : page.changes) {
+            CO_TRY(sink(change));
+        }
+        left = left.subspan(page.changes.size() - (page.cursor.empty() ? 0 : 1));
+    }
+    co_return page.now;
+}
+
+Task<Result<std::optional<Bytes>>> Keyspace::note(std::string name) const {
+    std::optional<Bytes> text;
+    const Words key{service::key_of_note(name)};
+    const Sink keep = [&text](const model::Change& change) {
+        text = change.value;
+        return Result<void>();
+    };
+    static_cast<void>(CO_TRY(co_await read(key, keep)));
+    co_return text;
+}
+
+// Only RESP has functions.
+Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
+    if (codes.empty()) {
+        co_return Result<void>();
+    }
+    const auto cluster = CO_TRY(co_await ask_node(send_, node_, admin::kClusterStatus, {}));
+    const auto found = std::ranges::find_if(
+        cluster.nodes, [](const admin::NodeInfo& node) { return node.up && !node.resp.empty(); });
+    if (found == cluster.nodes.end()) {
+        co_return base::fail(Errc::kInvalid, "functions need a node with a port for RESP");
+    }
+    Server server = node_;
+    const bool has_tls = node_.endpoint.starts_with(admin::kTlsScheme);
+    server.endpoint = std::string(has_tls ? admin::kTlsScheme : "") + found->resp;
+    Link link = CO_TRY(co_await Link::open(world_, std::move(server)));
+    const Words known = CO_TRY(co_await link.ask({"FUNCTION", "LIST", "WITHCODE"}));
+    for (const Bytes& code : codes) {
+        if (std::ranges::find(known, code) != known.end()) {
+            continue;
+        }
+        if (const Result<Words> said = co_await link.ask({"FUNCTION", "LOAD", code}); !said) {
+            co_return base::fail(said.error().code,
+                                 "a library of functions cannot be loaded: " + said.error().detail);
+        }
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::migrate

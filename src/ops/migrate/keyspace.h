@@ -1,0 +1,54 @@
+// A keyspace of DistKV that keys move into or out of, as its nodes show it over HTTP.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "admin/copies_client.h"
+#include "migrate/link.h"
+
+namespace distkv::migrate {
+
+class Keyspace {
+public:
+    // `node` has the HTTP endpoint, and the login with which `send` calls it.
+    Keyspace(world::World& world, admin::CopiesClient::Send send, Server node, std::string name)
+        : world_(world),
+          send_(send),
+          node_(std::move(node)),
+          name_(name),
+          copies_(world, std::move(send), std::move(name)) {}
+
+    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const admin::CopiesClient& copies() const { return copies_; }
+
+    struct Settings {
+        std::string access;  // As the setting has it.
+        bool is_active = false;
+    };
+    // Returns nullopt if there is no such keyspace.
+    world::Task<base::Result<std::optional<Settings>>> settings() const;
+    world::Task<base::Result<void>> create_closed() const;
+    world::Task<base::Result<void>> set_access(std::string access) const;
+    world::Task<base::Result<bool>> is_empty() const;
+
+    // Gives the pieces of each key in order; a missing key is one change without a type. Returns a
+    // stamp after the reads.
+    using Sink = std::function<base::Result<void>(const model::Change&)>;
+    world::Task<base::Result<time::Hlc>> read(const Words& keys, const Sink& sink) const;
+    world::Task<base::Result<std::optional<base::Bytes>>> note(std::string name) const;
+
+    // Libraries belong to the cluster. So this refuses to replace one that has other code.
+    world::Task<base::Result<void>> add_libraries(const Words& codes) const;
+
+private:
+    world::World& world_;
+    admin::CopiesClient::Send send_;
+    Server node_;
+    std::string name_;
+    admin::CopiesClient copies_;
+};
+
+}  // namespace distkv::migrate

@@ -1,0 +1,194 @@
+#include "migrate/load.h"
+
+#include <utility>
+
+#include "base/format.h"
+#include "commands/copies/pieces.h"
+
+namespace distkv::migrate {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using commands::Fill;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+
+std::unexpected<base::Error> not_empty(const Keyspace& into) {
+    return fail(
+        Errc::kInvalid,
+        fmt::format("keyspace '{}' has keys; import into one that is empty or new", into.name()));
+}
+
+// Steps that each fit the limits of a request may exceed them together. No step runs twice.
+Task<Result<void>> fill_in_halves(const Keyspace& into, Fill batch) {
+    const Result<void> filled = co_await into.copies().fill(batch);
+    if (filled || filled.error().code != Errc::kInvalid || batch.steps.size() < 2) {
+        co_return filled;
+    }
+    const auto middle = batch.steps.begin() + (std::ssize(batch.steps) / 2);
+    Fill first{batch.run, batch.from, middle->position - 1, {batch.steps.begin(), middle}};
+    batch.from = first.until;
+    batch.steps.erase(batch.steps.begin(), middle);
+    CO_TRY(co_await fill_in_halves(into, std::move(first)));
+    co_return co_await fill_in_halves(into, std::move(batch));
+}
+
+}  // namespace
+
+Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts) {
+    ++counts.elsewhere;
+    return import.database
+               ? Result<void>()
+               : fail(Errc::kInvalid,
+                      fmt::format("the source has keys in database {}. A keyspace takes one "
+                                  "database: choose with --db, and import each on its own",
+                                  database));
+}
+
+Result<void> check_source(const Import& import, const SourceFacts& facts) {
+    for (const auto& [database, keys] : facts.keys) {
+        if (Imported unused; database != import.database.value_or(0) && keys > 0) {
+            TRY(leave_out(import, database, unused));
+            import.report.say(
+                fmt::format("Database {} is left out, with {} keys.", database, keys));
+        }
+    }
+    if (facts.is_shard) {
+        import.report.say("The source is a shard of a cluster. Other shards are left out.");
+    }
+    return {};
+}
+
+Task<Result<void>> Load::inspect() {
+    const Keyspace& into = import_.into;
+    const std::optional<Keyspace::Settings> settings = CO_TRY(co_await into.settings());
+    if (!settings) {
+        co_return Result<void>();
+    }
+    if (settings->is_active) {
+        co_return fail(Errc::kInvalid,
+                       "an import needs a keyspace with mode=primary; make it active afterwards");
+    }
+    const std::optional<Note> left = CO_TRY(co_await read_note(into));
+    has_keyspace_ = settings->access == "closed" && left && left->stage != Note::Stage::kIsDone;
+    if (!has_keyspace_) {
+        co_return CO_TRY(co_await into.is_empty()) ? Result<void>() : not_empty(into);
+    }
+    const commands::FillCursor cursor = CO_TRY(co_await into.copies().fill_cursor());
+    const bool is_whole = left->cursor.position == 0 || (cursor.run == left->cursor.run &&
+                                                         cursor.position >= left->cursor.position);
+    if (note_.follows && left->database == note_.database && is_whole) {
+        note_.cursor = left->cursor;
+        note_.place = left->place;
+    }
+    co_return Result<void>();
+}
+
+// A client may write between inspect() and the closing.
+Task<Result<void>> Load::take_keyspace() {
+    const Keyspace& into = import_.into;
+    const std::optional<Keyspace::Settings> before = CO_TRY(co_await into.settings());
+    CO_TRY(co_await (before ? into.set_access("closed") : into.create_closed()));
+    if (before && !CO_TRY(co_await into.is_empty())) {
+        CO_TRY(co_await into.set_access(before->access));
+        co_return not_empty(into);
+    }
+    has_keyspace_ = true;
+    co_return Result<void>();
+}
+
+Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
+    if (!has_keyspace_) {
+        CO_TRY(co_await take_keyspace());
+    }
+    note_.stage = Note::Stage::kLoads;
+    note_.cursor = {.run = (import_.into.world().rng().next() >> 11U) | 1U};  // It fits JSON.
+    note_.place = {};
+    note_.done = 0;
+    note_.total = keys_expected;
+    counts_ = {};
+    rewind();
+    // The first note is refused if somebody has opened the keyspace. The second outlives empty().
+    CO_TRY(co_await write_note(import_.into, note_));
+    CO_TRY(co_await import_.into.copies().empty());
+    co_return co_await write_note(import_.into, note_);
+}
+
+void Load::rewind() {
+    batch_ = {note_.cursor.run, note_.cursor.position, note_.cursor.position};
+    batch_bytes_ = 0;
+}
+
+Task<Result<void>> Load::add(Words step) {
+    for (const base::Bytes& word : step) {
+        batch_bytes_ += sizeof word + word.size();
+    }
+    batch_.steps.push_back({++batch_.until, std::move(step)});
+    co_return batch_bytes_ < kBatchBytes ? Result<void>() : co_await flush();
+}
+
+Task<Result<void>> Load::add(model::Change change) {
+    counts_.keys += change.is_whole ? 1 : 0;
+    note_.done = counts_.keys;
+    return add(commands::write_piece(change));
+}
+
+Task<Result<void>> Load::add_all(RdbReader& reader) {
+    while (std::optional<model::Change> change = CO_TRY(reader.next())) {
+        if (reader.database() == note_.database) {
+            CO_TRY(co_await add(*std::move(change)));
+        } else if (change->is_whole) {
+            CO_TRY(leave_out(import_, reader.database(), counts_));
+        }
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Load::flush() {
+    if (!batch_.steps.empty()) {
+        Fill next{batch_.run, batch_.until, batch_.until};
+        batch_bytes_ = 0;
+        CO_TRY(co_await fill_in_halves(import_.into, std::exchange(batch_, std::move(next))));
+    }
+    if (note_.stage == Note::Stage::kLoads) {
+        import_.report.progress("keys", note_.done, std::max(note_.done, note_.total));
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Load::reach(Place place) {
+    CO_TRY(co_await flush());
+    note_.cursor.position = batch_.until;
+    note_.place = std::move(place);
+    co_return Result<void>();
+}
+
+// The note comes first: afterwards none can be written, and no later import may take these keys
+// for leftovers.
+Task<Result<void>> Load::open_keyspace() {
+    CO_TRY(co_await reach({}));
+    note_.stage = Note::Stage::kIsDone;
+    CO_TRY(co_await write_note(import_.into, note_));
+    if (const Result<void> opened = co_await import_.into.set_access("readwrite"); !opened) {
+        co_return fail(Errc::kInvalid,
+                       fmt::format("all is imported, but the keyspace may still be closed ({}); "
+                                   "run `distkv keyspace set {} access=readwrite`",
+                                   opened.error().detail, import_.into.name()));
+    }
+    co_return Result<void>();
+}
+
+std::unexpected<base::Error> Load::as_stop(base::Error error) const {
+    if (has_keyspace_ && note_.stage != Note::Stage::kIsDone) {
+        error.detail +=
+            fmt::format(". The import into '{}' is unfinished: run it again, or drop the keyspace",
+                        import_.into.name());
+    }
+    return std::unexpected(std::move(error));
+}
+
+}  // namespace distkv::migrate

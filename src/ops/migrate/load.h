@@ -1,0 +1,55 @@
+// Takes a keyspace for an import, and writes to it in batches (commands/copies/fill.h).
+#pragma once
+
+#include "migrate/import.h"
+#include "migrate/note.h"
+#include "migrate/rdb/reader.h"
+#include "migrate/source.h"
+
+namespace distkv::migrate {
+
+// Counts what is in another database. Fails unless the user has chosen one.
+base::Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts);
+// Refuses a source with keys that would be left out silently, or says what is.
+base::Result<void> check_source(const Import& import, const SourceFacts& facts);
+
+class Load {
+public:
+    Load(const Import& import, bool follows)
+        : import_(import), note_{.follows = follows, .database = import.database.value_or(0)} {}
+
+    // Changes nothing. Refuses a keyspace with keys, unless an unfinished import has left them.
+    // The note then has the place of that import, if this one can go on from there.
+    world::Task<base::Result<void>> inspect();
+    // Creates or closes the keyspace, and empties it. The note has no place afterwards.
+    world::Task<base::Result<void>> begin(std::uint64_t keys_expected);
+    // Forgets the steps after the note's cursor. They get the same positions when they come again.
+    void rewind();
+
+    world::Task<base::Result<void>> add(Words step);
+    world::Task<base::Result<void>> add(model::Change change);
+    // Adds what the reader has of the chosen database.
+    world::Task<base::Result<void>> add_all(RdbReader& reader);
+    // Writes all that was added. The note then says that the keyspace has reached `place`.
+    world::Task<base::Result<void>> reach(Place place);
+    world::Task<base::Result<void>> open_keyspace();
+    // Adds to an error what has become of the keyspace.
+    [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
+
+    [[nodiscard]] bool has_keyspace() const { return has_keyspace_; }
+    Note& note() { return note_; }
+    Imported& counts() { return counts_; }
+
+private:
+    world::Task<base::Result<void>> take_keyspace();
+    world::Task<base::Result<void>> flush();
+
+    const Import& import_;
+    bool has_keyspace_ = false;
+    Note note_;
+    Imported counts_;
+    commands::Fill batch_;
+    std::size_t batch_bytes_ = 0;
+};
+
+}  // namespace distkv::migrate

@@ -1,0 +1,44 @@
+// What an import keeps in its keyspace: where a later run can go on, and what `finish` must know.
+#pragma once
+
+#include <optional>
+
+#include "migrate/keyspace.h"
+
+namespace distkv::migrate {
+
+// `finish` writes a random text into this note, and the import answers in its own.
+inline constexpr const char* kFinishNote = "finish";
+
+// A place in the commands that a Redis sends to its replicas.
+struct Place {
+    base::Bytes history = {};  // Its replication id. Empty: nowhere.
+    std::uint64_t offset = 0;
+    std::uint64_t selected = 0;  // The database of the next command.
+};
+
+struct Note {
+    enum class Stage : std::uint8_t { kLoads, kCompares, kIsReady, kHasStopped, kIsDone };
+
+    Stage stage = Stage::kLoads;
+    bool follows = false;
+    std::uint64_t database = 0;
+    // Invariant: every partition has reached this cursor, and so has all before that place.
+    commands::FillCursor cursor = {};
+    Place place = {};
+
+    std::uint64_t beat = 0;  // It changes while the import runs.
+    std::uint64_t done = 0;  // The keys of this stage.
+    std::uint64_t total = 0;
+    base::Bytes answered = {};  // The last request to finish.
+    std::uint64_t rest = 0;     // The keys that were compared for it.
+    base::Bytes problem = {};   // Why that was refused, or why the import has stopped.
+};
+
+base::Bytes encode(const Note& note);
+base::Result<Note> decode_note(base::ByteView bytes);
+
+world::Task<base::Result<std::optional<Note>>> read_note(const Keyspace& keyspace);
+world::Task<base::Result<void>> write_note(const Keyspace& keyspace, const Note& note);
+
+}  // namespace distkv::migrate

@@ -1,0 +1,17 @@
+// The compact forms in which Redis keeps a small collection in one string.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace distkv::migrate {
+
+enum class Packing : std::uint8_t { kListpack, kZiplist, kIntset, kZipmap };
+
+// Returns the items, integers as their digits. The bytes are untrusted.
+base::Result<std::vector<base::Bytes>> unpack_items(Packing packing, base::ByteView bytes);
+
+}  // namespace distkv::migrate

@@ -1,0 +1,19 @@
+// What a replica of Redis does to begin: PSYNC, and the RDB that may answer it.
+#pragma once
+
+#include "migrate/load.h"
+
+namespace distkv::migrate {
+
+struct SyncAnswer {
+    bool sends_rdb = false;
+    Place place;  // Where its commands begin.
+};
+
+// Asks for the commands from that place on. kInvalid: the source refuses.
+world::Task<base::Result<SyncAnswer>> ask_to_sync(Link& link, Place from);
+
+// Loads the RDB, and returns its reader. The link is then at the first command.
+world::Task<base::Result<RdbReader>> load_rdb(Link& link, Load& load);
+
+}  // namespace distkv::migrate
