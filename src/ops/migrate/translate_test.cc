@@ -1,0 +1,74 @@
+#include "migrate/translate.h"
+
+#include <ranges>
+
+#include <gtest/gtest.h>
+
+#include "base/digits.h"
+#include "migrate/note.h"
+
+namespace distkv::migrate {
+namespace {
+
+std::string translated(std::string_view line, std::uint64_t selected = 0) {
+    std::vector<base::ByteView> words;
+    for (const auto word : std::views::split(line, ' ')) {
+        words.emplace_back(word);
+    }
+    Databases databases{.selected = selected};
+    const base::Result<Translation> made = translate(words, databases);
+    if (!made) {
+        return made.error().detail;
+    }
+    std::string text = made->empties ? "empties" : "";
+    for (const Words& step : made->steps) {
+        for (const base::Bytes& word : step) {
+            text += word + (&word == &step.back() ? ";" : " ");
+        }
+    }
+    return text + (made->elsewhere ? "database " + std::to_string(*made->elsewhere) : "");
+}
+
+TEST(Translate, NewerCommandsBecomeOlderOnes) {
+    const std::pair<const char*, const char*> kCases[] = {
+        {"set a 2 ifeq 1 PXAT 9", "SET a 2 PXAT 9;"},
+        {"msetex 2 a 1 b 2 NX KEEPTTL", "SET a 1 KEEPTTL;SET b 2 KEEPTTL;"},
+        {"unlink a b", "DEL a;DEL b;"},
+        {"HSETEX h KEEPTTL FIELDS 1 f 1.5", "HSET h f 1.5;"},
+        {"hgetdel h fields 2 f g", "HDEL h f g;"},
+        {"xdelex s ids 1 1-1", "XDEL s 1-1;"},
+        {"xadd s KEEPREF maxlen = 3 limit 9 5-0 limit 1", "xadd s maxlen = 3 5-0 limit 1;"},
+        {"copy a b db 0", "COPY a b REPLACE;"},
+        {"sort a store b", "sort a store b;"},
+        {"publish c m", ""},
+    };
+    for (const auto& [line, steps] : kCases) {
+        EXPECT_EQ(translated(line), steps);
+    }
+}
+
+TEST(Translate, OtherDatabasesAreNoticed) {
+    EXPECT_EQ(translated("set a 1", 2), "database 2");
+    EXPECT_EQ(translated("move a 2"), "DEL a;database 2");
+    EXPECT_EQ(translated("copy a b db 2"), "database 2");
+    EXPECT_EQ(translated("flushdb", 2), "");
+    EXPECT_EQ(translated("flushall", 2), "empties");
+    EXPECT_TRUE(translated("move a 0", 2).contains("comes from another database"));
+}
+
+TEST(Translate, WhatCannotBeFollowedIsNamed) {
+    for (const std::string line :
+         {"HPEXPIREAT h 9 fields 1 f", "HSETEX h PXAT 9 FIELDS 1 f v", "JSON.SET h $ 1",
+          "SET h 1 EX 9", "EXPIRE h 9", "SORT h by w* store b", "XDELEX h DELREF IDS 1 1-1"}) {
+        EXPECT_TRUE(translated(line).contains(line.substr(0, line.find(' ')) + " 'h'")) << line;
+    }
+}
+
+TEST(Note, GoldenBytes) {
+    const Note note{Note::Stage::kIsReady, true, 3, {4, 5}, {"h", 6, 7}, 8, 9, 10, "a", 11, "p"};
+    EXPECT_EQ(base::hex(encode(note)), "010201030405060708090a0b016801610170");
+    EXPECT_EQ(encode(*decode_note(encode(note))), encode(note));
+}
+
+}  // namespace
+}  // namespace distkv::migrate

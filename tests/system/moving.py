@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""Moves data from a real Redis into a real node, and out again.
+
+    tests/system/moving.py [SERVER [SEED]]     SERVER is redis-server, or another such program
+    tests/system/moving.py memory              the peak memory of an import of 2 GB and of 200 MB
+"""
+import contextlib
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+
+from real_nodes import (PATIENCE, PROGRAM, expect, free_ports, is_free, must, says, start_nodes,
+                        wait)
+from redis_data import (connect, differences, under_load, write_all_forms, write_at_random)
+
+SERVER = (sys.argv[1:] or ["redis-server"])[0]
+SEED = int((sys.argv[2:] or [1])[0])
+LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 7 end)"
+
+
+class Scene:
+    """One node, and the processes around it."""
+
+    def __init__(self, stack):
+        self.stack = stack
+        self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        [self.node] = start_nodes(stack, 1)
+
+    def start(self, *words, **more):
+        process = self.stack.enter_context(subprocess.Popen(list(map(str, words)), **more))
+        self.stack.callback(process.kill)
+        return process
+
+    def redis(self, *more, program=SERVER):
+        [port] = free_ports(1)
+        self.start(program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--dir", self.folder,
+                   "--dbfilename", f"{port}.rdb", "--repl-diskless-sync-delay", 0,
+                   "--repl-backlog-size", "16mb", *more, stdout=subprocess.DEVNULL)
+        wait("Redis listens", lambda: not is_free(port))
+        return port, connect(port)
+
+    def distkv(self, words):
+        return says(self.node.http, words)
+
+    def begin(self, words, **more):
+        """Starts `distkv WORDS`. Its `said()` returns its messages so far."""
+        log = pathlib.Path(tempfile.mkstemp(dir=self.folder)[1])
+        with open(log, "w") as file:
+            process = self.start(PROGRAM, *words.split(), "--at", f"127.0.0.1:{self.node.http}",
+                                 **{"stdout": file, "stderr": file, **more})
+        process.said = log.read_text
+        return process
+
+    def follow(self, port, keyspace):
+        importer = self.begin(f"import redis://127.0.0.1:{port} --into {keyspace} --follow")
+        hear(importer, "It has compared all keys")
+        return importer
+
+    def is_equal(self, what, redis, keyspace):
+        found = differences(redis, connect(self.node.resp, keyspace))
+        expect("\n".join([what, *found[:5]]), not found)
+
+
+def hear(process, text):
+    wait(text, lambda: text in process.said() or process.poll() is not None)
+    must(text in process.said(), f"it has not said '{text}': {process.said()}")
+
+
+def has(what, said, text):
+    expect(what if text in said else f"{what}: {said}", text in said)
+
+
+def stat(redis, name):
+    return int(redis.ask(["INFO", "stats"]).split(f"\n{name}:")[1].split()[0])
+
+
+def await_importer(redis, importer):
+    redis.ask(["INCR", "marks"])
+    wait("the importer has all", lambda: importer.poll() or redis.ask(["WAIT", "1", "500"]) == ":1")
+    must(importer.poll() is None, importer.said())
+
+
+def copies_once(scene):
+    port, redis = scene.redis()
+    write_all_forms(redis)
+    write_at_random(redis, random.Random(SEED), 200)
+    redis.ask(["FUNCTION", "LOAD", LIBRARY.format("of_file")])
+    connect(port, "3").ask(["SET", "other", "database"])
+    redis.ask(["SAVE"])
+    good, bad = scene.folder / f"{port}.rdb", scene.folder / "bad.rdb"
+    rdb = good.read_bytes()
+    has("another database is refused", scene.distkv(f"import {good} --into file"), "in database 3")
+    for what, damaged, error in (
+            ("a changed byte", rdb.replace(b"redis-bits", b"redis-bats"), "checksum is wrong"),
+            ("half a file", rdb[:len(rdb) // 2], "ends too early"),
+            ("an unknown type", rdb[:-9] + b"\x63\x01k" + rdb[-9:], "key 'k': it has type 99")):
+        bad.write_bytes(damaged)
+        has(f"{what} is refused", scene.distkv(f"import {bad} --into file --db 0"), error)
+    expect("nothing has changed", "file" not in scene.distkv("keyspace list"))
+    has("a file is imported", scene.distkv(f"import {good} --into file --db 0"), "Left out: 1 ")
+    scene.is_equal("it is equal", redis, "file")
+    expect("with its functions", connect(scene.node.resp).ask(["FCALL", "of_file", "0"]) == ":7")
+    has("keys are not overwritten", scene.distkv(f"import {good} --into file --db 3"), "has keys")
+    has("a server's database is imported",
+        scene.distkv(f"import redis://127.0.0.1:{port}/3 --into third"), "Copied: 1 key.")
+    redis.ask("ACL SETUSER plain on >secret ~* +@all -psync -sync -replconf".split())
+    url = f"redis://plain:secret@127.0.0.1:{port}/0"
+    has("--follow needs PSYNC", scene.distkv(f"import {url} --into scan --follow"), "needs PSYNC")
+    has("others can do without", scene.distkv(f"import {url} --into scan"), "key by key")
+    scene.is_equal("it is equal", redis, "scan")
+
+
+def follows(scene):
+    port, redis = scene.redis()
+    write_all_forms(redis)
+    with under_load(connect(port), SEED):
+        importer = scene.follow(port, "live")
+        has("clients are refused", connect(scene.node.resp, "live").ask(["GET", "k"]), "LOADING")
+        redis.ask("CLIENT KILL TYPE replica".split())
+        hear(importer, "It goes on at offset")
+        await_importer(redis, importer)
+        importer.kill()
+        importer = scene.follow(port, "live")
+        expect("after a cut and a kill it goes on where it was",
+               (stat(redis, "sync_full"), stat(redis, "sync_partial_ok")) == (1, 2))
+        has("it does not finish under writes", scene.distkv("import finish"), "still being written")
+    redis.ask("SET saved just-in-time PX 1000".split())
+    await_importer(redis, importer)
+    importer.send_signal(signal.SIGSTOP)
+    must(redis.ask(["PERSIST", "saved"]) == ":1", "the key has expired too early for this test")
+    here = connect(scene.node.resp)
+    here.ask("SET twin 1 PX 1200".split())
+    wait("the key's time has passed", lambda: here.ask(["EXISTS", "twin"]) == ":0")
+    importer.send_signal(signal.SIGCONT)
+    redis.ask(["FUNCTION", "LOAD", LIBRARY.format("late")])
+    redis.ask(["RESTORE", "restored", "90000", redis.ask(["DUMP", "log"])])
+    has("it finishes", scene.distkv("import finish"), "equals its source")
+    expect("the importer ends", importer.wait(PATIENCE) == 0)
+    scene.is_equal("it is equal, also after a late PERSIST", redis, "live")
+    expect("with its functions", here.ask(["FCALL", "late", "0"]) == ":7")
+
+
+def starts_over(scene):
+    port, redis = scene.redis("--repl-diskless-sync", "no", "--enable-debug-command", "yes")
+    redis.ask("MSET gone 1 kept 2 changed 3".split())
+    scene.follow(port, "again").kill()
+    redis.ask(["DEL", "gone"])
+    redis.ask(["DEBUG", "CHANGE-REPL-ID"])
+    importer = scene.follow(port, "again")
+    expect("it copies again, from the source's disk", stat(redis, "sync_full") == 2)
+    for write, key in (("'del', 'kept'", "kept"), ("'incr', 'changed'", "changed")):
+        await_importer(redis, importer)
+        importer.kill()
+        redis.ask(["EVAL", f"redis.set_repl(redis.REPL_NONE) redis.call({write})", "0"])
+        hear(scene.begin(f"import redis://127.0.0.1:{port} --into again --follow"),
+             f"key '{key}' differs")
+        has("a difference stops it", scene.distkv("import finish"), "has stopped")
+        importer = scene.follow(port, "again")
+    redis.ask(["SWAPDB", "0", "1"])
+    hear(importer, "has run SWAPDB")
+    redis.ask(["SWAPDB", "0", "1"])
+    importer = scene.follow(port, "again")
+    for words in ("FLUSHDB", "SET new 1"):
+        redis.ask(words.split())
+    has("it finishes", scene.distkv("import finish --into again"), "equals its source")
+    scene.is_equal("what was deleted or flushed is gone", redis, "again")
+
+
+def uses_tls(scene):
+    [tls_port] = free_ports(1)
+    key, certificate = scene.folder / "key.pem", scene.folder / "certificate.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=redis",
+                    "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate],
+                   check=True, capture_output=True)
+    _, redis = scene.redis("--tls-port", tls_port, "--tls-cert-file", certificate,
+                           "--tls-key-file", key, "--tls-auth-clients", "no")
+    redis.ask("SET k v".split())
+    redis.ask("CONFIG SET requirepass secret".split())
+    (scene.folder / "password").write_text("secret\n")
+    words = f"import rediss://127.0.0.1:{tls_port} --into tls"
+    has("an unknown authority is refused", scene.distkv(words), "certificate")
+    words += f" --source-ca {certificate}"
+    has("the source wants its password", scene.distkv(words), "NOAUTH")
+    has("it logs in over TLS", scene.distkv(f"{words} --source-password-file {scene.folder}/password"),
+        "Copied: 1 key.")
+
+
+def exports(scene):
+    def export(words, port):
+        exporter = scene.begin(f"export --keyspace file {words}", stdout=subprocess.PIPE)
+        pipe = scene.start("redis-cli", "-p", port, "--pipe", stdin=exporter.stdout, text=True,
+                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        return exporter, lambda: pipe.communicate(timeout=PATIENCE)[0] + exporter.said()
+
+    port, redis = scene.redis()
+    has("Redis takes an export", export("", port)[1](), "errors: 0")
+    scene.is_equal("it is equal", redis, "file")
+    has("--follow needs a journal", scene.distkv("export --keyspace file --follow"), "journal=1h")
+    scene.distkv("keyspace set file journal=1h")
+    here = connect(scene.node.resp, "file")
+    for flushes in (False, True):
+        redis.ask(["FLUSHDB"])
+        with under_load(connect(scene.node.resp, "file"), SEED):
+            exporter, outcome = export("--follow", port)
+            hear(exporter, "It has written all keys")
+            if flushes:
+                here.ask(["FLUSHDB"])
+            write_at_random(here, random.Random(SEED + 1), 30)
+        scene.distkv("keyspace set file access=readonly")
+        has("it ends when the keyspace is read-only", outcome(), "errors: 0")
+        scene.is_equal("Redis is equal" + ", also after FLUSHDB" * flushes, redis, "file")
+        scene.distkv("keyspace set file access=readwrite")
+
+
+def peak_of_import(scene, megabytes):
+    """A tenth of the data is one list. Returns the importer's peak in MiB."""
+    port, redis = scene.redis("--enable-debug-command", "yes", "--rdbcompression", "no",
+                              program="redis-server")
+    redis.ask(["DEBUG", "POPULATE", str(megabytes * 90), "key", "10000"])
+    for _ in range(megabytes // 10):
+        redis.ask(["RPUSH", "list", *["x" * 10_000] * 100])
+    importer = scene.begin(f"import redis://127.0.0.1:{port} --into mb{megabytes} --follow")
+    while "It has compared all keys" not in importer.said():
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            must(importer.wait(1) is None, importer.said())
+    has("it finishes", scene.distkv("import finish"), "equals its source")
+    redis.ask(["FLUSHALL"])
+    return os.wait4(importer.pid, 0)[2].ru_maxrss / 1024
+
+
+if __name__ == "__main__":
+    with contextlib.ExitStack() as running:
+        staged = Scene(running)
+        if SERVER == "memory":
+            small, large = peak_of_import(staged, 200), peak_of_import(staged, 2000)
+            expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
+        else:
+            for part in (copies_once, follows, starts_over, uses_tls, exports):
+                part(staged)
