@@ -39,6 +39,7 @@ STEPS=(
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
+    "moving        | waits | docs/guide/moving.md; a real Redis moves in, out  | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -71,6 +72,8 @@ DEEP_STEPS=(
     "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
+    "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
+    "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "compose       | fetch | docs/operate/compose.md, with podman              | release"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
@@ -222,6 +225,21 @@ step_feeds() {
     timeout 180 tests/system/try_page.sh docs/guide/feeds.md
     echo "1 0 0" >"$COUNTS"
 }
+
+step_moving() {
+    timeout 180 tests/system/try_page.sh docs/guide/moving.md
+    timeout 400 tests/system/moving.py
+}
+step_moving_newer() {
+    command -v micromamba >/dev/null || { skip "micromamba, which fetches Redis and Valkey" && return; }
+    local name
+    for name in redis-server valkey-server; do
+        [[ -x build/servers/$name/bin/$name ]] ||
+            micromamba create -q -y -p "$PWD/build/servers/$name" -c conda-forge "$name"
+        timeout 400 tests/system/moving.py "build/servers/$name/bin/$name"
+    done
+}
+step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 
 step_regions() {
     timeout 300 tests/system/try_page.sh docs/operate/regions.md

@@ -56,14 +56,14 @@ std::unexpected<base::Error> has_lifetimes() {
 }
 
 double score_of(base::ByteView text) {
-    return base::to_number<double>(text).value_or(NAN);
+    return base::to_number<double>(text).value_or(std::nan(""));
 }
 
 // The lengths 253 to 255 stand for NaN and the two infinities.
 Result<double> text_score(RdbInput& in) {
     const std::uint64_t size = TRY(in.big(1));
     return size < 253    ? score_of(TRY(in.take(size)))
-           : size == 253 ? double{NAN}
+           : size == 253 ? std::nan("")
                          : (size == 254 ? HUGE_VAL : -HUGE_VAL);
 }
 

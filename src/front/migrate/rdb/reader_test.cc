@@ -70,14 +70,19 @@ TEST(Rdb, LzfRepeatsAndStaysInBounds) {
 
 TEST(Rdb, OldAndRareFormsAreRead) {
     const Bytes pair = ziplist(2, "\x00\x01m\x03\xf8"s);
-    const Bytes numbers = ziplist(5, "\x00\xfe\xff\x03\xc0\x00\x80\x04\xf0\x00\x00\x80"
-                                     "\x05\xd0\x01\x00\x00\x01\x06\xe0\x00\x00\x00\x00\x01\x00\x00\x00"s);
-    const Bytes node = listpack(10, "\x01\x01\x00\x01\x01\x01\x81m\x02\x00\x01"
-                                    "\x02\x01\x01\x01\x02\x01\x81v\x02\x04\x01"s);
+    const Bytes numbers =
+        ziplist(5,
+                "\x00\xfe\xff\x03\xc0\x00\x80\x04\xf0\x00\x00\x80"
+                "\x05\xd0\x01\x00\x00\x01\x06\xe0\x00\x00\x00\x00\x01\x00\x00\x00"s);
+    const Bytes node = listpack(10,
+                                "\x01\x01\x00\x01\x01\x01\x81m\x02\x00\x01"
+                                "\x02\x01\x01\x01\x02\x01\x81v\x02\x04\x01"s);
     const std::pair<Bytes, std::string> kCases[] = {
         {"\xfd\x02\x00\x00\x00\xf8\x05\xf9\x01\x00\x01k\xc1\xfe\xff"s, "k:-2 until 2000"},
         {"\xf4\x01\x01\x00\x01\x01k\x02\x01x\x01y"s, "k: x y"},
-        {"\x03\x01k\x02\x01m\x03" "1.5\x01n\xff"s, "k: m 1.5 n -inf"},
+        {"\x03\x01k\x02\x01m\x03"
+         "1.5\x01n\xff"s,
+         "k: m 1.5 n -inf"},
         {"\x09\x01k" + sized("\x01\x01m\x01\x02v..\xff"), "k: m v"},
         {"\x0a\x01k" + numbers, "k: -1 -32768 -8388608 16777217 4294967296"},
         {"\x0c\x01k" + pair, "k: m 7"},
@@ -96,13 +101,18 @@ TEST(Rdb, OldAndRareFormsAreRead) {
 
 TEST(Rdb, WhatCannotBeHeldIsNamed) {
     const std::pair<Bytes, std::string> kCases[] = {
-        {"\x07\x01k\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03", "key 'k': it has data of the module 'ReJSON-RL'"},
+        {"\x07\x01k\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03",
+         "key 'k': it has data of the module 'ReJSON-RL'"},
         {"\x18\x01k", "key 'k': its fields have lifetimes"},
         {"\x19\x01k" + Bytes(8, '\0') + listpack(3, "\x81m\x02\x81v\x02\x09\x01"), "lifetimes"},
         {"\x1c\x01k", "key 'k': it has type 28"},
         {"\xf3", "unknown kind 243"},
         {"\x00\x01k\x80\x7f\x00\x00\x00"s, "key 'k': it has a value of 2130706432 bytes"},
-        {'\0' + sized("\xff\xff" "distkv:xx") + "\x01v", "reserved"},
+        {'\0' +
+             sized("\xff\xff"
+                   "distkv:xx") +
+             "\x01v",
+         "reserved"},
         {"\x10\x01k" + listpack(1, "\x81m\x02"), "lacks its value"},
         {"\x14\x01k" + listpack(2, "\x81m\x02"), "wrong count"},
         {"\x14\x01k" + listpack(1, "\x85m\x02"), "ends too early"},

@@ -34,7 +34,7 @@ public:
 
     struct Page {
         base::Bytes cursor;  // "0" at the end.
-        Words keys;
+        Words keys = {};
     };
     world::Task<base::Result<Page>> scan(base::Bytes cursor);
     // Gives the pieces of those keys that exist, in order.

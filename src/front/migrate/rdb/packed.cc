@@ -17,8 +17,8 @@ namespace {
 constexpr std::size_t kPackedItemsMax = std::size_t{1} << 18;
 constexpr ByteView kPackedEnd = "\xff";
 
-Result<Bytes> packed_integer(RdbInput& in, unsigned bytes) {
-    return std::to_string(TRY(in.signed_little(bytes)));
+Result<Bytes> packed_integer(RdbInput& in, std::uint64_t bytes) {
+    return std::to_string(TRY(in.signed_little(static_cast<unsigned>(bytes))));
 }
 
 Result<Bytes> listpack_value(RdbInput& in) {
@@ -38,7 +38,7 @@ Result<Bytes> listpack_value(RdbInput& in) {
             first == 0xf0 ? TRY(in.little(4)) : ((first & 15U) << 8U) | TRY(in.big(1));
         return Bytes(TRY(in.take(size)));
     }
-    return first <= 0xf4 ? packed_integer(in, first == 0xf4 ? 8 : first - 0xef)
+    return first <= 0xf4 ? packed_integer(in, first == 0xf4 ? 8 : 1 + (first & 3U))
                          : damaged_rdb("an item of a listpack has no known form");
 }
 
@@ -122,7 +122,7 @@ Result<std::vector<Bytes>> items_after_header(Packing packing, RdbInput in) {
                            [&in](std::size_t at) { return zipmap_item(in, at % 2 == 1); });
     }
     if (packing == Packing::kIntset) {
-        const auto width = static_cast<unsigned>(TRY(in.little(4)));
+        const auto width = TRY(in.little(4));
         if (width != 2 && width != 4 && width != 8) {
             return damaged_rdb("an intset has no known width");
         }
