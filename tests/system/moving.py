@@ -19,6 +19,7 @@ from redis_data import (connect, differences, under_load, write_all_forms, write
 
 SERVER = (sys.argv[1:] or ["redis-server"])[0]
 SEED = int((sys.argv[2:] or [1])[0])
+RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
 LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 7 end)"
 
 
@@ -56,7 +57,8 @@ class Scene:
         return process
 
     def follow(self, port, keyspace):
-        importer = self.begin(f"import redis://127.0.0.1:{port} --into {keyspace} --follow")
+        connect(port).ask(f"ACL SETUSER mover on >secret {RIGHTS}".split())
+        importer = self.begin(f"import redis://mover:secret@127.0.0.1:{port} --into {keyspace} --follow")
         hear(importer, "It has compared all keys")
         return importer
 
@@ -106,7 +108,7 @@ def copies_once(scene):
     expect("with its functions", connect(scene.node.resp).ask(["FCALL", "of_file", "0"]) == ":7")
     has("keys are not overwritten", scene.distkv(f"import {good} --into file --db 3"), "has keys")
     has("a server's database is imported",
-        scene.distkv(f"import redis://127.0.0.1:{port}/3 --into third"), "Copied: 1 key.")
+        scene.distkv(f"import redis://127.0.0.1:{port}/3 --into third"), "copied 1 key.")
     redis.ask("ACL SETUSER plain on >secret ~* +@all -psync -sync -replconf".split())
     url = f"redis://plain:secret@127.0.0.1:{port}/0"
     has("--follow needs PSYNC", scene.distkv(f"import {url} --into scan --follow"), "needs PSYNC")
@@ -186,7 +188,7 @@ def uses_tls(scene):
     words += f" --source-ca {certificate}"
     has("the source wants its password", scene.distkv(words), "NOAUTH")
     has("it logs in over TLS", scene.distkv(f"{words} --source-password-file {scene.folder}/password"),
-        "Copied: 1 key.")
+        "copied 1 key.")
 
 
 def exports(scene):

@@ -8,8 +8,9 @@ import threading
 from real_nodes import ROOT, Redis
 
 FAMILIES = "bits geo hashes hyperloglogs keys lists sets sorted_sets stream_groups streams strings"
-# These wait, touch all keys, or stop an import by design. STOREDIST rounds as it likes.
-LEFT_OUT = re.compile(r"^(B[LRZ]|MULTI|EXEC|FLUSH|WATCH|SELECT|SORT.*\*)|BLOCK|STOREDIST", re.I)
+# These wait, touch all keys, stop an import by design, or overflow. STOREDIST rounds as it likes.
+LEFT_OUT = re.compile(r"^(B[LRZ]|MULTI|EXEC|FLUSH|WATCH|SELECT|SORT.*\*)|BLOCK|STOREDIST"
+                      r"|ENTRIESADDED 9223", re.I)
 
 
 class Grammar:

@@ -58,10 +58,11 @@ public:
         const auto show = [this](const char* what, std::uint64_t done, std::uint64_t total) {
             if (!bar_ || what_ != what) {
                 what_ = what;
+                total_ = total;
                 bar_.emplace(output_, what, total);
                 watch_ = {};
             }
-            bar_->show(done, watch_.elapsed());
+            bar_->show(std::min(done, total_), watch_.elapsed());
         };
         return {say, show};
     }
@@ -71,6 +72,7 @@ private:
     const Output& output_;
     std::optional<Progress> bar_;
     std::string what_;
+    std::uint64_t total_ = 0;
     Stopwatch watch_;
 };
 
@@ -189,7 +191,7 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
                                            : migrate::import_once(import, *options.server)));
     progress.end();
     std::string text =
-        fmt::format("Keyspace {} is open. Copied: {}", options.into, counted(done.keys, "key"));
+        fmt::format("Keyspace {} is open. This run has copied {}", options.into, counted(done.keys, "key"));
     text += options.follows ? ", then " + counted(done.commands, "command") + "." : ".";
     text += done.libraries > 0 ? " Libraries of functions: " + grouped(done.libraries) + "." : "";
     text += done.elsewhere > 0

@@ -19,14 +19,8 @@ namespace {
 constexpr time::Duration kLooksEvery = 20ms;
 constexpr time::Duration kImportIsGoneAfter = 10s;
 
-Result<void> check_follows(const Keyspace& into, const std::optional<Note>& note) {
-    if (!note || !note->follows) {
-        return fail(Errc::kInvalid,
-                    fmt::format("no import with --follow runs into '{}'", into.name()));
-    }
-    return note->stage == Note::Stage::kHasStopped
-               ? fail(Errc::kInvalid, "the import has stopped: " + note->problem)
-               : Result<void>();
+std::unexpected<base::Error> none_follows(const Keyspace& into) {
+    return fail(Errc::kInvalid, fmt::format("no import with --follow runs into '{}'", into.name()));
 }
 
 }  // namespace
@@ -34,30 +28,36 @@ Result<void> check_follows(const Keyspace& into, const std::optional<Note>& note
 Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report) {
     world::World& world = into.world();
     const std::optional<Keyspace::Settings> settings = CO_TRY(co_await into.settings());
-    const bool is_closed = settings && settings->access == "closed";
-    std::optional<Note> note = is_closed ? CO_TRY(co_await read_note(into)) : std::nullopt;
-    CO_TRY(check_follows(into, note && note->stage != Note::Stage::kIsDone ? note : std::nullopt));
+    if (!settings || settings->access != "closed") {
+        co_return none_follows(into);
+    }
+    // While the import empties the keyspace, there is no note.
+    Note note = CO_TRY(co_await read_note(into)).value_or(Note{.follows = true});
     const std::string request = std::to_string(world.rng().next());
     for (auto due = world.mono_now() + kImportIsGoneAfter; world.mono_now() < due;) {
         co_await world.sleep_for(kLooksEvery);
-        const std::uint64_t beat = note->beat;
-        note = CO_TRY(co_await read_note(into)).value_or(*note);  // It may be emptied just now.
-        CO_TRY(check_follows(into, note));
-        if (note->stage == Note::Stage::kIsDone) {
+        const std::uint64_t beat = note.beat;
+        note = CO_TRY(co_await read_note(into)).value_or(note);
+        if (!note.follows) {
+            co_return none_follows(into);
+        }
+        if (note.stage == Note::Stage::kHasStopped) {
+            co_return fail(Errc::kInvalid, "the import has stopped: " + note.problem);
+        }
+        if (note.stage == Note::Stage::kIsDone) {
             if (CO_TRY(co_await into.settings()).value_or(*settings).access == "readwrite") {
-                co_return note->rest;
+                co_return note.rest;
             }
-        } else if (note->answered == request && !note->problem.empty()) {
-            co_return fail(Errc::kInvalid, note->problem + ". The import goes on");
-        } else if (note->beat != beat) {
+        } else if (note.answered == request && !note.problem.empty()) {
+            co_return fail(Errc::kInvalid, note.problem + ". The import goes on");
+        } else if (note.beat != beat) {
             due = world.mono_now() + kImportIsGoneAfter;
-            if (note->stage == Note::Stage::kIsReady) {
+            if (note.stage == Note::Stage::kIsReady) {
                 // It is refused if the keyspace has just been opened. The next beat repeats it.
                 static_cast<void>(co_await into.copies().put_note(kFinishNote, request));
-            } else {
-                report.progress(note->stage == Note::Stage::kLoads ? "keys" : "compared keys",
-                                note->done, std::max(note->done, note->total));
             }
+            report.progress(note.stage == Note::Stage::kLoads ? "keys" : "compared keys",
+                            note.done, std::max(note.done, note.total));
         }
     }
     co_return fail(Errc::kInvalid,

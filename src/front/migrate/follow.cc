@@ -25,7 +25,7 @@ constexpr time::Duration kConnectsAgainAfter = 1s;
 constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;  // It then compares nothing.
 // `finish` needs a source without writes for so long, and waits so long for that.
 constexpr time::Duration kQuietFor = 500ms;
-constexpr time::Duration kQuietWithin = 5s;
+constexpr time::Duration kQuietWithin = 3s;
 
 // The two connections to the source. They are made anew together.
 struct Connections {
@@ -80,6 +80,8 @@ Task<Result<Imported>> Follower::run() {
         if (std::exchange(said, outcome.error().detail) != outcome.error().detail) {
             import_.report.say(said + ". It tries again.");
         }
+        note_.answered = request_.value_or(note_.answered);  // It cannot finish now.
+        note_.problem = said;
         co_await world_.sleep_for(kConnectsAgainAfter);
         outcome = co_await connect_and_follow();
     }
@@ -100,7 +102,7 @@ Task<Result<Imported>> Follower::run() {
 }
 
 Task<void> Follower::beat() {
-    while (!has_ended_) {
+    for (Stage noted = Stage::kLoads; !has_ended_;) {
         if (has_connected_) {
             const auto request = co_await import_.into.note(kFinishNote);
             if (request && !request_) {
@@ -108,8 +110,14 @@ Task<void> Follower::beat() {
             }
             request_ = request ? request->value_or(note_.answered) : request_;
             note_.beat = world_.rng().next();
+            const Stage stage = note_.stage;
             const Result<void> written = co_await write_note(import_.into, note_);
             fenced_ = written || may_pass(written.error()) ? fenced_ : written.error();
+            if (written && std::exchange(noted, stage) != stage && stage == Stage::kIsReady) {
+                import_.report.say(
+                    "It has compared all keys, and follows. To switch over, stop the source's "
+                    "writers and run `distkv import finish`.");
+            }
         }
         for (int i = 0; i < 10 && !has_ended_; ++i) {
             co_await world_.sleep_for(kBeatEvery / 10);
@@ -217,16 +225,10 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, Place& place) {
 }
 
 void Follower::tell_stage(const Connections& to) {
-    const Stage stage = comparison_.has_swept() ? Stage::kIsReady : Stage::kCompares;
-    if (std::exchange(note_.stage, stage) != stage && stage == Stage::kIsReady) {
-        import_.report.say(fmt::format(
-            "It has compared all keys, and follows. To switch over, stop the source's writers and "
-            "run `distkv import finish --into {}`.",
-            import_.into.name()));
-    }
+    note_.stage = comparison_.has_swept() ? Stage::kIsReady : Stage::kCompares;
     note_.done = comparison_.swept() / 2;  // It sees each key on both sides.
     note_.total = std::max(note_.done, to.source.facts().keys_in(note_.database));
-    if (stage == Stage::kCompares) {
+    if (note_.stage == Stage::kCompares) {
         import_.report.progress("compared keys", note_.done, note_.total);
     }
 }

@@ -19,6 +19,11 @@ namespace {
 constexpr std::size_t kWaitingBytesMax = std::size_t{256} << 20;
 constexpr std::size_t kWaitingPartBytes = 512;  // Beside its names.
 
+// A client can set the counters of a stream so high that they pass what Redis parses.
+std::string count_text(std::uint64_t count) {
+    return std::to_string(std::min<std::uint64_t>(count, INT64_MAX));
+}
+
 }  // namespace
 
 void RedisWriter::command(const Words& words) {
@@ -102,7 +107,7 @@ Result<void> RedisWriter::add_part(const parts::Part& part) {
     };
     const auto group = [&](const parts::Group& one) {
         wait(stream_.groups, {"XGROUP", "CREATE", *key_, one.name, one.last.text(), "ENTRIESREAD",
-                              one.entries_read ? std::to_string(*one.entries_read) : "-1"});
+                              one.entries_read ? count_text(*one.entries_read) : "-1"});
     };
     const auto consumer = [&](const parts::Consumer& one) {
         wait(stream_.readers, {"XGROUP", "CREATECONSUMER", *key_, one.group, one.name});
@@ -111,7 +116,7 @@ Result<void> RedisWriter::add_part(const parts::Part& part) {
         stream_.pending.emplace(one.id, false);
         wait(stream_.readers, {"XCLAIM", *key_, one.group, one.consumer, "0", one.id.text(), "TIME",
                                std::to_string(one.delivered_ms), "RETRYCOUNT",
-                               std::to_string(one.deliveries), "FORCE", "JUSTID"});
+                               count_text(one.deliveries), "FORCE", "JUSTID"});
     };
     std::visit(base::Overloaded{group, consumer, pending,
                                 [this](const parts::Head& one) { stream_.head = one; },
@@ -167,7 +172,7 @@ void RedisWriter::end_stream() {
     const Id last =
         std::max({stream.head.last, stream.head.deleted_max, stream.written.value_or(Id())});
     command({"XSETID", *key_, last.text(), "ENTRIESADDED",
-             std::to_string(stream.head.removed + stream.length), "MAXDELETEDID",
+             count_text(stream.head.removed + stream.length), "MAXDELETEDID",
              stream.head.deleted_max.text()});
 }
 
