@@ -8,9 +8,12 @@ import threading
 from real_nodes import ROOT, Redis
 
 FAMILIES = "bits geo hashes hyperloglogs keys lists sets sorted_sets stream_groups streams strings"
-# These wait, touch all keys, stop an import by design, or overflow. STOREDIST rounds as it likes.
-LEFT_OUT = re.compile(r"^(B[LRZ]|MULTI|EXEC|FLUSH|WATCH|SELECT|SORT.*\*)|BLOCK|STOREDIST"
-                      r"|ENTRIESADDED 9223", re.I)
+LEFT_OUT = re.compile("|".join([
+    r"^(B[LRZ]|MULTI|EXEC|FLUSH|WATCH|SELECT)|BLOCK",  # They wait, or need other commands.
+    r"^SORT.*\*|STOREDIST",  # The first stops an import by design; the second rounds as it likes.
+    r"ENTRIESADDED 9223|^LSET \S+ -?9223",  # They overflow in some servers.
+    r"OVERFLOW FAIL",  # Redis 8.8 may grow the key, and does not tell its replicas.
+]), re.I)
 
 
 class Grammar:

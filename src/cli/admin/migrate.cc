@@ -190,8 +190,8 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
                          : options.follows ? migrate::import_and_follow(import, *options.server)
                                            : migrate::import_once(import, *options.server)));
     progress.end();
-    std::string text =
-        fmt::format("Keyspace {} is open. This run has copied {}", options.into, counted(done.keys, "key"));
+    std::string text = fmt::format("Keyspace {} is open. This run has copied {}", options.into,
+                                   counted(done.keys, "key"));
     text += options.follows ? ", then " + counted(done.commands, "command") + "." : ".";
     text += done.libraries > 0 ? " Libraries of functions: " + grouped(done.libraries) + "." : "";
     text += done.elsewhere > 0

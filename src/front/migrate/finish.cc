@@ -56,8 +56,8 @@ Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& re
                 // It is refused if the keyspace has just been opened. The next beat repeats it.
                 static_cast<void>(co_await into.copies().put_note(kFinishNote, request));
             }
-            report.progress(note.stage == Note::Stage::kLoads ? "keys" : "compared keys",
-                            note.done, std::max(note.done, note.total));
+            report.progress(note.stage == Note::Stage::kLoads ? "keys" : "compared keys", note.done,
+                            std::max(note.done, note.total));
         }
     }
     co_return fail(Errc::kInvalid,
