@@ -20,6 +20,9 @@ from redis_data import (connect, differences, under_load, write_all_forms, write
 SERVER = (sys.argv[1:] or ["redis-server"])[0]
 SEED = int((sys.argv[2:] or [1])[0])
 RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
+# The large value puts PERSIST into a later batch.
+LATE_PERSIST = """redis.call('set', 'saved', 'just in time', 'px', 300)
+    redis.call('set', 'between', string.rep('x', 2^21)) redis.call('persist', 'saved')"""
 LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 7 end)"
 
 
@@ -130,12 +133,11 @@ def follows(scene):
         expect("after a cut and a kill it goes on where it was",
                (stat(redis, "sync_full"), stat(redis, "sync_partial_ok")) == (1, 2))
         has("it does not finish under writes", scene.distkv("import finish"), "still being written")
-    redis.ask("SET saved just-in-time PX 1000".split())
-    await_importer(redis, importer)
     importer.send_signal(signal.SIGSTOP)
-    must(redis.ask(["PERSIST", "saved"]) == ":1", "the key has expired too early for this test")
+    redis.ask(["EVAL", LATE_PERSIST, "0"])
+    must(redis.ask(["PTTL", "saved"]) == ":-1", "Redis has not kept the key")
     here = connect(scene.node.resp)
-    here.ask("SET twin 1 PX 1200".split())
+    here.ask("SET twin 1 PX 400".split())
     wait("the key's time has passed", lambda: here.ask(["EXISTS", "twin"]) == ":0")
     importer.send_signal(signal.SIGCONT)
     redis.ask(["FUNCTION", "LOAD", LIBRARY.format("late")])
