@@ -280,6 +280,9 @@ async function changes() {
   for (const name of [...operations.keys()].filter((each) => each.startsWith('setKeyspace'))) {
     await call(name, {name: 'shop', forced: true});
   }
+  await call('noteBackup', {name: 'shop'});
+  await call('addSharedSettings', {body: Buffer.from([1, 0])});
+  await call('addSharedSettings', {body: Buffer.from('\x01\x01\x0aaccess:key\x00')}, 400);
   await call('dropKeyspace', {name: 'shop'});
   await call('pauseRegion', {region: 'asia-pac', keyspace: 'default'});
   await call('resumeRegion', {region: 'asia-pac', keyspace: 'default'});

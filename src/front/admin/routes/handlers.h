@@ -21,6 +21,7 @@ Routes conflict_routes(const Parts& parts);
 Routes hot_routes(const Parts& parts);
 Routes transaction_routes(const Parts& parts);
 Routes audit_routes(const Parts& parts);
+Routes backup_routes(const Parts& parts);
 
 // Catches up with the directory, and then submits the commands that `decide` returns.
 using Commands = std::vector<directory::Command>;

@@ -1,0 +1,46 @@
+// What a backup needs of a cluster besides its keys (docs/decisions/0045-backups.md).
+#pragma once
+
+#include "admin/api/keyspaces.h"
+
+namespace distkv::admin {
+
+struct SettingWords {
+    std::vector<std::string> settings;
+    Fields fields() { return {{"settings", settings, "Like history=24h."}}; }
+};
+inline constexpr Operation<KeyspaceRequest, SettingWords> kGetKeyspaceSettings{
+    {"getKeyspaceSettings", "GET", "/v1/keyspaces/{name}/settings", Permission::kKeyspaceAdmin,
+     "Lists the current settings that would make such a keyspace, with their scripts."}};
+
+struct NoteBackup {
+    std::string name;
+    std::uint64_t until = 0;
+    Fields fields() {
+        return {{"name", name},
+                {"until", until, "The backup has all writes before this second since 1970."}};
+    }
+};
+inline constexpr Operation<NoteBackup, Changed> kNoteBackup{
+    {"noteBackup", "PUT", "/v1/keyspaces/{name}/last-backup", Permission::kKeyspaceAdmin,
+     "Records a backup, for LASTSAVE and the metrics.", R"({"until":1795169700})"}};
+
+// The answer is binary, and only for kAddSharedSettings. It has the hashes of passwords, but not
+// the key that signs tokens.
+inline constexpr Endpoint kReadSharedSettings{
+    "readSharedSettings", "GET", "/v1/shared-settings", Permission::kClusterAdmin,
+    "Returns the users, libraries and shared settings, for a backup. It also needs ACL LIST."};
+
+struct SharedAdded {
+    std::uint64_t added = 0;
+    std::vector<std::string> kept;
+    Fields fields() {
+        return {{"added", added}, {"kept", kept, "Those that the cluster has in another form."}};
+    }
+};
+// It replaces nothing, and leaves the caller alone. So it locks nobody out.
+inline constexpr Operation<NoFields, SharedAdded> kAddSharedSettings{
+    {"addSharedSettings", "POST", "/v1/shared-settings", Permission::kClusterAdmin,
+     "Adds the users, libraries and shared settings of a backup. It also needs ACL SETUSER."}};
+
+}  // namespace distkv::admin

@@ -1,0 +1,159 @@
+// Answers the operations of api/backups.h.
+#include "admin/api/backups.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "access/users.h"
+#include "admin/routes/handlers.h"
+#include "admin/status/region_info.h"
+#include "base/format.h"
+#include "base/log.h"
+#include "http/caller.h"
+#include "service/last_backup.h"
+
+namespace distkv::admin {
+
+using base::Result;
+using model::SettingChange;
+using world::Task;
+
+namespace {
+
+using SharedTexts = decltype(model::SharedSettings::texts);
+
+// It begins with no '{', so the audit log does not keep it.
+constexpr auto kSharedTexts = [](auto& f, auto& texts) {
+    constexpr base::BytesUpTo kText{model::kSharedBytesMax};
+    f.version(1);
+    f.table(texts, 2 * model::kSharedSettingsMax, "setting", kText, kText);
+};
+
+std::vector<std::string> words_for(const directory::State& state,
+                                   const directory::Keyspace& keyspace) {
+    std::vector<std::string> words{keyspace.is_active ? "mode=active" : "mode=primary",
+                                   fmt::format("partitions={}", keyspace.partitions)};
+    std::string regions;
+    for (const std::string& name : region_names(state, keyspace.regions)) {
+        regions += (regions.empty() ? "" : ",") + name;
+    }
+    if (!regions.empty() && !keyspace.spreads) {
+        words.push_back("regions=" + regions);
+    } else if (!regions.empty() && !keyspace.is_active) {
+        words.push_back("home=" + regions.substr(0, regions.find(',')));
+    }
+    SettingValues policy = SettingValues::of(keyspace.policy(), state);
+    if (!keyspace.level_is_named) {
+        policy.values.erase("level");
+    }
+    if (!keyspace.merge.empty()) {
+        policy.values["merge"] = keyspace.merge;
+    }
+    if (!keyspace.compensation.empty()) {
+        policy.values["orphans"] = "saga:" + keyspace.compensation;
+    }
+    for (const auto& [name, value] : policy.values) {
+        words.push_back(fmt::format("{}={}", name, policy.text(name)));
+    }
+    return words;
+}
+
+Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceRequest& request,
+                                             Call& call) {
+    static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
+    const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
+    co_return SettingWords{words_for(parts.state(), *parts.state().find(id))};
+}
+
+// It also forgets the keyspaces that are gone.
+Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
+    const directory::KeyspaceId id = TRY(find_keyspace(parts.state(), request.name));
+    service::Cluster& cluster = parts.service.cluster();
+    std::set<std::string> living;
+    for (const auto& [other, keyspace] : parts.state().contents().keyspaces) {
+        living.insert(service::backup_setting(other));
+    }
+    directory::ChangeSettings command{.id = parts.world.rng().next()};
+    for (const auto& [name, text] : cluster.settings().texts) {
+        if (name.starts_with(service::kBackupPrefix) && !living.contains(name)) {
+            command.changes.push_back({.name = name});
+        }
+    }
+    const std::uint64_t until = std::min(request.until, cluster.now().micros() / 1'000'000);
+    command.changes.push_back({.name = service::backup_setting(id), .text = std::to_string(until)});
+    return Commands{std::move(command)};
+}
+
+// The cluster's key would let a thief of the backup forge logins and join nodes.
+bool is_backed_up(std::string_view name) {
+    return name.starts_with(access::kUserSetting)
+               ? access::is_user_name(name.substr(access::kUserSetting.size()))
+               : !name.starts_with(model::kAccessPrefix) &&
+                     !name.starts_with(service::kBackupPrefix);
+}
+
+Result<void> check_may_run(Call& call, std::string_view command) {
+    const access::User& user = call.turn.caller->login().user();
+    if (std::ranges::none_of(user.rights, [command](const access::Grant& grant) {
+            return grant.allows_command(command, access::kAdminCategories);
+        })) {
+        return call.fail(
+            http::Problem::kForbidden,
+            fmt::format("user {} needs +{} for the users of a backup", user.name, command));
+    }
+    return {};
+}
+
+Task<Result<http::HttpReply>> read_shared(const Parts& parts, Call& call) {
+    static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
+    CO_TRY(check_may_run(call, "acl|list"));
+    call.turn.caller->note_act(call.turn.request);
+    SharedTexts texts = parts.service.cluster().settings().texts;
+    std::erase_if(texts, [](const auto& each) { return !is_backed_up(each.first); });
+    co_return http::HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
+                              .body = base::to_bytes(texts, kSharedTexts)};
+}
+
+Task<Result<SharedAdded>> add_shared(const Parts& parts, NoFields /*request*/, Call& call) {
+    const auto texts = base::from_bytes<SharedTexts>(call.turn.request.body, {}, kSharedTexts);
+    if (!texts || !std::ranges::all_of(*texts, is_backed_up, &SharedTexts::value_type::first)) {
+        co_return call.fail(http::Problem::kMalformed,
+                            "the body must be an answer of GET /v1/shared-settings");
+    }
+    SharedAdded done;
+    CO_TRY(co_await submit(parts, call, [&]() -> Result<Commands> {
+        TRY(check_may_run(call, "acl|setuser"));
+        const model::SharedSettings& present = parts.service.cluster().settings();
+        const std::string caller =
+            std::string(access::kUserSetting) + call.turn.caller->login().user().name;
+        directory::ChangeSettings command{.id = parts.world.rng().next()};
+        for (const auto& [name, text] : *texts) {
+            if (!present.texts.contains(name) && name != caller) {
+                command.changes.push_back({name, text, SettingChange::Only::kIfAbsent});
+            } else if (present.text_of(name) != text) {
+                done.kept.push_back(name.starts_with(access::kUserSetting)
+                                        ? "user " + name.substr(access::kUserSetting.size())
+                                        : base::quoted(name));
+            }
+        }
+        done.added = command.changes.size();
+        return command.changes.empty() ? Commands() : Commands{std::move(command)};
+    }));
+    co_return done;
+}
+
+}  // namespace
+
+Routes backup_routes(const Parts& parts) {
+    http::HttpRoute read =
+        raw_route(kReadSharedSettings, [parts](Call& call) { return read_shared(parts, call); });
+    read.answers = {{200, {"Bytes"}}};
+    http::HttpRoute add = route(kAddSharedSettings, parts, add_shared);
+    add.body = "Bytes";
+    add.body_bytes_max = 3 * model::kSharedBytesMax;
+    return {route(kGetKeyspaceSettings, parts, get_setting_words),
+            change_route(kNoteBackup, parts, note_backup), std::move(read), std::move(add)};
+}
+
+}  // namespace distkv::admin
