@@ -8,7 +8,7 @@ namespace {
 
 // clang-format off: one line each would be a page.
 constexpr base::ByteView kNames[] = {
-    "acl|load", "acl|save", "bgrewriteaof", "bgsave", "client|pause", "client|reply",
+    "acl|load", "acl|save", "bgrewriteaof", "client|pause", "client|reply",
     "client|unpause", "cluster|addslots", "cluster|addslotsrange", "cluster|bumpepoch",
     "cluster|count-failure-reports", "cluster|countkeysinslot", "cluster|delslots",
     "cluster|delslotsrange", "cluster|failover", "cluster|flushslots", "cluster|forget",

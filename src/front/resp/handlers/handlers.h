@@ -147,7 +147,9 @@ Task<void> reservation_list(Turn& turn);
 // server_facts.cc
 void time(Turn& turn);
 void role(Turn& turn);
+base::Result<std::int64_t> last_backup_of(const Turn& turn);  // Of the selected keyspace.
 void lastsave(Turn& turn);
+void save(Turn& turn);
 void wait(Turn& turn);
 void slowlog_get(Turn& turn);
 void slowlog_len(Turn& turn);

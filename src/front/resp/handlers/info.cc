@@ -100,9 +100,9 @@ std::string memory(const Facts& facts) {
 // Clients wait until a server that is loading has its data.
 std::string persistence(const Facts& facts) {
     const auto found = facts.turn.service.cluster().find_keyspace(service::kDefaultKeyspace);
-    const auto now = facts.turn.service.world().wall_now().time_since_epoch() / 1s;
+    const base::Result<std::int64_t> backup = last_backup_of(facts.turn);
     return line("loading", !found && found.error().code == base::Errc::kRetry ? 1 : 0) +
-           line("rdb_bgsave_in_progress", 0) + line("rdb_last_save_time", now) +
+           line("rdb_bgsave_in_progress", 0) + (backup ? line("rdb_last_save_time", *backup) : "") +
            line("aof_enabled", 1) + line("aof_rewrite_in_progress", 0);
 }
 

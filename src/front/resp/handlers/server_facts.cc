@@ -1,9 +1,12 @@
-// Small questions about the server: TIME, ROLE, LASTSAVE, WAIT, SLOWLOG.
+// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, SLOWLOG.
 
 #include <algorithm>
 
+#include "resp/answer.h"
+#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
+#include "service/last_backup.h"
 
 namespace distkv::resp::answer {
 
@@ -24,9 +27,27 @@ void role(Turn& turn) {
     turn.out.array(0);
 }
 
-// All that has been acknowledged is on disk.
+// The id of a database may stand in for that of its keyspace.
+base::Result<std::int64_t> last_backup_of(const Turn& turn) {
+    service::Cluster& cluster = turn.service.cluster();
+    const model::KeyspaceId selected = TRY(keyspace_of(turn));
+    const base::Result<service::Journal> known = cluster.journal_of(selected);
+    if (!known && known.error().code == base::Errc::kRetry) {
+        return std::unexpected(known.error());
+    }
+    return service::last_backup(cluster.settings(), known ? known->keyspace : selected);
+}
+
 void lastsave(Turn& turn) {
-    turn.out.integer(turn.service.world().wall_now().time_since_epoch() / 1s);
+    const base::Result<std::int64_t> last = last_backup_of(turn);
+    last ? turn.out.integer(*last) : turn.out.error(error_text(last.error(), false));
+}
+
+// An OK would let a script believe that it has made a backup.
+void save(Turn& turn) {
+    turn.out.error(
+        "ERR a node writes no dump file; every acknowledged write is on disk already, and "
+        "`distkv backup run PLACE` makes a backup");
 }
 
 // A majority had each write before it was acknowledged. Nothing is known of the other replicas, so
