@@ -5,6 +5,8 @@
 
 #include "admin/status/held_keys.h"
 #include "node/clients/saga_resumer.h"
+#include "orphans/list.h"
+#include "service/last_backup.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {
@@ -130,6 +132,20 @@ void write_keyspaces(const Running& node, MetricsText& text) {
     for (const auto& [id, count] : keys) {
         if (const directory::Keyspace* keyspace = node.directory.state().find(id)) {
             text.sample({{"keyspace", keyspace->name}}, count);
+        }
+    }
+}
+
+void write_backups(const Running& node, MetricsText& text) {
+    text.family("distkv_backup_age_seconds", Kind::kGauge,
+                "How old the newest backup of a keyspace is; +Inf: it has none.");
+    const double now = time::to_seconds(node.world.wall_now().time_since_epoch());
+    for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
+        if (keyspace.state == directory::KeyspaceState::kActive && !orphans::listed_by(keyspace)) {
+            const std::int64_t last = service::last_backup(node.served.settings(), id);
+            text.sample({{"keyspace", keyspace.name}},
+                        last == 0 ? std::numeric_limits<double>::infinity()
+                                  : std::max(0.0, now - static_cast<double>(last)));
         }
     }
 }
@@ -380,6 +396,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_log(node, text);
     write_store(node, text);
     write_keyspaces(node, text);
+    write_backups(node, text);
     write_sagas(node, text);
     write_transactions(node, text);
     write_locks(node, text);
