@@ -62,7 +62,7 @@ LIBRARIES = [
     (r"spdlog/", NOWHERE, NOWHERE),
     (r"fmt/(?!core\.h)", {"cli", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
-    (r"sodium", {"access"}, NOWHERE),
+    (r"sodium", {"access", "backup"}, NOWHERE),
     (r"nghttp2/", {"load"}, NOWHERE),
     (r"GeographicLib/", {"geo"}, NOWHERE),
     (r"gtest/", {"test"}, {"test"}),

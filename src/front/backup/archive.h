@@ -1,0 +1,111 @@
+// The files of a place (docs/decisions/0045-backups.md). None is ever written twice.
+//
+//     keyspaces/NAME/FROM_UNTIL_RUN.manifest   those with the same FROM have the same base
+//     keyspaces/NAME/BEGAN_RUN_NUMBER.data
+//     cluster/FROM_UNTIL_RUN.manifest
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/manifest.h"
+#include "backup/place.h"
+#include "backup/seal.h"
+#include "base/codec.h"
+#include "model/journal.h"
+
+namespace distkv::backup {
+
+struct Archive {
+    std::unique_ptr<Place> place;
+    std::optional<Key> key = {};
+
+    // Returns those that have a folder.
+    [[nodiscard]] base::Result<std::vector<std::string>> keyspaces() const;
+};
+
+// The backups of one keyspace. It knows the names that were there when it was opened.
+class Folder {
+public:
+    static constexpr base::ByteView kManifestEnd = ".manifest";
+    static constexpr base::ByteView kDataEnd = ".data";
+
+    // Without a keyspace it is the cluster's. The archive must outlive it.
+    static base::Result<Folder> open(const Archive& archive, std::string keyspace);
+
+    [[nodiscard]] const std::string& keyspace() const { return keyspace_; }
+    [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
+    // Returns the name of the last manifest of each base, the oldest base first.
+    [[nodiscard]] std::vector<std::string> backups() const;
+
+    // Both fail with kCorrupt if the file is damaged, or is not the one that should be there.
+    [[nodiscard]] base::Result<Manifest> read(const std::string& name) const;
+    [[nodiscard]] base::Result<base::Bytes> read(const Manifest::File& file) const;
+    // kCorrupt names the first file that is missing.
+    [[nodiscard]] base::Result<void> check_has_files(const Manifest& manifest) const;
+
+    [[nodiscard]] base::Result<void> remove(const std::string& name) const;
+
+private:
+    friend class Writer;
+    Folder(const Archive& archive, std::string keyspace);
+
+    [[nodiscard]] base::Result<base::Bytes> unsealed(const std::string& name,
+                                                     base::ByteView digest) const;
+
+    const Archive* archive_;
+    std::string keyspace_;
+    std::string path_;
+    std::vector<std::string> names_;
+};
+
+// One run: it adds changes to a backup. Nothing counts before finish() has succeeded.
+class Writer {
+public:
+    // `run` must be random.
+    Writer(const Archive& archive, Manifest manifest, time::WallTime now, std::uint64_t run);
+
+    [[nodiscard]] Manifest& manifest() { return manifest_; }
+    base::Result<void> add(const model::Change& change);
+    base::Result<void> finish();
+
+private:
+    base::Result<void> end_file();
+    [[nodiscard]] base::Result<void> put(const std::string& name, base::Bytes sealed) const;
+
+    Folder folder_;
+    Manifest manifest_;
+    std::string began_;
+    std::string run_;
+    base::Encoder changes_;
+    time::Hlc first_;
+};
+
+// Gives the changes that make a moment, in order. It holds one file at a time.
+class Reader {
+public:
+    // The folder and the manifest must outlive it.
+    Reader(const Folder& folder, const Manifest& manifest, time::Hlc moment)
+        : folder_(folder), manifest_(manifest), moment_(moment) {}
+
+    // Returns nullopt at the end.
+    base::Result<std::optional<model::Change>> next();
+    [[nodiscard]] std::size_t files_begun() const { return files_begun_; }
+
+private:
+    const Folder& folder_;
+    const Manifest& manifest_;
+    time::Hlc moment_;
+    std::size_t files_begun_ = 0;
+    base::Bytes file_;
+    std::size_t offset_ = 0;
+};
+
+// The times in the name of a manifest, as time_in_name() writes them. from_in() also gives the
+// time in the name of a data file.
+base::ByteView from_in(base::ByteView name);
+base::ByteView until_in(base::ByteView name);
+
+}  // namespace distkv::backup

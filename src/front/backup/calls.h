@@ -1,0 +1,49 @@
+// The calls that a backup or a restore makes to a node.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/backups.h"
+#include "admin/copies_client.h"
+
+namespace distkv::backup {
+
+using Settings = std::vector<std::string>;  // "history=24h"
+
+// Returns "24h" for "history", or "".
+std::string value_in(const Settings& settings, std::string_view name);
+
+class Calls {
+public:
+    Calls(world::World& world, admin::CopiesClient::Send send)
+        : world_(world), send_(std::move(send)) {}
+
+    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] admin::CopiesClient copies(std::string keyspace) const {
+        return {world_, send_, std::move(keyspace)};
+    }
+
+    // Returns a success. Once the node has answered, a call is repeated for up to a minute.
+    // kInvalid: the node refuses. kNotFound: there is no such keyspace.
+    world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question);
+
+    template <class Request, class Answer>
+    world::Task<base::Result<Answer>> ask(admin::Operation<Request, Answer> operation,
+                                          std::type_identity_t<Request> request) {
+        const admin::HttpCallResult said =
+            CO_TRY(co_await send(admin::question_for(operation, std::move(request), {})));
+        co_return admin::answer_in(operation, said);
+    }
+
+    world::Task<base::Result<Settings>> settings_of(std::string keyspace);
+    // On success the node goes by the new setting.
+    world::Task<base::Result<void>> set(std::string keyspace, std::string word);
+
+private:
+    world::World& world_;
+    admin::CopiesClient::Send send_;
+    bool has_answered_ = false;
+};
+
+}  // namespace distkv::backup

@@ -1,0 +1,53 @@
+// A *manifest* is one whole backup: a base, and all that later runs have added to it. A run writes
+// it last and under a new name, so a run that is killed leaves every backup as it was.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "time/hlc.h"
+
+namespace distkv::backup {
+
+struct Manifest {
+    // It holds encoded model::Changes, in the order of service/copies.h.
+    struct File {
+        std::string name;
+        base::Bytes digest;    // The end of its seal.
+        time::Hlc first = {};  // The stamp of its first change; 0 if that is of the scan.
+
+        bool operator==(const File&) const = default;
+    };
+
+    std::string keyspace;  // Empty: it has the cluster's own part, and no files.
+    // Each moment between these can be restored, and both of them.
+    time::Hlc from = {};
+    time::Hlc until = {};
+    // The keys were read at different moments, the last of them at `from`, which is also `until`.
+    bool is_blurred = false;
+    std::string cursor = {};                 // Where the next run goes on. Empty: it cannot.
+    std::vector<std::string> settings = {};  // "history=24h"
+    std::vector<File> files = {};
+    std::uint64_t base_bytes = 0;  // Both as they are before packing.
+    std::uint64_t journal_bytes = 0;
+    std::uint64_t stored_bytes = 0;
+
+    std::vector<std::string> keyspaces = {};  // Of the cluster.
+    base::Bytes shared = {};                  // See admin::kReadSharedSettings.
+
+    bool operator==(const Manifest&) const = default;
+};
+
+base::Bytes encode(const Manifest& manifest);
+base::Result<Manifest> decode_manifest(base::ByteView bytes);
+
+// Whether it can name a keyspace's folder or a file, and so leads nowhere else.
+bool is_plain_name(base::ByteView name);
+
+// "20261120T101500.123456Z". These sort as the times do.
+std::string time_in_name(time::WallTime time);
+
+}  // namespace distkv::backup

@@ -1,0 +1,42 @@
+// Where backups are kept: a directory, or a bucket of S3. Files are small, and are written whole.
+// Every call blocks; only the program makes them.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace distkv::backup {
+
+// No file is larger, as it is stored or unpacked. The largest change fits after a usual file.
+inline constexpr std::size_t kFileBytesMax = std::size_t{32} << 20;
+
+class Place {
+public:
+    Place() = default;
+    virtual ~Place() = default;
+    Place(const Place&) = delete;
+    Place& operator=(const Place&) = delete;
+
+    // The file appears whole or not at all, and is durable on success.
+    virtual base::Result<void> put(const std::string& path, base::Bytes bytes) = 0;
+    virtual base::Result<base::Bytes> get(const std::string& path) = 0;
+    // Succeeds if there is no such file.
+    virtual base::Result<void> remove(const std::string& path) = 0;
+    // Returns the names in a folder, sorted; none if it does not exist. Folders end in '/'.
+    virtual base::Result<std::vector<std::string>> list(const std::string& folder) = 0;
+};
+
+// The first put() makes the directory, but not the one above it.
+std::unique_ptr<Place> directory_place(std::string path);
+
+inline constexpr std::string_view kS3Scheme = "s3://";
+// `url` is "s3://bucket/prefix". `variable` returns an AWS_* variable, or "" if it is not set.
+base::Result<std::unique_ptr<Place>> s3_place(
+    std::string_view url, const std::function<std::string(const char*)>& variable);
+
+}  // namespace distkv::backup

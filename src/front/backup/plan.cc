@@ -1,0 +1,55 @@
+#include "backup/plan.h"
+
+#include <algorithm>
+
+#include "base/format.h"
+
+namespace distkv::backup {
+
+using base::Result;
+
+Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
+    const time::Hlc wanted = moment.value_or(time::kHlcMax);
+    std::vector<std::string> backups = folder.backups();
+    std::erase_if(backups, [begun = time_in_name(wanted.physical())](const std::string& name) {
+        return from_in(name) > begun;
+    });
+    for (bool is_latest = true; !backups.empty(); backups.pop_back()) {
+        Manifest manifest = TRY(folder.read(backups.back()));
+        if (manifest.from > wanted) {
+            continue;
+        }
+        const bool stands_in =
+            std::exchange(is_latest, false) && (!moment || manifest.cursor.empty());
+        if (wanted <= manifest.until || stands_in) {
+            const time::Hlc found = std::min(wanted, manifest.until);
+            return Plan{std::move(folder), std::move(manifest), found};
+        }
+    }
+    return base::fail(base::Errc::kNotFound,
+                      fmt::format("no backup of keyspace {} has the moment {}; `distkv backup "
+                                  "list` shows those that are kept",
+                                  folder.keyspace(), wanted));
+}
+
+Result<void> Plan::examine(const Teller& teller) {
+    flushed.assign(model::kSlots, 0);
+    const std::string what = manifest.keyspace + ": files checked";
+    Reader reader(folder, manifest, moment);
+    for (std::uint64_t number = 1; const auto change = TRY(reader.next()); ++number) {
+        for (std::uint64_t slot = change->slot.value; slot < change->flushed_until.value; ++slot) {
+            flushed.at(slot) = number;
+        }
+        teller.progress(what, reader.files_begun() - 1, manifest.files.size());
+    }
+    return {};
+}
+
+std::uint64_t Plan::run() const {
+    const std::string base = manifest.files.empty() ? "" : manifest.files.front().name;
+    const base::Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
+    // It is not 0, and JSON has it exactly.
+    return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
+}
+
+}  // namespace distkv::backup

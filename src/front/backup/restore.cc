@@ -1,0 +1,307 @@
+#include "backup/restore.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "admin/api/keyspaces.h"
+#include "admin/api/regions.h"
+#include "backup/plan.h"
+#include "backup/upkeep.h"
+#include "base/format.h"
+#include "commands/copies/pieces.h"
+#include "service/feed.h"
+
+namespace distkv::backup {
+
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+constexpr std::size_t kBatchStepsMax = 8192;
+constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after the last step.
+
+using Names = std::vector<std::string_view>;
+
+Settings with(Settings settings, const Names& names, bool keeps_them = true) {
+    std::erase_if(settings, [&](const std::string& word) {
+        return (std::ranges::count(names, word.substr(0, word.find('='))) > 0) != keeps_them;
+    });
+    return settings;
+}
+
+Settings without(Settings settings, const Names& names) {
+    return with(std::move(settings), names, false);
+}
+
+// The restore of one keyspace. Clients cannot use it from the first step until the last.
+class KeyspaceRestore {
+public:
+    KeyspaceRestore(Calls& calls, Plan plan, std::string name, bool is_of_cluster,
+                    const Teller& teller)
+        : calls_(calls),
+          copies_(calls.copies(name)),
+          plan_(std::move(plan)),
+          name_(std::move(name)),
+          is_of_cluster_(is_of_cluster),
+          teller_(teller) {}
+
+    // Changes nothing.
+    Task<Result<void>> check() {
+        static_cast<void>(CO_TRY(co_await inspect()));
+        co_return plan_.examine(teller_);
+    }
+
+    Task<Result<Restored>> run() {
+        const State state = CO_TRY(co_await inspect());
+        if (state == State::kDone) {
+            note("was restored from this backup before, and stays as it is.");
+            co_return Restored{name_, plan_.moment};
+        }
+        note(fmt::format("is closed to clients until it is restored to {}.{}", plan_.moment,
+                         state == State::kBegun ? " An earlier restore goes on." : ""));
+        if (state == State::kAbsent) {
+            CO_TRY(co_await create());
+        } else if (state == State::kEmpty) {
+            CO_TRY(co_await close());
+        }
+        const Settings& settings = plan_.manifest.settings;
+        if (is_of_cluster_ && state != State::kAbsent) {
+            CO_TRY(co_await settle(with(settings, {"regions", "home", "replication"})));
+        }
+        CO_TRY(co_await fill());
+        // These come last: a limit would evict during the fill, and a journal would double it.
+        CO_TRY(co_await settle(
+            without(settings, {"partitions", "regions", "home", "replication", "access"})));
+        CO_TRY(co_await calls_.set(name_, "access=readwrite"));
+        co_return Restored{name_, plan_.moment};
+    }
+
+private:
+    enum class State : std::uint8_t { kAbsent, kEmpty, kBegun, kDone };
+
+    void note(const std::string& predicate) const {
+        teller_.note(fmt::format("Keyspace {} {}", name_, predicate));
+    }
+    [[nodiscard]] std::unexpected<base::Error> refuse(const std::string& predicate) const {
+        return base::fail(Errc::kInvalid, fmt::format("keyspace {} {}", name_, predicate));
+    }
+    [[nodiscard]] std::string mode() const { return value_in(plan_.manifest.settings, "mode"); }
+
+    Task<Result<State>> inspect() {
+        const Result<Settings> settings = co_await calls_.settings_of(name_);
+        if (!settings && settings.error().code == Errc::kNotFound) {
+            co_return State::kAbsent;
+        }
+        access_ = value_in(CO_TRY(settings), "access");
+        const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
+        const bool is_ours = cursor.run == plan_.run();
+        if (is_ours && access_ == "closed") {
+            co_return State::kBegun;
+        }
+        // The cursors of an active keyspace cannot be removed.
+        if (CO_TRY(co_await is_empty()) && (cursor.run == 0 || mode() != "active")) {
+            if (value_in(*settings, "mode") != mode()) {
+                co_return refuse(fmt::format(
+                    "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
+                    mode()));
+            }
+            co_return State::kEmpty;
+        }
+        if (is_ours && cursor.position == kFilled) {
+            if (is_of_cluster_) {
+                co_return State::kDone;
+            }
+            co_return refuse("was restored from this backup before; --as names another");
+        }
+        co_return refuse(cursor.run != 0 && access_ == "closed"
+                             ? "has a part of another restore or import; go on with that by its "
+                               "--moment, or drop the keyspace"
+                             : "is not empty, and a restore overwrites nothing; restore it with "
+                               "--keyspace and --as under another name, or drop it");
+    }
+
+    // Hidden keys count too.
+    Task<Result<bool>> is_empty() {
+        for (service::CopyPage page{.cursor = "snapshot"}; page.scanned_slots < model::kSlots;) {
+            page = CO_TRY(co_await copies_.read(page.cursor));
+            if (!page.changes.empty()) {
+                co_return false;
+            }
+        }
+        co_return true;
+    }
+
+    // A client may have written between the first look and the closing.
+    Task<Result<void>> close() {
+        const std::string before = access_;
+        CO_TRY(co_await calls_.set(name_, "access=closed"));
+        if (!CO_TRY(co_await is_empty())) {
+            CO_TRY(co_await calls_.set(name_, "access=" + before));
+            co_return refuse("was written meanwhile, and stays as it was");
+        }
+        co_return mode() == "active" ? Result<void>() : co_await copies_.empty();
+    }
+
+    // This cluster may lack the regions, or the room for so many partitions.
+    Task<Result<void>> create() {
+        Settings settings = with(plan_.manifest.settings,
+                                 {"mode", "level", "partitions", "regions", "home", "replication"});
+        settings.emplace_back("access=closed");
+        Result<void> made = co_await create_with(settings);
+        for (const Names& names : {Names{"regions", "home"}, Names{"partitions"}}) {
+            if (made || made.error().code != Errc::kInvalid) {
+                break;
+            }
+            for (const std::string& word : with(settings, names)) {
+                note(fmt::format("does without {}: {}.", word, made.error().detail));
+            }
+            settings = without(std::move(settings), names);
+            // An active keyspace must name a region if there is only one.
+            if (mode() == "active" && value_in(settings, "regions").empty()) {
+                const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
+                if (all.regions.size() == 1) {
+                    settings.push_back("regions=" + all.regions.front().name);
+                }
+            }
+            made = co_await create_with(settings);
+        }
+        CO_TRY(made);
+        CO_TRY(co_await calls_.settings_of(name_));  // The node knows it then.
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> create_with(const Settings& settings) {
+        admin::CreateKeyspace request{name_};
+        for (const std::string& word : settings) {
+            static_cast<void>(CO_TRY(request.settings.take(word, true)));
+        }
+        const Result<admin::Changed> made = co_await calls_.ask(admin::kCreateKeyspace, request);
+        co_return made ? Result<void>() : as_refusal(made.error());
+    }
+
+    // A region that does not exist is "not found".
+    static std::unexpected<base::Error> as_refusal(base::Error error) {
+        error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
+        return std::unexpected(std::move(error));
+    }
+
+    // The keys matter more than a setting that this cluster cannot have.
+    Task<Result<void>> settle(Settings wanted) {
+        const Settings present = CO_TRY(co_await calls_.settings_of(name_));
+        for (const std::string& word : wanted) {
+            if (std::ranges::count(present, word) > 0) {
+                continue;
+            }
+            if (const Result<void> set = co_await calls_.set(name_, word); !set) {
+                if (as_refusal(set.error()).error().code != Errc::kInvalid) {
+                    co_return set;
+                }
+                note(fmt::format("does without {:.60}: {}.", word, set.error().detail));
+            }
+        }
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> fill() {
+        const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
+        commands::Fill batch{.run = plan_.run(), .from = cursor.position};
+        const std::string what = name_ + ": files restored";
+        Reader reader(plan_.folder, plan_.manifest, plan_.moment);
+        std::size_t bytes = 0;
+        for (std::uint64_t number = 1; batch.from < kFilled; ++number) {
+            const std::optional<model::Change> change = CO_TRY(reader.next());
+            if (change && number > batch.from && plan_.applies(*change, number)) {
+                batch.steps.push_back({number, commands::write_piece(*change)});
+                bytes += change->key.size() + batch.steps.back().words.back().size();
+            }
+            if (!change || bytes >= kBatchBytes || batch.steps.size() == kBatchStepsMax) {
+                batch.until = change ? number : kFilled;
+                CO_TRY(co_await copies_.fill(batch));
+                batch = {.run = batch.run, .from = batch.until};
+                bytes = 0;
+                teller_.progress(what, reader.files_begun(), plan_.manifest.files.size());
+            }
+        }
+        co_return Result<void>();
+    }
+
+    Calls& calls_;
+    const admin::CopiesClient copies_;
+    Plan plan_;
+    const std::string name_;
+    const bool is_of_cluster_;  // Then a keyspace that exists also gets the regions of the backup.
+    const Teller& teller_;
+    std::string access_;  // As inspect() has found it.
+};
+
+// Returns the cluster as the last run before the moment saw it, or else the first.
+Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> moment) {
+    const std::string wanted = time_in_name(moment.value_or(time::kHlcMax).physical());
+    std::vector<std::string> backups = folder.backups();
+    while (backups.size() > 1 && from_in(backups.back()) > wanted) {
+        backups.pop_back();
+    }
+    return folder.read(backups.back());
+}
+
+// Returns a manifest that names the keyspaces. Only that of a cluster has shared settings.
+Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options) {
+    const std::vector<Folder> folders = TRY(folders_of(archive, options.keyspace));
+    const bool has_cluster = folders.front().keyspace().empty();
+    if (has_cluster && options.as.empty()) {
+        return cluster_at(folders.front(), options.moment);
+    }
+    if (folders.size() != (has_cluster ? 2 : 1)) {
+        return base::fail(Errc::kInvalid,
+                          "the place has several keyspaces; name one by --keyspace");
+    }
+    return Manifest{.keyspaces = {folders.back().keyspace()}};
+}
+
+Task<Result<void>> add_shared(Calls& calls, base::Bytes shared, const Teller& teller) {
+    admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
+                                 .target = std::string(admin::kAddSharedSettings.path),
+                                 .body = std::move(shared)};
+    const admin::SharedAdded added =
+        CO_TRY(admin::answer_in(admin::kAddSharedSettings, CO_TRY(co_await calls.send(question))));
+    teller.note(fmt::format("Users, libraries and settings added: {}.", added.added));
+    for (const std::string& name : added.kept) {
+        teller.note(name + " stays as this cluster has it, and differs from the backup.");
+    }
+    co_return Result<void>();
+}
+
+}  // namespace
+
+Task<Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive,
+                                            RestoreOptions options, const Teller& teller) {
+    const Manifest whole = CO_TRY(what_to_restore(archive, options));
+    const bool is_cluster = !whole.shared.empty();
+    std::deque<KeyspaceRestore> each;
+    for (const std::string& keyspace : whole.keyspaces) {
+        Plan plan =
+            CO_TRY(Plan::choose(CO_TRY(folders_of(archive, keyspace)).front(), options.moment));
+        if (options.moment && plan.moment != options.moment) {
+            teller.note(
+                fmt::format("Keyspace {} had no journal, so the copy before that moment "
+                            "is taken.",
+                            keyspace));
+        }
+        each.emplace_back(calls, std::move(plan), options.as.empty() ? keyspace : options.as,
+                          is_cluster, teller);
+        CO_TRY(co_await each.back().check());
+    }
+    if (is_cluster) {
+        CO_TRY(co_await add_shared(calls, whole.shared, teller));
+    }
+    std::vector<Restored> all;
+    for (KeyspaceRestore& one : each) {
+        all.push_back(CO_TRY(co_await one.run()));
+    }
+    co_return all;
+}
+
+}  // namespace distkv::backup

@@ -1,0 +1,31 @@
+// Restores backups (docs/decisions/0045-backups.md). It overwrites no key, and changes nothing
+// before all files that it needs have proved sound. If it is killed, it may be run again.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/archive.h"
+#include "backup/calls.h"
+#include "backup/teller.h"
+
+namespace distkv::backup {
+
+struct RestoreOptions {
+    // Empty: the whole cluster if the place has that, or else its only keyspace.
+    std::string keyspace = {};
+    std::string as = {};                   // Empty: under its own name.
+    std::optional<time::Hlc> moment = {};  // Else the newest.
+};
+
+struct Restored {
+    std::string keyspace;
+    time::Hlc moment;
+};
+
+world::Task<base::Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive,
+                                                         RestoreOptions options,
+                                                         const Teller& teller);
+
+}  // namespace distkv::backup

@@ -1,0 +1,269 @@
+#include "backup/run.h"
+
+#include <algorithm>
+
+#include "admin/api/keyspaces.h"
+#include "base/format.h"
+#include "model/hidden.h"
+
+namespace distkv::backup {
+
+using base::Errc;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::string_view kNoJournal = "journal=0s";
+// A run lends this to a keyspace that has no journal. Nobody else would choose the length, so any
+// later run knows that it must take the journal back.
+constexpr std::string_view kLentJournal = "journal=1441m";
+
+constexpr time::Duration kPageWait = 100ms;
+constexpr time::Duration kStalledAfter = 1min;
+constexpr int kBaseAttemptsMax = 3;
+// A journal below this never outgrows its base, however small that is.
+constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
+constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
+
+// The run of one keyspace.
+class KeyspaceRun {
+public:
+    KeyspaceRun(Calls& calls, const Archive& archive, RunOptions options, const Teller& teller)
+        : calls_(calls), archive_(archive), options_(std::move(options)), teller_(teller) {}
+
+    Task<Result<Saved>> run() {
+        const std::string& name = options_.keyspace;
+        settings_ = CO_TRY(co_await calls_.settings_of(name));
+        if (value_in(settings_, "access") == "closed") {
+            co_return base::fail(Errc::kInvalid,
+                                 "it has access=closed, so it may be half filled; let its restore "
+                                 "or import end, or set access=readonly");
+        }
+        std::optional<Manifest> last = CO_TRY(last_backup());
+        std::ranges::replace(settings_, kLentJournal, kNoJournal);
+        is_active_ = value_in(settings_, "mode") == "active";
+        has_journal_ = std::ranges::count(settings_, kNoJournal) == 0;
+        if (is_active_) {
+            note("is active, so its backup is a full copy, and of no single moment.");
+            CO_TRY(co_await make_base());
+        } else if (has_journal_) {
+            CO_TRY(co_await go_on_from(std::move(last)));
+        } else {
+            note(
+                "has no journal, so its backup is a full copy. For incremental ones, and a "
+                "restore to any moment: distkv keyspace set " +
+                name + " journal=24h");
+            CO_TRY(co_await calls_.set(name, std::string(kLentJournal)));
+            const Result<void> made = co_await make_base();
+            const Result<void> taken_back = co_await take_journal_back();
+            CO_TRY(made);
+            CO_TRY(taken_back);
+        }
+        const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
+        CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds}));
+        co_return saved_;
+    }
+
+private:
+    void note(const std::string& predicate) const {
+        teller_.note(fmt::format("Keyspace {} {}", options_.keyspace, predicate));
+    }
+
+    // A wrong key is an error: a place has one key.
+    Result<std::optional<Manifest>> last_backup() const {
+        const Folder folder = TRY(Folder::open(archive_, options_.keyspace));
+        const std::vector<std::string> backups = folder.backups();
+        if (backups.empty()) {
+            return std::nullopt;
+        }
+        Result<Manifest> last = folder.read(backups.back());
+        const Result<void> whole =
+            last ? folder.check_has_files(*last) : std::unexpected(last.error());
+        if (!whole && whole.error().code == Errc::kCorrupt) {
+            note("needs a new base: " + whole.error().detail + ".");
+            return std::nullopt;
+        }
+        return TRY(std::move(last));
+    }
+
+    // The operator may have given it a journal of its own meanwhile.
+    Task<Result<void>> take_journal_back() {
+        const Settings now = CO_TRY(co_await calls_.settings_of(options_.keyspace));
+        if (std::ranges::count(now, kLentJournal) > 0) {
+            CO_TRY(co_await calls_.set(options_.keyspace, std::string(kNoJournal)));
+        }
+        co_return Result<void>();
+    }
+
+    // The old backup goes on until the new one begins, so that no moment lies between them.
+    Task<Result<void>> go_on_from(std::optional<Manifest> last) {
+        CO_TRY(co_await extend(last));
+        if (last && !options_.is_full) {
+            if (last->journal_bytes + (last->files.size() * kCostOfAFile) >
+                std::max(last->base_bytes, kJournalBytesFree)) {
+                note("gets a new base: the changes have outgrown the old one.");
+            } else if (last->from.physical() < options_.oldest) {
+                note("gets a new base: the old one is older than --keep.");
+            } else {
+                co_return Result<void>();
+            }
+        }
+        CO_TRY(co_await make_base());
+        const time::Hlc until = saved_.until;
+        CO_TRY(co_await extend(last));
+        saved_.until = until;
+        co_return Result<void>();
+    }
+
+    // Leaves nullopt if the backup cannot go on.
+    Task<Result<void>> extend(std::optional<Manifest>& backup) {
+        if (!backup || backup->cursor.empty()) {
+            backup.reset();
+            co_return Result<void>();
+        }
+        Result<Manifest> longer = co_await copy(*std::exchange(backup, std::nullopt));
+        if (longer) {
+            backup = *std::move(longer);
+        } else if (const Errc code = longer.error().code; code == Errc::kSessionLost) {
+            note("needs a new base: a failover may have lost changes that its backup has.");
+        } else if (code == Errc::kInvalid || code == Errc::kNotFound) {
+            note("needs a new base: " + longer.error().detail + ".");
+        } else {
+            co_return std::unexpected(longer.error());
+        }
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> make_base() {
+        saved_.is_full = true;
+        for (int attempt = 1;; ++attempt) {
+            Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_active_};
+            const Result<Manifest> made = co_await copy(std::move(empty));
+            if (made || made.error().code != Errc::kSessionLost || attempt == kBaseAttemptsMax) {
+                co_return made ? Result<void>() : std::unexpected(made.error());
+            }
+            note("is read again: a failover may have lost what was read.");
+        }
+    }
+
+    // Adds all that was written before now. A manifest without a cursor gets its base first.
+    Task<Result<Manifest>> copy(Manifest before) {
+        world::World& world = calls_.world();
+        const admin::CopiesClient copies = calls_.copies(options_.keyspace);
+        const std::uint64_t stored_before = before.stored_bytes;
+        Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
+        Manifest& manifest = writer.manifest();
+        std::optional<time::Hlc> began;
+        for (time::MonoTime due = world.mono_now() + kStalledAfter;;) {
+            const service::CopyPage page = CO_TRY(co_await copies.read(
+                manifest.cursor.empty() ? "snapshot" : manifest.cursor, kPageWait));
+            if (page.has_journal == manifest.is_blurred) {
+                co_return base::fail(Errc::kRetry, "its mode or journal is changing; try again");
+            }
+            began = began.value_or(page.now);
+            due = page.cursor == manifest.cursor ? due : world.mono_now() + kStalledAfter;
+            CO_TRY(take(page, *began, writer));
+            if (manifest.is_blurred ? page.scanned_slots == model::kSlots : page.mark >= began) {
+                break;
+            }
+            if (world.mono_now() > due) {
+                co_return base::fail(Errc::kRetry,
+                                     "a partition has stood still for a minute; see `distkv "
+                                     "cluster status` and `distkv txn list`");
+            }
+        }
+        manifest.settings = settings_;
+        manifest.cursor = has_journal_ ? manifest.cursor : "";
+        CO_TRY(writer.finish());
+        saved_.until = manifest.until;
+        saved_.stored_bytes += manifest.stored_bytes - stored_before;
+        has_all_until_ = manifest.is_blurred ? *began : manifest.until;
+        co_return std::move(manifest);
+    }
+
+    Result<void> take(const service::CopyPage& page, time::Hlc began, Writer& writer) const {
+        for (const model::Change& change : page.changes) {
+            TRY(model::is_copied(change.key) ? writer.add(change) : Result<void>());
+        }
+        Manifest& manifest = writer.manifest();
+        manifest.cursor = page.cursor;
+        if (manifest.is_blurred) {
+            manifest.from = manifest.until = page.now;
+        } else if (page.mark) {
+            manifest.from = manifest.from == time::Hlc{} ? *page.mark : manifest.from;
+            manifest.until = *page.mark;
+        }
+        if (!page.mark) {
+            teller_.progress(manifest.keyspace + ": slots read", page.scanned_slots, model::kSlots);
+        } else if (page.mark < began) {
+            const auto since_base = [&](time::Hlc stamp) {
+                return (stamp.micros() - manifest.from.micros()) / 1'000'000;
+            };
+            teller_.progress(manifest.keyspace + ": seconds of the journal", since_base(*page.mark),
+                             since_base(began));
+        }
+        return {};
+    }
+
+    Calls& calls_;
+    const Archive& archive_;
+    const RunOptions options_;
+    const Teller& teller_;
+    Settings settings_;
+    bool is_active_ = false;
+    bool has_journal_ = false;  // One of its own.
+    Saved saved_{.keyspace = options_.keyspace};
+    time::Hlc has_all_until_;
+};
+
+// Its manifest comes last, so each keyspace that it names has a backup.
+Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& archive,
+                                                 RunOptions options, const Teller& teller) {
+    const Folder folder = CO_TRY(Folder::open(archive, {}));
+    if (const std::vector<std::string> backups = folder.backups(); !backups.empty()) {
+        const Result<Manifest> last = folder.read(backups.back());
+        CO_TRY(last || last.error().code == Errc::kCorrupt ? Result<Manifest>() : last);
+    }
+    admin::HttpQuestion question{.target = std::string(admin::kReadSharedSettings.path)};
+    Manifest manifest{.shared = CO_TRY(co_await calls.send(std::move(question))).body};
+    const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    std::vector<Saved> all;
+    std::string failed;
+    for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
+        if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.")) {
+            continue;
+        }
+        options.keyspace = keyspace.name;
+        KeyspaceRun one(calls, archive, options, teller);
+        if (const Result<Saved> saved = co_await one.run()) {
+            all.push_back(*saved);
+            manifest.keyspaces.push_back(keyspace.name);
+            manifest.from = manifest.until = std::max(manifest.until, saved->until);
+        } else {
+            failed += fmt::format("keyspace {}: {}; ", keyspace.name, saved.error().detail);
+        }
+    }
+    if (!failed.empty()) {
+        co_return base::fail(Errc::kUnknown,
+                             fmt::format("{}other keyspaces backed up: {}", failed, all.size()));
+    }
+    Writer writer(archive, std::move(manifest), {}, calls.world().rng().next());
+    CO_TRY(writer.finish());
+    co_return all;
+}
+
+}  // namespace
+
+Task<Result<std::vector<Saved>>> run(Calls& calls, const Archive& archive, RunOptions options,
+                                     const Teller& teller) {
+    if (options.keyspace.empty()) {
+        co_return co_await run_for_cluster(calls, archive, std::move(options), teller);
+    }
+    KeyspaceRun one(calls, archive, std::move(options), teller);
+    const Saved saved = CO_TRY(co_await one.run());
+    co_return std::vector{saved};
+}
+
+}  // namespace distkv::backup

@@ -1,0 +1,32 @@
+// Makes backups (docs/decisions/0045-backups.md). A run may be killed at any point.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/archive.h"
+#include "backup/calls.h"
+#include "backup/teller.h"
+
+namespace distkv::backup {
+
+struct RunOptions {
+    std::string keyspace = {};  // Empty: all, and the users and functions of the cluster.
+    bool is_full = false;
+    // A base from before this gets a successor, so that it can be pruned one day.
+    time::WallTime oldest = {};
+};
+
+struct Saved {
+    std::string keyspace;
+    bool is_full = false;
+    time::Hlc until;
+    std::uint64_t stored_bytes = 0;  // By this run.
+};
+
+// A keyspace that fails does not keep the others from being backed up.
+world::Task<base::Result<std::vector<Saved>>> run(Calls& calls, const Archive& archive,
+                                                  RunOptions options, const Teller& teller);
+
+}  // namespace distkv::backup

@@ -1,0 +1,35 @@
+// The envelope of every file of a backup:
+//
+//     "DKVB", 1   the format
+//     byte        0: plain, 1: encrypted
+//     the body    one frame of zstd; if encrypted, as the only message of a libsodium secretstream
+//     32 bytes    the SHA-256 of all that stands before
+//
+// The digest finds damage, also without the key. Only the key finds a forgery.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace distkv::backup {
+
+inline constexpr std::size_t kDigestBytes = 32;
+
+using Key = std::array<std::uint8_t, 32>;
+
+// Takes 64 hexadecimal digits, and a line's end.
+base::Result<Key> parse_key(base::ByteView text);
+
+base::Bytes sha256_of(base::ByteView bytes);
+
+base::Bytes seal(base::ByteView plain, const std::optional<Key>& key);
+
+// kCorrupt: the file is damaged. kInvalid: the key does not fit, is missing, or is needless. The
+// detail goes on after the name of the file.
+base::Result<base::Bytes> unseal(base::ByteView sealed, const std::optional<Key>& key);
+
+}  // namespace distkv::backup

@@ -1,0 +1,17 @@
+// How long work speaks to the person who has started it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace distkv::backup {
+
+struct Teller {
+    std::function<void(const std::string& sentence)> note = [](const std::string&) {};
+    // Called often. `what` is like "shop: slots read".
+    std::function<void(const std::string& what, std::uint64_t done, std::uint64_t total)> progress =
+        [](const std::string&, std::uint64_t, std::uint64_t) {};
+};
+
+}  // namespace distkv::backup

@@ -1,0 +1,32 @@
+// Lists, checks and prunes the backups of a place. None of this needs a cluster.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "backup/archive.h"
+#include "backup/teller.h"
+
+namespace distkv::backup {
+
+// Opens the folder of that keyspace; without one, all folders, the cluster's first. It fails if
+// they have no backup.
+base::Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string& keyspace);
+
+struct Verified {
+    std::uint64_t backups = 0;
+    std::uint64_t files = 0;
+    std::uint64_t changes = 0;
+};
+
+// Reads every manifest, and every file of every backup. It notes each backup that is damaged.
+base::Result<Verified> verify(const Archive& archive, const std::string& keyspace,
+                              const Teller& teller);
+
+// Removes what no restore to `oldest` or a later moment needs, and what killed runs have left
+// before then. The newest backup always stays. Returns how many files it has removed.
+base::Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
+                                  time::WallTime oldest, const Teller& teller);
+
+}  // namespace distkv::backup
