@@ -44,6 +44,15 @@ Verb& Verb::flag(const char* name, bool& into, const char* help) {
     return *this;
 }
 
+Verb& Verb::calls_no_node() {
+    for (CLI::Option* const each : app_.get_options()) {
+        if (each->get_group() == "Login" || each->check_lname("at")) {
+            app_.remove_option(each);
+        }
+    }
+    return *this;
+}
+
 Verb& Verb::help(std::string_view text, std::initializer_list<std::string_view> examples) {
     std::string footer = std::string(text) + "\n\nTry:";
     for (const std::string_view example : examples) {

@@ -29,6 +29,9 @@ public:
     Verb& required();  // The last option.
     Verb& flag(const char* name, bool& into, const char* help);
 
+    // Removes --at and the login.
+    Verb& calls_no_node();
+
     // What --help says below the options. Each line of `examples` follows "distkv FAMILY VERB".
     Verb& help(std::string_view text, std::initializer_list<std::string_view> examples);
 
@@ -94,6 +97,8 @@ void add_region_verbs(AdminVerbs& verbs);
 void add_failover_verbs(AdminVerbs& verbs);
 void add_orphans_verbs(AdminVerbs& verbs);
 void add_conflicts_verbs(AdminVerbs& verbs);
+void add_backup_verbs(AdminVerbs& verbs);
+void add_restore_verb(AdminVerbs& verbs);
 void add_feed_verb(AdminVerbs& verbs);
 void add_migrate_verbs(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);

@@ -1,0 +1,290 @@
+// `distkv backup ...` and `distkv restore`.
+#include <ostream>
+
+#include "admin/keyspaces/history_text.h"
+#include "backup/restore.h"
+#include "backup/run.h"
+#include "backup/upkeep.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
+#include "cli/read_file.h"
+#include "cli/text/number_text.h"
+#include "cli/text/progress.h"
+#include "cli/text/table.h"
+#include "directory/words.h"
+#include "time/moment_text.h"
+
+namespace distkv::cli {
+
+using backup::Archive;
+using base::Errc;
+using base::Result;
+using wire::Json;
+using world::Task;
+
+namespace {
+
+struct BackupOptions {
+    std::string place;
+    std::optional<std::string> keyspace;
+    std::optional<std::string> key_file;
+    std::optional<std::string> keep;
+    bool is_full = false;
+    std::optional<std::string> as;
+    std::optional<std::string> moment;
+};
+
+Result<Archive> archive_at(const BackupOptions& options) {
+    Archive archive;
+    if (options.key_file) {
+        archive.key = TRY(backup::parse_key(TRY(read_config_file(*options.key_file))));
+    }
+    if (options.place.starts_with(backup::kS3Scheme)) {
+        archive.place = TRY(backup::s3_place(
+            options.place, [](const char* name) { return or_variable("", name); }));
+    } else if (options.place.empty() || options.place.contains("://")) {
+        return base::fail(Errc::kInvalid, "a place is a directory, or s3://BUCKET/PREFIX");
+    } else {
+        archive.place = backup::directory_place(options.place);
+    }
+    return archive;
+}
+
+// Returns the oldest moment that is kept.
+Result<time::WallTime> oldest_kept(const BackupOptions& options, time::WallTime now) {
+    const std::uint64_t keep_ms = TRY(admin::parse_history(options.keep.value_or("forever")));
+    const auto since_1970 = now.time_since_epoch() / std::chrono::milliseconds(1);
+    return std::cmp_less(keep_ms, since_1970) ? now - std::chrono::milliseconds(keep_ms)
+                                              : time::WallTime();
+}
+
+Result<void> check_backup_options(const BackupOptions& options) {
+    for (const auto& name : {options.keyspace, options.as}) {
+        if (name && !(directory::is_name(*name) && backup::is_plain_name(*name))) {
+            return base::fail(Errc::kInvalid,
+                              in_quotes(*name) + " is not a keyspace name; use a-z, 0-9 and '_-.'");
+        }
+    }
+    static_cast<void>(TRY(archive_at(options)));
+    static_cast<void>(TRY(oldest_kept(options, {})));
+    return {};
+}
+
+// Shows notes and progress on the error stream.
+class BackupTeller : public backup::Teller {
+public:
+    BackupTeller(world::World& world, const Output& output) {
+        note = [this, &output](const std::string& sentence) {
+            bar_.reset();
+            output.err << printable(sentence) << std::endl;
+        };
+        progress = [this, &world, &output](const std::string& what, std::uint64_t done,
+                                           std::uint64_t total) {
+            if (!bar_ || what != what_ || total != total_) {
+                bar_.emplace(output, what, total);
+                what_ = what;
+                total_ = total;
+                began_ = world.mono_now();
+            }
+            bar_->show(done, world.mono_now() - began_);
+        };
+    }
+    BackupTeller(const BackupTeller&) = delete;
+    BackupTeller& operator=(const BackupTeller&) = delete;
+
+    // Prints the result: the text, or with --json the answer.
+    Result<void> end(const Json& answer, const std::string& text, const Output& output) {
+        bar_.reset();
+        output.out << (output.json ? answer.line() + "\n" : text);
+        return {};
+    }
+
+private:
+    std::optional<Progress> bar_;
+    std::string what_;
+    std::uint64_t total_ = 0;
+    time::MonoTime began_;
+};
+
+backup::Calls calls_by(const AdminClient& client) {
+    return {client.world(), [&client](admin::HttpQuestion question) {
+                question.endpoint = client.at();
+                return client.send(std::move(question));
+            }};
+}
+
+std::string pruned_text(std::uint64_t files) {
+    return fmt::format("Pruned: {}.\n", counted(files, "file"));
+}
+
+Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& options,
+                              const Output& output) {
+    const Archive archive = CO_TRY(archive_at(options));
+    const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
+    const std::string keyspace = options.keyspace.value_or("");
+    BackupTeller teller(client.world(), output);
+    backup::Calls calls = calls_by(client);
+    const std::vector<backup::Saved> all =
+        CO_TRY(co_await backup::run(calls, archive, {keyspace, options.is_full, oldest}, teller));
+    Json::Array items;
+    std::string text;
+    for (const backup::Saved& saved : all) {
+        items.emplace_back(Json::Object{{"keyspace", saved.keyspace},
+                                        {"full", saved.is_full},
+                                        {"until", to_string(saved.until)},
+                                        {"bytes", saved.stored_bytes}});
+        text +=
+            fmt::format("Keyspace {} is backed up until {}: {}, {}.\n", saved.keyspace, saved.until,
+                        saved.is_full ? "full" : "incremental", size_text(saved.stored_bytes));
+    }
+    if (keyspace.empty()) {
+        text += archive.key ? "Users and libraries are backed up.\n"
+                            : "Users and libraries are backed up. Without --key-file, who reads "
+                              "the place has the hashes of the passwords.\n";
+    }
+    Result<std::uint64_t> pruned =
+        options.keep ? backup::prune(archive, keyspace, oldest, teller) : 0U;
+    if (!pruned) {
+        pruned.error().detail.insert(0, "the backup is made, but old ones are not pruned: ");
+    }
+    const Json answer = Json::Object{{"keyspaces", items}, {"pruned", CO_TRY(pruned)}};
+    co_return teller.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output);
+}
+
+Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOptions& options,
+                               const Output& output) {
+    const Archive archive = CO_TRY(archive_at(options));
+    Table table({{"keyspace"}, {"from"}, {"until"}, {"size", Align::kRight}, {"restores"}});
+    Json::Array items;
+    for (const auto& folder : CO_TRY(backup::folders_of(archive, options.keyspace.value_or("")))) {
+        for (const std::string& name : folder.backups()) {
+            const Result<backup::Manifest> one = folder.read(name);
+            if (!one && one.error().code == Errc::kCorrupt) {
+                output.err << printable(one.error().detail) << ".\n";
+                continue;
+            }
+            const bool is_cluster = CO_TRY(one).keyspace.empty();
+            table.row({is_cluster ? "(cluster)" : one->keyspace, to_string(one->from),
+                       to_string(one->until), is_cluster ? "" : size_text(one->stored_bytes),
+                       is_cluster
+                           ? "users, libraries, " + counted(one->keyspaces.size(), "keyspace")
+                       : one->is_blurred ? "a copy of no single moment"
+                                         : "any of these moments"});
+            items.emplace_back(Json::Object{{"keyspace", is_cluster ? Json() : one->keyspace},
+                                            {"from", to_string(one->from)},
+                                            {"until", to_string(one->until)},
+                                            {"exact", !one->is_blurred},
+                                            {"bytes", one->stored_bytes}});
+        }
+    }
+    if (output.json) {
+        co_return report(Json::Object{{"backups", items}}, "", output);
+    }
+    table.print(output.out, output.out_colours);
+    co_return Result<void>();
+}
+
+Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions& options,
+                                 const Output& output) {
+    const Archive archive = CO_TRY(archive_at(options));
+    BackupTeller teller(client.world(), output);
+    const auto [backups, files, changes] =
+        CO_TRY(backup::verify(archive, options.keyspace.value_or(""), teller));
+    co_return teller.end(Json::Object{{"backups", backups}, {"files", files}, {"changes", changes}},
+                         fmt::format("All is sound: {}, {}, {}.\n", counted(backups, "backup"),
+                                     counted(files, "file"), counted(changes, "record")),
+                         output);
+}
+
+Task<Result<void>> backup_prune(const AdminClient& client, const BackupOptions& options,
+                                const Output& output) {
+    const Archive archive = CO_TRY(archive_at(options));
+    const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
+    BackupTeller teller(client.world(), output);
+    const std::uint64_t pruned =
+        CO_TRY(backup::prune(archive, options.keyspace.value_or(""), oldest, teller));
+    co_return teller.end(Json::Object{{"pruned", pruned}}, pruned_text(pruned), output);
+}
+
+Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions& options,
+                                  const Output& output) {
+    const Archive archive = CO_TRY(archive_at(options));
+    backup::RestoreOptions wanted{options.keyspace.value_or(""), options.as.value_or("")};
+    if (options.moment) {
+        wanted.moment = CO_TRY(time::parse_past(*options.moment, client.world().wall_now()));
+    }
+    BackupTeller teller(client.world(), output);
+    backup::Calls calls = calls_by(client);
+    const std::vector<backup::Restored> all =
+        CO_TRY(co_await backup::restore(calls, archive, std::move(wanted), teller));
+    Json::Array items;
+    std::string text;
+    for (const auto& [keyspace, moment] : all) {
+        items.emplace_back(Json::Object{{"keyspace", keyspace}, {"moment", to_string(moment)}});
+        text += fmt::format("Keyspace {} is restored to {}.\n", keyspace, moment);
+    }
+    co_return teller.end(Json::Object{{"keyspaces", items}}, text, output);
+}
+
+Verb with_place(Verb verb, BackupOptions& options) {
+    return verb.option({"place", "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
+        .required()
+        .option({"--keyspace", "NAME"}, options.keyspace, "Only this one (default: all)")
+        .option({"--key-file", "FILE"}, options.key_file,
+                "The key that encrypts it, from `openssl rand -hex 32`")
+        .check([&options](const std::string&) { return check_backup_options(options); });
+}
+
+}  // namespace
+
+void add_backup_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<BackupOptions>(
+        "backup", "Back up keyspaces or the cluster, to a directory or S3",
+        "The cluster serves meanwhile. A keyspace with a journal is backed up incrementally, and "
+        "can be restored to any moment. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; "
+        "AWS_REGION and AWS_ENDPOINT_URL say where it is.",
+        R"(Try:
+  distkv backup run /srv/backups --keep 30d
+  distkv backup list /srv/backups
+  distkv restore /srv/backups --keyspace shop --as shop2)");
+    const OptionName keep{"--keep", "AGE"};
+    with_place(verbs.add("run", "Make a backup, or add to the last one", options, backup_run),
+               options)
+        .flag("--full", options.is_full, "Read all keys again")
+        .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
+        .help(
+            "Without --keyspace it takes all keyspaces, the users and the libraries of functions. "
+            "It may be killed at any point.",
+            {"/srv/backups", "s3://acme/distkv --keyspace shop --key-file key --keep 30d"});
+    with_place(verbs.add("list", "Show the moments that can be restored", options, backup_list)
+                   .calls_no_node(),
+               options)
+        .help("Each line is a base with the changes that follow it.", {"/srv/backups"});
+    with_place(verbs.add("verify", "Read every file, and find any damage", options, backup_verify)
+                   .calls_no_node(),
+               options)
+        .help("Exit code 1 means that a backup cannot be restored.", {"/srv/backups"});
+    with_place(verbs.add("prune", "Remove old backups", options, backup_prune).calls_no_node(),
+               options)
+        .option(keep, options.keep, "Keep what a moment of this age needs, like 30d")
+        .required()
+        .help("The newest backup of a keyspace always stays.", {"/srv/backups --keep 30d"});
+}
+
+void add_restore_verb(AdminVerbs& verbs) {
+    auto& options = verbs.no_family<BackupOptions>(
+        "It checks the backup first, and fills only keyspaces that are new or empty. The cluster "
+        "may have another size and other regions. Without --keyspace and --as it restores all, "
+        "and adds the users and libraries that are missing. If it is killed, run it again.",
+        R"(Try:
+  distkv restore /srv/backups
+  distkv restore /srv/backups --keyspace shop --as shop2 --moment -10m)");
+    with_place(verbs.add("restore", "Restore a keyspace or a cluster from a backup", options,
+                         restore_backup),
+               options)
+        .option({"--as", "NAME"}, options.as, "The keyspace to fill (default: the same name)")
+        .option({"--moment", "WHEN"}, options.moment,
+                "Like -10m or 2026-11-20T10:15:00Z (default: the newest)");
+}
+
+}  // namespace distkv::cli
