@@ -29,6 +29,12 @@ main_pid() { systemctl show --value --property MainPID distkv; }
 [[ $(bash -c 'source /usr/share/bash-completion/bash_completion; __load_completion distkv
     COMP_WORDS=(distkv keyspace dr) COMP_CWORD=2; _distkv distkv; echo "$COMPREPLY"') == drop ]]
 
+# The timer is off until the operator wants it.
+[[ $(systemctl is-enabled distkv-backup.timer) == disabled ]]
+systemctl enable --now distkv-backup.timer
+systemctl start distkv-backup
+distkv backup verify /var/lib/distkv-backup
+
 # A crash.
 kill -9 "$(main_pid)"
 until [[ $(redis-cli get greeting 2>&1) == hello ]]; do sleep 0.5; done

@@ -52,7 +52,7 @@ END
 
 # The tarball brings every library but the C library, which must be the system's own.
 make_tarball() {
-    local name library packages=()
+    local name unit library packages=()
     name=distkv-$VERSION-linux-$(uname -m)
     mv "$WORK/tree" "$WORK/$name"
     cd "$WORK/$name"
@@ -67,7 +67,10 @@ make_tarball() {
         >share/doc/distkv/copyright
     install -D -m 644 ../debian/distkv.sysusers lib/sysusers.d/distkv.conf
     mkdir -p lib/systemd/system
-    sed 's|/usr/bin/distkv|/usr/local/bin/distkv|' ../debian/distkv.service >lib/systemd/system/distkv.service
+    for unit in distkv.service distkv.distkv-backup.{service,timer}; do
+        sed 's|/usr/bin/distkv|/usr/local/bin/distkv|' "../debian/$unit" \
+            >"lib/systemd/system/${unit/distkv.distkv/distkv}"
+    done
     tar -C .. --owner=0 --group=0 -czf "$OUT/$name.tar.gz" "$name"
 }
 
