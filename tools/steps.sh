@@ -40,6 +40,7 @@ STEPS=(
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md; a real Redis moves in, out  | release"
+    "backup        | waits | docs/operate/backup.md; runs that are killed      | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -74,6 +75,9 @@ DEEP_STEPS=(
     "histories     | waits | transactions while real nodes and regions die     | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
     "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
+    "backup_faults | waits | backups while a node and a region die             | release"
+    "backup_memory | waits | a backup of 2 GB takes the memory of 200 MB       | release"
+    "backup_s3     | fetch | backups to a real S3 server                       | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "compose       | fetch | docs/operate/compose.md, with podman              | release"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
@@ -240,6 +244,17 @@ step_moving_newer() {
     done
 }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
+step_backup() {
+    timeout 180 tests/system/try_page.sh docs/operate/backup.md
+    timeout 180 tests/system/backup.py killed
+    echo "2 0 0" >"$COUNTS"
+}
+step_backup_faults() { timeout 600 tests/system/backup.py under_load whole_cluster; }
+step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
+step_backup_s3() {
+    command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }
+    timeout 900 tests/system/backup.py s3
+}
 
 step_regions() {
     timeout 300 tests/system/try_page.sh docs/operate/regions.md

@@ -1,0 +1,392 @@
+#!/usr/bin/env python3
+"""Backs up real nodes, restores them, and compares. Arguments name the cases to run, in order.
+SEED chooses where runs are killed. Exit code 1 on failure.
+"""
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import random
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+from real_nodes import (PROGRAM, ROOT, Redis, distkv, expect, free_ports, http, is_free, must, run,
+                        start_nodes, start_regions, wait)
+
+ACCOUNTS = 20
+READ = {"+string": ["GET"], "+hash": ["HGETALL"], "+set": ["SMEMBERS"], "+list": ["LRANGE", "0", "-1"],
+        "+zset": ["ZRANGE", "0", "-1", "WITHSCORES"], "+stream": ["XRANGE", "-", "+"]}
+RANDOM = random.Random(int(os.environ.get("SEED", "1")))
+
+
+def at(node):
+    return f"127.0.0.1:{node.http}"
+
+
+def start(words, node=None):
+    return subprocess.Popen([PROGRAM, *words.split(), "--json", *(["--at", at(node)] if node else [])],
+                            text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+
+def finish(process):
+    """Returns the answer, with what was said beside it as "notes"."""
+    out, err = process.communicate()
+    return {**json.loads(out), "notes": err}
+
+
+def tried(words, node=None):
+    return finish(start(words, node))
+
+
+def done(words, node=None):
+    answer = tried(words, node)
+    must("error" not in answer, f"{words}: {answer}")
+    return answer
+
+
+def connect(node, keyspace):
+    client = Redis(node.resp, patience=60)
+    wait(f"{keyspace} is selected", lambda: client.ask(["SELECT", keyspace]) == "+OK")
+    return client
+
+
+def ask_all(client, commands):
+    answers = []
+    for first in range(0, len(commands), 200):
+        client.send(*commands[first:first + 200])
+        answers += [client.read() for _ in commands[first:first + 200]]
+    errors = [each for each in answers if isinstance(each, str) and each.startswith("-")]
+    must(not errors, f"a command has failed: {errors[:1]}")
+    return answers
+
+
+def dump(node, keyspace):
+    """Returns the type, the expiry and the value of each key."""
+    client = connect(node, keyspace)
+    keys = sorted(set(client.ask(["KEYS", "*"])[1:]))
+    types = ask_all(client, [["TYPE", key] for key in keys])
+    expiries = ask_all(client, [["PEXPIRETIME", key] for key in keys])
+    reads = [["PFCOUNT"] if key.endswith("visitors") else READ[kind] for key, kind in zip(keys, types)]
+    values = ask_all(client, [[name, key, *more] for key, (name, *more) in zip(keys, reads)])
+    unordered = {"+set": sorted, "+hash": lambda value: sorted(zip(value[1::2], value[2::2]))}
+    return {key: (kind, expiry, unordered.get(kind, lambda same: same)(value))
+            for key, kind, expiry, value in zip(keys, types, expiries, values)}
+
+
+def expect_same(what, one, other):
+    for key in {*one, *other}:
+        must(one.get(key) == other.get(key), f"{what}: {key}: {one.get(key)!r:.200}, {other.get(key)!r:.200}")
+    expect(f"{what}: {len(one)} keys are equal", one)
+
+
+def noise(size):
+    return "v" + RANDOM.randbytes(size - 1).decode("latin-1")
+
+
+def write_all_types(client, prefix):
+    ask_all(client, [line.replace("@", prefix).split() for line in """
+        SET @plain hello,SET @brief hello EX 5000,INCRBY @counter 7,INCRBYFLOAT @float 1.5,
+        HSET @hash z 1 a 2,HINCRBY @hash n 3,EXPIRE @hash 6000,SADD @set a b c,SREM @set b,
+        RPUSH @list a b c,LPUSH @list z,LINSERT @list BEFORE b x,ZADD @zset 1.5 a -inf b,
+        ZINCRBY @zset 2 a,PFADD @visitors a b c,SETBIT @bits 100 1,GEOADD @places 13.4 52.5 berlin,
+        XADD @stream * f v,XADD @stream * f w,SET @gone 1,DEL @gone,SET @changes 1,DEL @changes,
+        SADD @changes 1,SET @stays 1 EX 100,PERSIST @stays""".split(",")])
+
+
+def transfer(node, stop, acknowledged):
+    """Moves money between partitions. Each transfer also writes its number to a list."""
+    client = connect(node, "shop")
+    for number in range(1, 1_000_000):
+        payer, payee = random.sample(range(ACCOUNTS), 2)
+        client.send(["MULTI"], ["DECRBY", f"account:{payer}", "7"], ["INCRBY", f"account:{payee}", "7"],
+                    ["RPUSH", "log", str(number)], ["INCR", "transfers"],
+                    ["HSET", "large", f"field:{number * 7 % 30_000}", str(number)], ["EXEC"])
+        if isinstance([client.read() for _ in range(7)][-1], list):
+            acknowledged.append(str(number))
+        if stop.is_set():
+            return
+
+
+def under_load(stack, folder):
+    nodes, (small,) = start_nodes(stack, 3), start_nodes(stack, 1)
+    distkv(at(nodes[0]), "keyspace create shop partitions=8 journal=1h")
+    client = connect(nodes[0], "shop")
+    write_all_types(client, "base:")
+    ask_all(client, [["SET", "base:huge", noise(16 << 20)], ["SEQUENCE", "invoices"],
+                     ["LOCK", "early", "900000"], ["RESERVATION", "STOCK", "seats", "5"],
+                     ["XGROUP", "CREATE", "base:stream", "workers", "0"],
+                     ["XREADGROUP", "GROUP", "workers", "ada", "COUNT", "1", "STREAMS", "base:stream", ">"],
+                     *(["SET", f"account:{i}", "100"] for i in range(ACCOUNTS)),
+                     *(f"HSET large {' '.join(f'field:{j} {j:040}' for j in range(i, i + 1000))}".split()
+                       for i in range(0, 30_000, 1000))])
+    stop, acknowledged = threading.Event(), []
+    pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+    load = pool.submit(transfer, nodes[0], stop, acknowledged)
+    stack.callback(stop.set)
+    wait("the load runs", lambda: len(acknowledged) > 20)
+    before = list(acknowledged)
+    backup = start(f"backup run {folder} --keyspace shop", nodes[0])
+    wait("the backup has begun", lambda: any(folder.glob("keyspaces/shop/*")))
+    nodes[2].kill()
+    expect("a node dies during the backup", backup.poll() is None)
+    first = finish(backup)["keyspaces"][0]
+    count = len(acknowledged)
+    wait("the load goes on", lambda: len(acknowledged) > count + 20)
+    write_all_types(client, "journal:")
+    ask_all(client, [["SET", "journal:huge", noise(16 << 20)], ["SEQUENCE", "invoices"],
+                     ["LOCK", "late", "900000"], ["RESERVE", "seats", "order", "2"],
+                     ["IDEMPOTENT", "once", "INCR", "paid"],
+                     ["RENAME", "base:list", "renamed"], ["LTRIM", "renamed", "1", "-2"],
+                     ["XREADGROUP", "GROUP", "workers", "bob", "STREAMS", "base:stream", ">"]])
+    stop.set()
+    load.result()
+    second = done(f"backup run {folder} --keyspace shop", nodes[1])["keyspaces"][0]
+    expect("the second run is incremental, at another node", first["full"] and not second["full"])
+
+    done(f"restore {folder} --as early --moment {first['until']}", small)
+    early = {key: value for key, (_, _, value) in dump(small, "early").items()}
+    expect("the moment has all that was acknowledged before", set(before) <= set(early["log"]))
+    expect("it has nothing later", acknowledged[-1] not in early["log"] and "journal:plain" not in early)
+    expect("it has only whole transactions", int(early["transfers"]) == len(early["log"]) - 1 and
+           sum(int(early[f"account:{i}"]) for i in range(ACCOUNTS)) == 100 * ACCOUNTS)
+    done(f"restore {folder}", small)
+    expect_same("restored into a cluster of one node", dump(nodes[0], "shop"), dump(small, "shop"))
+    expect("the sequence repeats no number",
+           int(connect(small, "shop").ask(["SEQUENCE", "invoices"])[1:]) > 2)
+    hidden = [["XPENDING", "base:stream", "workers"], ["XINFO", "GROUPS", "base:stream"],
+              ["LOCK", "early", "1"], ["LOCK", "late", "1"], ["RESERVATION", "AUDIT", "seats"],
+              ["IDEMPOTENT", "once", "INCR", "paid"], ["GET", "paid"]]
+    expect("consumer groups, locks, reservations and idempotency keys go on",
+           ask_all(client, hidden) == ask_all(connect(small, "shop"), hidden))
+
+
+def killed_once(words, node, longest):
+    """Returns whether it was killed before it had ended."""
+    process = start(words, node)
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(RANDOM.uniform(0, longest))
+    process.kill()
+    said = process.communicate()
+    must(process.returncode in (0, -9) or "before" in said[0], f"{words}: {said}")
+    return process.returncode == -9
+
+
+def timed(words, node):
+    began = time.monotonic()
+    done(words, node)
+    return time.monotonic() - began
+
+
+def killed(stack, folder):
+    """The keyspace has no journal at first, so each run lends it one."""
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create shop partitions=4")
+    client = connect(node, "shop")
+    ask_all(client, [["SET", f"key:{i}", noise(10_000)] for i in range(1500)])
+    backup = f"backup run {folder} --keyspace shop --keep 0s"
+    took = timed(backup, node)
+    for journal in ("0s", "1h"):
+        distkv(at(node), f"keyspace set shop journal={journal}")
+        kills = 0
+        while kills < 6:
+            ask_all(client, [["SET", f"key:{RANDOM.randrange(1500)}", noise(10_000)], ["RPUSH", "log", "x"]])
+            kills += killed_once(backup + RANDOM.choice(["", " --full"]), node, took)
+            done(f"backup verify {folder}")
+        done(backup, node)
+        expect(f"killed runs leave sound backups, and journal={journal}",
+               done("keyspace describe shop", node)["journal"] == journal)
+    expect("what they have left is pruned",
+           done(f"backup verify {folder}")["files"] == len(list(folder.glob("keyspaces/shop/*"))))
+    took = timed(f"restore {folder} --as whole", node)
+    kills = sum(killed_once(f"restore {folder} --as copy", node, took / 2) for _ in range(6))
+    answer = tried(f"restore {folder} --as copy", node)
+    expect("a killed restore goes on", kills > 0 and "before" in answer.get("error", "before"))
+    expect_same("after killed restores", dump(node, "shop"), dump(node, "copy"))
+
+    expect("a restore overwrites nothing", "is not empty" in tried(f"restore {folder}", node)["error"])
+    victim = sorted(folder.glob("keyspaces/shop/*.data"))[-1]
+    victim.write_bytes(victim.read_bytes()[:-1])
+    expect("a damaged backup changes nothing",
+           "is damaged" in tried(f"restore {folder} --as bad", node)["error"] and
+           "error" in tried("keyspace describe bad", node))
+    victim.unlink()
+    expect("a lost file begins a new base", "is missing" in done(backup, node)["notes"])
+    distkv(at(node), "keyspace set shop journal=0s")
+    wait("the journal is off", lambda: client.ask(["FEED", "FROM", "now"])[0] == "-")
+    ask_all(client, [["SET", "in the gap", "1"]])
+    distkv(at(node), "keyspace set shop journal=1h")
+    expect("so does a gap in the journal", "needs a new base" in done(backup, node)["notes"])
+
+
+def settings_of(node, keyspace):
+    words = json.loads(http(node.http, f"/v1/keyspaces/{keyspace}/settings")[1])["settings"]
+    return {word for word in words if not word.startswith(("home=", "regions="))}
+
+
+def whole_cluster(stack, folder):
+    """Three regions with an active keyspace go into one node, whose operator has a password."""
+    nodes, (small,) = start_regions(stack, folder, 1), start_nodes(stack, 1)
+    merge, secret, place = folder / "merge.lua", folder / "secret", folder / "place"
+    merge.write_text("function merge(key, values) return values[1] end")
+    distkv(at(nodes[0]), f"keyspace create carts partitions=2 mode=active merge=lua:{merge}")
+    distkv(at(nodes[0]), "keyspace create risky partitions=2 regions=asia-pac,eu-west journal=1h "
+                         "acknowledge=async failover=manual")
+    distkv(at(nodes[0]), "keyspace set default history=1h maxmemory=1gb")
+    for keyspace in ("default", "carts", "1"):
+        write_all_types(connect(nodes[0], keyspace), keyspace)
+    ask_all(connect(nodes[0], "carts"), [["FLAG", "ENABLE", "open"], ["BCOUNTER", "INCRBY", "seats", "10"],
+                                         ["BCOUNTER", "DECRBY", "seats", "3"]])
+    ask_all(connect(nodes[0], "default"), [
+        ["FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('seven', function() return 7 end)"],
+        "ACL SETUSER ada on >pw ~* +get".split(), "ACL SETUSER ops on >old ~* +@all".split(),
+        "ACL SETUSER saver on >pw %R~* +admin|keyspace +admin|cluster +admin|monitor".split()])
+    secret.write_text("pw")
+    backup = f"backup run {place} --user saver --password-file {secret}"
+    expect("the users need a right of their own", "+acl|list" in tried(backup, nodes[0])["error"])
+    ask_all(connect(nodes[0], "default"), ["ACL SETUSER saver +acl|list".split()])
+    expect("an active keyspace is copied", "carts is active" in done(backup, nodes[0])["notes"])
+
+    ask_all(connect(small, "default"), ["ACL SETUSER ops on >pw ~* +@all".split(),
+                                        "ACL SETUSER deputy on >pw ~* +@all -acl".split()])
+    restore = f"restore {place} --password-file {secret} --user"
+    expect("no user is made without that right", "+acl|setuser" in tried(f"{restore} deputy", small)["error"])
+    notes = done(f"{restore} ops", small)["notes"]
+    expect("it says what differs", "user ops stays" in notes and "risky does without regions" in notes)
+    expect("it may be run again", "stays as it is" in done(f"{restore} ops", small)["notes"])
+    copy = connect(small, "carts")
+    expect("flags and escrow counters are there",
+           ask_all(copy, [["FLAG", "GET", "open"], ["BCOUNTER", "GET", "seats"]]) == [":1", ":7"])
+    for node in (nodes[0], small):
+        ask_all(connect(node, "carts"), [["DEL", "open"]])
+    for keyspace in ("default", "carts", "1"):
+        expect_same(keyspace, dump(nodes[0], keyspace), dump(small, keyspace))
+    for keyspace in ("default", "carts"):
+        one, other = settings_of(nodes[0], keyspace), settings_of(small, keyspace)
+        expect(f"{keyspace} has its settings {one ^ other or ''}", one == other)
+    expect("functions and users are there",
+           ask_all(copy, [["FCALL", "seven", "0"], ["AUTH", "ada", "pw"]]) == [":7", "+OK"])
+
+    backup = f"backup run {place} --keyspace risky"
+    distkv(at(nodes[0]), "region pause eu-west --keyspace risky")
+    ask_all(connect(nodes[2], "risky"), [["SET", "lost", "1"]])
+    done(backup, nodes[2])
+    nodes[2].kill()
+    distkv(at(nodes[0]), "region resume eu-west --keyspace risky")
+    wait("the home is silent", lambda: '"forced"' in http(nodes[1].http, "/v1/regions/asia-pac/failover")[1])
+    distkv(at(nodes[1]), "failover run asia-pac --keyspace risky")
+    ask_all(connect(nodes[1], "risky"), [["SET", "after", "1"]])
+    expect("a failover with loss begins a new base",
+           "a failover may have lost" in done(backup, nodes[1])["notes"])
+    done(f"restore {place} --keyspace risky --as survivor", small)
+    expect("which lacks the lost write", list(dump(small, "survivor")) == ["after"])
+
+
+def start_seaweed(stack, folder):
+    """Returns its ports for HTTP and HTTPS. It checks signatures."""
+    tool = ROOT / "build" / "s3" / "tool"
+    if not (tool / "bin" / "weed").exists():
+        subprocess.run(["micromamba", "create", "-q", "-y", "-p", tool, "-c", "conda-forge", "seaweedfs"],
+                       check=True)
+    (folder / "s3.json").write_text(json.dumps({"identities": [{
+        "name": "test", "credentials": [{"accessKey": "id", "secretKey": "se/cr+et"}],
+        "actions": ["Admin"]}]}))
+    run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-addext",
+        "subjectAltName=DNS:localhost", "-keyout", folder / "s3.key", "-out", folder / "s3.crt")
+    master, volume, filer, plain, tls = free_ports(5)
+    server = subprocess.Popen(
+        [tool / "bin" / "weed", "server", f"-dir={folder}", "-ip=127.0.0.1", "-master.telemetry=false",
+         "-master.volumeSizeLimitMB=100", "-volume.minFreeSpace=0", f"-master.port={master}",
+         f"-volume.port={volume}", f"-filer.port={filer}", "-s3", f"-s3.port={plain}",
+         f"-s3.port.https={tls}", "-s3.port.iceberg=0", "-s3.config=s3.json", "-s3.cert.file=s3.crt",
+         "-s3.key.file=s3.key"],
+        cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    stack.callback(server.wait)
+    stack.callback(server.kill)
+    wait("seaweedfs listens", lambda: not is_free(plain) and not is_free(tls))
+    return plain, tls
+
+
+def s3(stack, folder):
+    plain, tls = start_seaweed(stack, folder)
+
+    def put(path):
+        return run("curl", "-sSf", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", "id:se/cr+et",
+                   f"http://localhost:{plain}/{path}") == ""
+
+    wait("the bucket is made", lambda: put("acme"))
+    must(put("acme/a/b/keyspaces/shop/[0001-1100]"), "the bucket takes no files")  # Lists get a second page.
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create shop partitions=4 journal=1h")
+    client = connect(node, "shop")
+    ask_all(client, [["SET", "huge", noise(16 << 20)]])
+    (folder / "key").write_text(os.urandom(32).hex())
+    place = f"s3://acme/a/b --key-file {folder / 'key'}"
+    os.environ.update(AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="wrong", AWS_REGION="eu-west-1",
+                      AWS_ENDPOINT_URL=f"http://localhost:{plain}", AWS_SESSION_TOKEN="", AWS_CA_BUNDLE="")
+    expect("a wrong secret is named", "SignatureDoesNotMatch" in tried(f"backup run {place}", node)["error"])
+    os.environ.update(AWS_SECRET_ACCESS_KEY="se/cr+et")
+    done(f"backup run {place}", node)
+    os.environ.update(AWS_ENDPOINT_URL=f"https://localhost:{tls}")
+    expect("an unknown certificate is refused", "certificate" in tried(f"backup list {place}")["error"])
+    os.environ.update(AWS_CA_BUNDLE=str(folder / "s3.crt"))
+    write_all_types(client, "")
+    expect("the next run is incremental",
+           not done(f"backup run {place} --keyspace shop", node)["keyspaces"][0]["full"])
+    os.environ.update(AWS_CA_BUNDLE="", SSL_CERT_FILE=str(folder / "s3.crt"))  # For the system's.
+    done(f"restore {place} --keyspace shop --as copy", node)
+    expect_same("restored from S3", dump(node, "shop"), dump(node, "copy"))
+    done(f"backup run {place} --keyspace shop --full", node)
+    before = done(f"backup verify {place} --keyspace shop")["backups"]
+    done(f"backup prune {place} --keep 0s")
+    expect("the old base is pruned",
+           (before, done(f"backup verify {place} --keyspace shop")["backups"]) == (2, 1))
+
+
+def peak_of(words, node):
+    """Returns the MB that it had in memory at most. getrusage() would count this process too."""
+    process, peak, began = start(words, node), 0, time.monotonic()
+    while process.poll() is None:
+        status = pathlib.Path(f"/proc/{process.pid}/status").read_text().partition("VmHWM:")[2].split()
+        peak = int(status[0]) >> 10 if status else peak
+        time.sleep(0.02)
+    must("error" not in (answer := finish(process)), f"{words}: {answer}")
+    print(f"{words.split(' /')[0]}: {peak} MB at most, {time.monotonic() - began:.0f} s", flush=True)
+    return peak
+
+
+def memory(stack, folder):
+    node, = start_nodes(stack, 1)
+    peaks = []
+    for megabytes in (200, 2000):
+        name = f"of{megabytes}"
+        distkv(at(node), f"keyspace create {name} partitions=8")
+        client = connect(node, name)
+        for thousand in range(megabytes // 10):
+            ask_all(client, [["SET", f"{thousand}:{i}", noise(10_000)] for i in range(1000)])
+        saving = peak_of(f"backup run {folder} --keyspace {name}", node)
+        distkv(at(node), f"keyspace drop {name} --yes")
+        peaks.append((saving, peak_of(f"restore {folder} --keyspace {name} --as copy{megabytes}", node)))
+        expect(f"{megabytes} MB are back",
+               connect(node, f"copy{megabytes}").ask(["DBSIZE"]) == f":{megabytes * 100}")
+    expect("ten times the data take no more memory",
+           all(large <= small * 1.25 for small, large in zip(*peaks)))
+
+
+CASES = {case.__name__: case for case in (under_load, killed, whole_cluster, s3, memory)}
+
+
+def main():
+    if not sys.argv[1:] or not set(sys.argv[1:]) <= set(CASES):
+        sys.exit(f"the cases are: {' '.join(CASES)}")
+    for name in sys.argv[1:]:
+        with contextlib.ExitStack() as stack:
+            CASES[name](stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        print(f"{name}: passed", flush=True)
+
+
+if __name__ == "__main__":
+    main()
