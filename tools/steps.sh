@@ -41,6 +41,7 @@ STEPS=(
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md; a real Redis moves in, out  | release"
     "backup        | waits | docs/operate/backup.md; runs that are killed      | release"
+    "events        | waits | docs/guide/events.md, to the letter               | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -160,6 +161,7 @@ step_swarm() {
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-feeds 2 cluster --feeds --regions 3 --nodes-per-region 1 --disasters
+    swarm short-events 2 cluster --event-streams --regions 3 --nodes-per-region 1 --disasters
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -177,6 +179,7 @@ step_cluster_swarm() {
 step_txn_swarm() {
     swarm txn "$TXN_SEEDS" cluster --transactions
     swarm txn-feeds "$PLANET_SEEDS" cluster --transactions --feeds --regions 3 --disasters
+    swarm txn-events "$PLANET_SEEDS" cluster --transactions --event-streams --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
@@ -411,6 +414,11 @@ step_users() {
 step_coordination() {
     timeout 240 tests/system/try_page.sh docs/guide/{idempotency,locks,reservations,ids,sagas}.md
     echo "5 0 0" >"$COUNTS"
+}
+
+step_events() {
+    timeout 180 tests/system/try_page.sh docs/guide/events.md
+    echo "1 0 0" >"$COUNTS"
 }
 
 step_transactions() {

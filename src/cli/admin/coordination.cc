@@ -1,4 +1,4 @@
-// `distkv idempotency|lock|reservation|id|saga ...`: each verb sends a call of
+// `distkv idempotency|lock|reservation|id|saga|stream ...`: each verb sends a call of
 // node/clients/coordination_calls.h, and takes its arguments from there.
 #include <algorithm>
 #include <map>
@@ -42,7 +42,7 @@ struct CallVerb {
 struct CallOptions {
     std::string keyspace = "default";
     std::map<std::string_view, std::optional<std::string>> given;
-    std::vector<std::string> steps;
+    std::vector<std::string> words;  // The steps of a saga, or events.
     std::uint64_t limit = 1000;
     std::map<std::string, std::optional<std::string>> headers;
 };
@@ -88,6 +88,19 @@ Result<Json> saga_steps_json(const std::vector<std::string>& texts) {
             .emplace_back(undoes ? "undo" : "command", std::move(words));
     }
     return Json(Json::Array(steps.begin(), steps.end()));
+}
+
+Result<Json> events_json(const std::vector<std::string>& words) {
+    if (words.size() % 3 != 0) {
+        return base::fail(Errc::kInvalid, "each event needs three words: its id, type and data");
+    }
+    Json::Array events;
+    for (std::size_t i = 0; i < words.size(); i += 3) {
+        events.emplace_back(Json::Object{{"id", word_json(words[i])},
+                                         {"type", word_json(words[i + 1])},
+                                         {"data", word_json(words[i + 2])}});
+    }
+    return Json(std::move(events));
 }
 
 bool is_integer_argument(std::string_view name) {
@@ -138,7 +151,15 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
     for (const CoordinationCall::Argument& each : call.arguments()) {
         const auto given = options.given.find(each.name);
         if (each.name == "steps") {
-            body.emplace_back(each.name, TRY(saga_steps_json(options.steps)));
+            body.emplace_back(each.name, TRY(saga_steps_json(options.words)));
+        } else if (each.name == "events") {
+            body.emplace_back(each.name, TRY(events_json(options.words)));
+        } else if (each.place == CallPlace::kIfMatch) {
+            if (const std::string& version = *given->second; !commands::says(version, "ANY")) {
+                question.fields.push_back(
+                    {"If-Match",
+                     fmt::format("\"{}\"", TRY(parse_whole(version, {.max = INT64_MAX})))});
+            }
         } else if (given != options.given.end() && given->second) {
             Json value = TRY(argument_json(each.name, *given->second));
             if (each.place == CallPlace::kQuery) {
@@ -297,7 +318,15 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
     for (const CoordinationCall::Argument& each : call.arguments()) {
         if (each.name == "steps") {
             added
-                .option({"steps", "COMMAND"}, options.steps, "A step, or UNDO and its compensation")
+                .option({"steps", "COMMAND"}, options.words, "A step, or UNDO and its compensation")
+                .required();
+        } else if (each.name == "events") {
+            added.option({"events", "ID TYPE DATA"}, options.words, "Three words for each event")
+                .required();
+        } else if (each.place == CallPlace::kIfMatch) {
+            added
+                .option({"version", "N"}, options.given[each.name],
+                        "The version that the stream must have: 0 if it is new, or any")
                 .required();
         } else if (each.name == "count" && call.lists()) {
             added.option({"--limit", "N"}, options.limit, "At most this many (default 1000)",
@@ -307,9 +336,10 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
             const std::string type = name == "ttl"                    ? "TIME"
                                      : is_integer_argument(each.name) ? "N"
                                                                       : commands::upper_case(name);
-            added.option({(each.is_optional ? "--" : "") + name, type}, options.given[each.name],
+            const bool is_option = each.is_optional || !each.otherwise.empty();
+            added.option({(is_option ? "--" : "") + name, type}, options.given[each.name],
                          node::coordination_schema(each.name).find("description")->text()->c_str());
-            if (!each.is_optional && (name != "id" || verb.without_id.empty())) {
+            if (!is_option && (name != "id" || verb.without_id.empty())) {
                 added.required();
             }
         }
@@ -438,6 +468,24 @@ void add_saga_verbs(AdminVerbs& verbs) {
           "This is for a compensation that can never succeed. No further step or compensation "
           "runs, so mend the keys by hand.",
           "trip:7"}});
+}
+
+void add_stream_verbs(AdminVerbs& verbs) {
+    add_call_family(
+        verbs, "stream", "Append events to a stream, read them, and fold them into a state",
+        "An event stream only grows. Each event has a version, and an id that its client chooses. "
+        "A reducer is a function of FUNCTION LOAD that makes the next state of a state and an "
+        "event.",
+        {{"append", "appendEvents", "Append events, and print the new version",
+          "The exit code is 1 if the stream is at another version. The same events again change "
+          "nothing, so repeat an append whose outcome is unknown.",
+          "acct:1 0 pay-1 deposited 100", "{}"},
+         {"read", "readEvents", "Show events, the oldest first",
+          "It shows 100 unless you give a count, and fewer if they are large.",
+          "acct:1 --from 5 --count 10"},
+         {"state", "getStreamState", "Fold the events with a reducer, and show the state",
+          "The state is JSON. Its version is that of the last event in it.",
+          "acct:1 balance --moment -10m"}});
 }
 
 }  // namespace distkv::cli

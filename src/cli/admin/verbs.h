@@ -108,6 +108,7 @@ void add_lock_verbs(AdminVerbs& verbs);
 void add_reservation_verbs(AdminVerbs& verbs);
 void add_id_verbs(AdminVerbs& verbs);
 void add_saga_verbs(AdminVerbs& verbs);
+void add_stream_verbs(AdminVerbs& verbs);
 
 // ---- Printing
 

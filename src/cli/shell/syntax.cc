@@ -105,6 +105,9 @@ constexpr Syntax kSyntaxes[] = {
      "destination key FROMMEMBER|FROMLONLAT centre BYRADIUS|BYBOX size unit [option ...]"},
     // Streams and channels.
     {"xadd", "key [NOMKSTREAM] [MAXLEN|MINID [~] limit] *|id field value [field value ...]"},
+    {"eappend", "key version|ANY id type data [id type data ...]"},
+    {"eread", "key version [COUNT count]"},
+    {"estate", "key reducer [AT moment]"},
     {"xrange", "key start end [COUNT count]"},
     {"xrevrange", "key end start [COUNT count]"},
     {"xread", "[COUNT count] [BLOCK ms] STREAMS key [key ...] id [id ...]"},

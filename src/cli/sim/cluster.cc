@@ -23,6 +23,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .transactions = options.transactions,
             .active = options.active,
             .feeds = options.feeds,
+            .event_streams = options.event_streams,
             .length = options.length};
 }
 
@@ -54,6 +55,9 @@ std::string options_of(const SimCluster& options) {
     }
     if (options.feeds) {
         text += text.empty() ? "--feeds" : " --feeds";
+    }
+    if (options.event_streams) {
+        text += text.empty() ? "--event-streams" : " --event-streams";
     }
     return text;
 }

@@ -15,6 +15,7 @@ struct SimCluster : SwarmOptions {
     bool transactions = false;
     bool active = false;
     bool feeds = false;
+    bool event_streams = false;
 };
 
 Scenario cluster_scenario(const SimCluster& options);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/overloaded.h"
+#include "commands/streams/events.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/header.h"
@@ -77,11 +78,24 @@ std::string tell_elements(const crdt::Effects& effects) {
     return text;
 }
 
+bool only_saves_states(const crdt::Effects& effects) {
+    return std::ranges::any_of(effects, commands::is_of_saved_state) &&
+           std::ranges::all_of(effects, [](const crdt::Effect& effect) {
+               return effect.field.tag == Tag::kIndex || commands::is_of_saved_state(effect);
+           });
+}
+
 // Tells from the cells of one write what it did. Returns nullopt if it only swept a deleted
-// collection. `is_replaced`: the same request has deleted or set the key before.
+// collection, or saved what ESTATE can fold again. `is_replaced`: the same request has deleted or
+// set the key before.
 std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& effects,
                                bool is_replaced = false) {
+    if (only_saves_states(effects)) {
+        return std::nullopt;
+    }
     Orphan orphan{.kind = Kind::kDelete, .slot = name.slot, .key = name.key};
+    // No rule may touch a lost event. Its client may have repeated it, and its version is reused.
+    orphan.unsure = std::ranges::any_of(effects, commands::changes_events);
     bool sets = false;
     bool adds = false;
     bool has_core = false;
@@ -291,7 +305,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
             orphan.key_existed = increment->sum != increment->by;
             ++increment;
         } else {
-            orphan.unsure = orphan.kind == Kind::kIncrement;
+            orphan.unsure = orphan.unsure || orphan.kind == Kind::kIncrement;
             orphan.key_existed = orphan.key_existed || !change.superseded.empty();
         }
         if (part != Part::kNone) {

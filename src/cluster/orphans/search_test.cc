@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "orphans/rule.h"
 #include "storage/version_key.h"
 
 namespace distkv::orphans {
@@ -128,6 +129,29 @@ TEST(Search, OnlyKnownFailoversWithoutLossProveAWriteUnacknowledged) {
     EXPECT_FALSE(may_have_lost({{.finished = {1}, .lossy = 1}, {.finished = at}}, at));
     EXPECT_TRUE(may_have_lost({{.finished = at}, {.finished = at, .lossy = 1}}, at));
     EXPECT_TRUE(may_have_lost({{.finished = {1}}}, at));
+}
+
+std::vector<Orphan> lost_part_of_a_stream(const char* element) {
+    partition::Outcome outcome = set_at(50);
+    outcome.set.keys[0].effects[0].field = {crdt::Tag::kStreamPart, element, kOrigin};
+    outcome.set.keys[0].effects[0].cell.value =
+        '\1' + std::string(42, '\0');  // Facts with a start.
+    return found_in({entry_at(50, outcome)}, {40});
+}
+
+TEST(Search, ALostEventWaitsForReviewUnderEveryRule) {
+    using enum directory::OrphanRule;
+    const auto state_under = [](directory::OrphanRule rule, const char* element) {
+        Orphan orphan = lost_part_of_a_stream(element).at(0);
+        decide(rule, false, {}, {&orphan});
+        return orphan.state;
+    };
+    for (const auto rule : {kReview, kNewest, kFirstWrite, kSum, kMinimum, kUnion, kSaga}) {
+        EXPECT_EQ(state_under(rule, "ipay-1"), State::kOpen);
+        EXPECT_EQ(state_under(rule, "m"), State::kOpen) << "a DEL writes only the facts";
+    }
+    EXPECT_EQ(state_under(kSaga, "x1"), State::kResolving) << "an entry of XADD is compensated";
+    EXPECT_TRUE(lost_part_of_a_stream("sbalance").empty()) << "a saved state is no orphan";
 }
 
 }  // namespace

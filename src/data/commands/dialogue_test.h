@@ -22,6 +22,11 @@ public:
     wire::RespValue value(std::string line);
     // Runs the commands as one request, as EXEC does. Each request takes a millisecond.
     std::vector<wire::RespValue> run(const std::vector<Words>& commands);
+    // For the commands of nodes, whose replies are not RESP.
+    base::Bytes raw(const Words& words) {
+        wait(std::chrono::milliseconds(1));
+        return evaluate({words}).value();
+    }
     void wait(time::Duration span) { now_ = now_.ahead_by(span); }
     [[nodiscard]] const crdt::KeyState& stored(const base::Bytes& key) const {
         return keys_.at(key);

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/sweep.h"
+#include "commands/streams/events.h"
 #include "commands/words.h"
 #include "model/hidden.h"
 #include "storage/trim.h"
@@ -216,6 +217,11 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
 Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (effects.empty()) {
         return {};
+    }
+    // Whatever deletes, replaces or expires a key comes by here. Only a copy may do so to events.
+    if (key.core.summary.of(crdt::Type::kStream) > 0 && !sees_hidden_ &&
+        TRY(is_event_stream(*this, key.name.key))) {
+        return spoil(keeps_its_events());
     }
     for (const crdt::Effect& effect : effects) {
         if (crdt::needs_whole_key(key.core, effect)) {

@@ -5,6 +5,7 @@
 #include "commands/active/siblings.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
+#include "commands/streams/events.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/liveness.h"
@@ -129,6 +130,9 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) 
 }
 
 Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
+    if (std::holds_alternative<model::Remove>(op.action) && TRY(is_event_stream(*this, op.key))) {
+        return OpReply{.answer = std::int64_t{TRY(delete_events(*this, op.key)) ? 1 : 0}};
+    }
     const std::uint64_t steps = steps_;
     Result<OpReply> reply = evaluate(op.key, op.action);
     if (reply && steps_ != steps && (events_ || !notified_.empty())) {

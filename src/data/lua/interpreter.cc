@@ -19,20 +19,6 @@ int open_state(lua_State* lua) {
     return 0;
 }
 
-void note_failure(lua_State* lua, Run& run) {
-    if (!lua_istable(lua, -1)) {
-        run.failure = "ERR ";
-        run.failure += lua_isstring(lua, -1) != 0    ? text_at(lua, -1)
-                       : !lua_isboolean(lua, -1)     ? luaL_typename(lua, -1)
-                       : lua_toboolean(lua, -1) != 0 ? "true"
-                                                     : "false";
-    } else if (push_field(lua, "err", LUA_TSTRING) || push_field(lua, "err", LUA_TNUMBER)) {
-        run.failure = text_at(lua, -1);
-    } else {
-        run.failure = "ERR unknown error";
-    }
-}
-
 // The handler of errors. It leaves "@user_script:3" in run.scratch.
 int note_place(lua_State* lua) {
     base::Bytes& text = state_of(lua).run.scratch;
@@ -95,30 +81,12 @@ void renew_globals(lua_State* lua, State& state, bool is_library) {
     lua_pop(lua, 1);
 }
 
-// Runs the top level of a library, and pushes the table of its functions. This happens for each
-// call, because the library's locals must not keep anything from one call to the next.
-bool push_registered(lua_State* lua, State& state) {
-    Run& run = state.run;
-    renew_globals(lua, state, true);
-    lua_newtable(lua);
-    lua_rawseti(lua, LUA_REGISTRYINDEX, kRegistered);
-    if (!push_compiled(lua, run, true)) {
-        return false;
-    }
-    run.is_registering = true;
-    if (lua_pcall(lua, 0, 0, 0) != 0) {
-        note_failure(lua, run);
-        run.failure.insert(0, "ERR Error registering functions: ");
-        return false;
-    }
-    run.is_registering = false;
-    lua_rawgeti(lua, LUA_REGISTRYINDEX, kRegistered);
-    return true;
-}
-
 int run_script(lua_State* lua) {
     State& state = state_of(lua);
     Run& run = state.run;
+    if (auto* const reduction = dynamic_cast<Reduction*>(run.commands)) {
+        return run_reducer(lua, *reduction);
+    }
     const Script& script = *run.script;
     const bool is_library = !script.function.empty();
     lua_pushcfunction(lua, note_place);
@@ -210,6 +178,39 @@ Result<Run> examine(State& state, lua_CFunction what, ByteView code) {
 }
 
 }  // namespace
+
+void note_failure(lua_State* lua, Run& run) {
+    if (!lua_istable(lua, -1)) {
+        run.failure = "ERR ";
+        run.failure += lua_isstring(lua, -1) != 0    ? text_at(lua, -1)
+                       : !lua_isboolean(lua, -1)     ? luaL_typename(lua, -1)
+                       : lua_toboolean(lua, -1) != 0 ? "true"
+                                                     : "false";
+    } else if (push_field(lua, "err", LUA_TSTRING) || push_field(lua, "err", LUA_TNUMBER)) {
+        run.failure = text_at(lua, -1);
+    } else {
+        run.failure = "ERR unknown error";
+    }
+}
+
+bool push_registered(lua_State* lua, State& state) {
+    Run& run = state.run;
+    renew_globals(lua, state, true);
+    lua_newtable(lua);
+    lua_rawseti(lua, LUA_REGISTRYINDEX, kRegistered);
+    if (!push_compiled(lua, run, true)) {
+        return false;
+    }
+    run.is_registering = true;
+    if (lua_pcall(lua, 0, 0, 0) != 0) {
+        note_failure(lua, run);
+        run.failure.insert(0, "ERR Error registering functions: ");
+        return false;
+    }
+    run.is_registering = false;
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, kRegistered);
+    return true;
+}
 
 Interpreter::Interpreter(Clock clock) : state_(std::make_unique<State>(std::move(clock))) {}
 

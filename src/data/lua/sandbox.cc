@@ -182,6 +182,9 @@ int say_zero(lua_State* lua) {
 
 int draw(lua_State* lua) {
     Run& run = state_of(lua).run;
+    if (run.is_reducing) {
+        return luaL_error(lua, "a reducer draws no numbers; put them into the event instead");
+    }
     base::Rng& rng = run.rng ? *run.rng : run.rng.emplace(run.script->seed);
     const int given = lua_gettop(lua);
     if (given > 2) {

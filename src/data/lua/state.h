@@ -12,6 +12,7 @@
 
 #include "base/rng.h"
 #include "lua/interpreter.h"
+#include "lua/reducer.h"
 
 namespace distkv::lua {
 
@@ -45,6 +46,7 @@ struct Run {
     wire::RespVersion version = wire::RespVersion::k2;  // redis.setresp()
     std::optional<base::Rng> rng;
     bool is_registering = false;  // The top level of a library runs.
+    bool is_reducing = false;
     std::vector<Function> functions;
     std::vector<base::ByteView> words;
     base::Bytes scratch;  // For functions that run no code of the script while they use it.
@@ -120,6 +122,30 @@ inline bool push_field(lua_State* lua, base::ByteView name, int type) {
     lua_pop(lua, 1);
     return false;
 }
+
+// ---- interpreter.cc
+
+// Puts the error on top into run.failure.
+void note_failure(lua_State* lua, Run& run);
+// Runs the top level of a library, and pushes the table of its functions. This happens for each
+// call, because the library's locals must not keep anything from one call to the next.
+bool push_registered(lua_State* lua, State& state);
+
+// ---- reducer.cc
+
+// A run that has these as its commands is a fold. It refuses them all.
+struct Reduction final : Commands {
+    base::ByteView state;
+    std::span<const Event> events;
+    std::size_t begun = 0;  // Counts the events that the reducer has got.
+    base::Bytes reached;
+    base::Bytes failure;
+
+    base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
+                           base::Bytes& reply) override;
+    [[nodiscard]] bool knows(wire::RespArguments /*words*/) const override { return false; }
+};
+int run_reducer(lua_State* lua, Reduction& reduction);
 
 // ---- sandbox.cc
 

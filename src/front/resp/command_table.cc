@@ -150,6 +150,8 @@ constexpr Row kCommands[] = {
      "Discards a transaction.", answer::discard},
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",
      "Returns its argument.", answer::echo},
+    {"estate", -3, kReadonly | kNoMulti, commands::kOneKey, "stream", "-",
+     "Folds an event stream with a reducer, up to now or to a moment.", answer::estate},
     {"eval", -3, kWrite | kNoScript, kScriptKeys, "scripting", "2.6.0",
      "Runs a Lua script in the partition of its keys.", answer::eval},
     {"eval_ro", -3, kReadonly | kNoScript, kScriptKeys, "scripting", "7.0.0",

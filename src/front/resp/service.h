@@ -56,6 +56,8 @@ public:
         for (const base::Bytes& code : out.error_codes()) {
             ++counters().errors;
             counters().sold_out += code == "SOLDOUT" ? 1 : 0;
+            counters().wrong_versions += code == "WRONGVERSION" ? 1 : 0;
+            counters().failed_reducers += code == "REDUCER" ? 1 : 0;
             statistics_.count_error(code);
         }
     }

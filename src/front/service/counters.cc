@@ -49,12 +49,25 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
         text.sample({{"protocol", "resp"}}, resp.*family.value);
         text.sample({{"protocol", "http"}}, http.*family.value);
     }
-    text.family("distkv_reservations_sold_out_total", Kind::kCounter,
-                "Reservations that were answered with SOLDOUT.");
-    text.sample({}, resp.sold_out);
-    text.family("distkv_sequence_blocks_leased_total", Kind::kCounter,
-                "Blocks of numbers that this node has leased for SEQUENCE.");
-    text.sample({}, resp.blocks_leased);
+    // HTTP translates these calls into commands.
+    constexpr Family kOfCommands[] = {
+        {"distkv_reservations_sold_out_total", Kind::kCounter,
+         "Reservations that were answered with SOLDOUT.", &Counters::sold_out},
+        {"distkv_sequence_blocks_leased_total", Kind::kCounter,
+         "Blocks of numbers that this node has leased for SEQUENCE.", &Counters::blocks_leased},
+        {"distkv_event_wrong_versions_total", Kind::kCounter,
+         "Appends of events that were answered with WRONGVERSION.", &Counters::wrong_versions},
+        {"distkv_events_folded_total", Kind::kCounter,
+         "Events that reducers have folded for ESTATE.", &Counters::events_folded},
+        {"distkv_event_states_saved_total", Kind::kCounter,
+         "States that ESTATE has saved in event streams.", &Counters::states_saved},
+        {"distkv_event_reducer_failures_total", Kind::kCounter,
+         "Folds that ended because their reducer failed.", &Counters::failed_reducers},
+    };
+    for (const Family& family : kOfCommands) {
+        text.family(family.name, family.kind, family.help);
+        text.sample({}, resp.*family.value);
+    }
     text.family("distkv_http_answers_total", Kind::kCounter, "HTTP responses by status.");
     for (const auto& [status, answers] : http.answers) {
         text.sample({{"status", std::to_string(status)}}, answers);

@@ -30,6 +30,10 @@ struct Counters {
     std::uint64_t repeats = 0;           // These three are verdicts of guards.
     std::uint64_t mismatches = 0;
     std::uint64_t fenced = 0;
+    std::uint64_t wrong_versions = 0;  // These four are about event streams.
+    std::uint64_t events_folded = 0;
+    std::uint64_t states_saved = 0;
+    std::uint64_t failed_reducers = 0;
     metrics::Histogram reads;
     metrics::Histogram writes;
 

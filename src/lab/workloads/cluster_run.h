@@ -35,7 +35,8 @@ struct ClusterRun {
     bool transactions = false;
     // More clients write to an active keyspace in all regions. Requires `branches`.
     bool active = false;
-    bool feeds = false;  // The default keyspace has a journal, and more clients follow it.
+    bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
+    bool event_streams = false;  // More clients race to append events, and fold them.
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.

@@ -64,6 +64,7 @@ constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {
     {"CONFLICT ", Problem::kConflict},
     {"FENCED ", Problem::kFenced},
     {"MISMATCH ", Problem::kMismatch},
+    {"WRONGVERSION ", Problem::kConditionFailed},
     {"SOLDOUT ", Problem::kSoldOut},
     {"EXPIRED ", Problem::kExpired},
     {"NOTFOUND ", Problem::kNoSuchName},

@@ -90,6 +90,16 @@ constexpr CoordinationCall kCoordinationCalls[] = {
     {"abandonSaga", "POST", "/v1/sagas/{keyspace}/{id}/abandon", "SAGA ABANDON {id}", "Saga",
      "Ends a saga where it stands, without further steps or compensations."},
 
+    {"appendEvents", "POST", "/v1/streams/{keyspace}/{key}",
+     "EAPPEND {key} {If-Match=ANY} {events}", "StreamVersion",
+     "Appends events once, if their stream is at the version in If-Match.",
+     R"({"events":[{"id":"pay-1","type":"deposited","data":"100"}]})"},
+    {"readEvents", "GET", "/v1/streams/{keyspace}/{key}", "EREAD {key} {from=1} [COUNT {count}]",
+     "StreamEvents", "Returns events from a version on, and the version of their stream."},
+    {"getStreamState", "GET", "/v1/streams/{keyspace}/{key}/state/{reducer}",
+     "ESTATE {key} {reducer} [AT {moment}]", "StreamState",
+     "Folds an event stream with a reducer, up to now or to a moment."},
+
     {"getCounter", "GET", "/v1/counters/{keyspace}/{name}", "BCOUNTER RIGHTS {name}", "Counter",
      "Tells how many units an escrow counter has, and how many of them are in this region."},
     {"addToCounter", "POST", "/v1/counters/{keyspace}/{name}/add",
@@ -126,6 +136,20 @@ constexpr ByteView kCoordinationArguments = R"json({
 "value": {"$ref": "#/components/schemas/Name"},
 "context": {"type": "string", "description": "As the read of the siblings has returned it"},
 "ttl": {"type": "integer", "description": "How long they are held (default 300 seconds)"},
+"key": {"type": "string", "description": "The key of the stream"},
+"If-Match": {"type": "string",
+  "description": "The version that the stream must have; 0 if it is new. Without it, any will do"},
+"from": {"type": "integer", "format": "int64", "description": "The first version (default 1)",
+  "examples": [1]},
+"reducer": {"type": "string", "description": "A function of FUNCTION LOAD"},
+"moment": {"type": "string", "description": "Only events up to this moment, such as -10m",
+  "examples": ["-10m"]},
+"events": {"type": "array", "minItems": 1, "maxItems": 1000, "description": "The events, in order",
+  "items": {"title": "NewEvent", "type": "object", "required": ["id", "type", "data"],
+    "properties": {
+    "id": {"$ref": "#/components/schemas/Name"},
+    "type": {"$ref": "#/components/schemas/Name"},
+    "data": {"$ref": "#/components/schemas/Name"}}}},
 "steps": {"type": "array", "minItems": 1, "description": "The steps, in order",
   "items": {"title": "SagaStep", "type": "object", "required": ["command"], "properties": {
     "command": {"$ref": "#/components/schemas/Command"},
@@ -182,6 +206,24 @@ constexpr ByteView kCoordinationAnswers = R"json({
     "units": {"$ref": "#/components/schemas/Count"},
     "free": {"$ref": "#/components/schemas/Count"},
     "at_ms": {"type": "integer", "format": "int64", "description": "Since 1970."}}}}}},
+
+"StreamVersion": {"title": "StreamVersion", "type": "object", "required": ["version"],
+  "properties": {"version": {"type": "integer", "format": "int64"}}},
+"StreamEvents": {"title": "StreamEvents", "type": "object", "required": ["events", "version"],
+  "properties": {
+  "events": {"type": "array", "items": {"title": "StreamEvent", "type": "object",
+    "required": ["version", "id", "type", "data", "time"], "properties": {
+    "version": {"type": "integer", "format": "int64"},
+    "id": {"$ref": "#/components/schemas/Name"},
+    "type": {"$ref": "#/components/schemas/Name"},
+    "data": {"$ref": "#/components/schemas/Name"},
+    "time": {"type": "string"}}}},
+  "version": {"type": "integer", "format": "int64", "description": "That of the whole stream."}}},
+"StreamState": {"title": "StreamState", "type": "object", "required": ["version", "state"],
+  "properties": {
+  "version": {"type": "integer", "format": "int64", "description": "Of the last folded event."},
+  "state": {"anyOf": [{"type": "null"}, {"$ref": "#/components/schemas/Name"}],
+    "description": "As a text of JSON, so that no parser rounds it. Null without events."}}},
 
 "Counter": {"title": "Counter", "type": "object", "required": ["value"], "properties": {
   "value": {"$ref": "#/components/schemas/Count"},
@@ -243,6 +285,7 @@ std::vector<CoordinationCall::Argument> CoordinationCall::arguments() const {
         one.name = word.substr(0, word.find('='));
         one.otherwise = word.substr(std::min(one.name.size() + 1, word.size()));
         one.place = path.contains(fmt::format("{{{}}}", one.name)) ? Argument::Place::kPath
+                    : one.name == "If-Match"                       ? Argument::Place::kIfMatch
                     : method == "GET"                              ? Argument::Place::kQuery
                                                                    : Argument::Place::kBody;
     }

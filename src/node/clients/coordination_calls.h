@@ -1,6 +1,6 @@
-// Idempotency keys, locks, reservations, ids and sagas over HTTP. Each call is a row that says
-// which RESP command it stands for. coordination_routes.h serves the rows, and the program's verbs
-// send them.
+// Idempotency keys, locks, reservations, ids, sagas and event streams over HTTP. Each call is a row
+// that says which RESP command it stands for. coordination_routes.h serves the rows, and the
+// program's verbs send them.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,7 @@ namespace distkv::node {
 struct CoordinationCall {
     // A word of the command, or a keyword with its value.
     struct Argument {
-        enum class Place : std::uint8_t { kPath, kQuery, kBody };
+        enum class Place : std::uint8_t { kPath, kQuery, kBody, kIfMatch };
 
         base::ByteView keyword;
         base::ByteView name;       // Empty: the keyword stands alone.
@@ -28,7 +28,7 @@ struct CoordinationCall {
     base::ByteView method;
     base::ByteView path;
     // "LIST {after=0} [MATCH {match}]". A value is in the path if that names it. The others are in
-    // the query of a GET, or else in the JSON body.
+    // the query of a GET, or else in the JSON body. {If-Match} is the tag in that header.
     base::ByteView command;
     // The schema of the reply, or of each item of a LIST. A reply that is no map becomes its first
     // member. Without a schema, the answer is 204.

@@ -11,6 +11,7 @@
 #include "http/names.h"
 #include "node/clients/commands_route.h"
 #include "node/clients/coordination_calls.h"
+#include "wire/http/entity_tag.h"
 
 namespace distkv::node {
 
@@ -64,9 +65,32 @@ Result<void> add_saga_steps(const Json& steps, std::vector<Bytes>& words) {
     return {};
 }
 
+Result<void> add_events(const Json& events, std::vector<Bytes>& words) {
+    const base::Error misshapen{
+        Errc::kInvalid, R"(events must be a list like [{"id":"a","type":"paid","data":"5"}])"};
+    if (events.items() == nullptr || events.items()->empty()) {
+        return std::unexpected(misshapen);
+    }
+    for (const Json& event : *events.items()) {
+        for (const char* const name : {"id", "type", "data"}) {
+            if (event.find(name) == nullptr) {
+                return std::unexpected(misshapen);
+            }
+            words.push_back(
+                TRY(word_in(*event.find(name),
+                            fmt::format("events[{}].{}", &event - events.items()->data(), name))));
+        }
+        TRY(http::check_members(event, {"id", "type", "data"}));
+    }
+    return {};
+}
+
 Result<void> add_value(const std::string& name, const Json& value, std::vector<Bytes>& words) {
     if (name == "steps") {
         return add_saga_steps(value, words);
+    }
+    if (name == "events") {
+        return add_events(value, words);
     }
     Result<Bytes> word = word_in(value, name);
     if (coordination_schema(name).line().starts_with(R"({"type":"integer")")) {
@@ -88,6 +112,15 @@ Result<Json> values_in(const CoordinationCall& call, const HttpTurn& turn) {
         const Json body = TRY(wire::parse_json(turn.request.body));
         TRY(http::check_members(body, members));
         values = *body.members();
+    }
+    if (!names_at(call, CallArgument::Place::kIfMatch).empty()) {
+        const auto match = wire::find_entity_tags(turn.request.fields, "If-Match");
+        if (!match || (*match && ((*match)->tags.size() != 1 || (*match)->tags[0].weak))) {
+            return base::fail(Errc::kInvalid, R"(If-Match must be one version in quotes: "7")");
+        }
+        if (*match) {
+            values.emplace_back("If-Match", (*match)->tags[0].opaque);
+        }
     }
     for (const wire::HttpTarget::Parameter& each : turn.target.query) {
         values.emplace_back(each.name, each.value);
@@ -209,6 +242,11 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
     } else {
         query.emplace_back("write_level");
     }
+    std::vector<ByteView> headers =
+        call.takes_guards() ? http::guard_headers() : http::context_headers();
+    if (!names_at(call, CallArgument::Place::kIfMatch).empty()) {
+        headers.emplace_back("If-Match");
+    }
     http::HttpRoute::Success success{204, {}, {"X-DistKV-Session"}};
     if (!call.answer.empty()) {
         success = {200, {"Answer"}, success.headers};
@@ -222,7 +260,7 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
         .body_bytes_max = call.example.empty() ? 0 : CommandBatch::kBodyBytesMax,
         .name = Bytes(call.name),
         .query = std::move(query),
-        .headers = call.takes_guards() ? http::guard_headers() : http::context_headers(),
+        .headers = std::move(headers),
         .body = "Request",
         .answers = {std::move(success)},
         .schemas = [&call] { return schemas_of(call); },

@@ -100,6 +100,31 @@ TEST(CoordinationRoutes, ASagaGetsItsStepsAndCompensations) {
     });
 }
 
+TEST(CoordinationRoutes, IfMatchIsTheVersionOfAnEventStream) {
+    test::beside_a_node("", [](World& world) -> Task<void> {
+        const std::string append = "POST /v1/streams/default/s";
+        const auto event = [](const std::string& id) {
+            return R"({"events":[{"id":")" + id + R"(","type":"t","data":5}]})";
+        };
+        HttpClient first{.world = world, .fields = {{"If-Match", R"("0")"}}};
+        co_await first.expect({{append, event("a"), R"(200 {"version":1})"},
+                               {append, event("a"), R"(200 {"version":1})"},
+                               {append, event("b"), refusal_as(412, "condition-failed")}});
+        for (const char* wrong : {"1", "*", R"(W/"1")", R"("1", "2")"}) {
+            HttpClient client{.world = world, .fields = {{"If-Match", wrong}}};
+            co_await client.expect({{append, event("b"), "must be one version in quotes"}});
+        }
+        HttpClient client{world};
+        co_await client.expect({
+            {append, R"({"events":[{"id":"b"}]})", "events must be a list"},
+            {append, event("b"), R"(200 {"version":2})"},
+            {"GET /v1/streams/default/s?from=2", "",
+             R"(200 {"events":[{"version":2,"id":"b","type":"t","data":"5","time":)"},
+            {"GET /v1/streams/default/s/state/sum", "", "there is no reducer 'sum'"},
+        });
+    });
+}
+
 TEST(CoordinationRoutes, AListHasPages) {
     test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};

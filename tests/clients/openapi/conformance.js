@@ -235,6 +235,20 @@ async function coordination() {
   await ask('abandonSaga', {id: 'failing'});
 }
 
+async function streams() {
+  const ask = await inSession();
+  const key = 'acct:1';
+  const library = "#!lua name=bank\nredis.register_function('sum', " +
+                  'function(sum, event) return (sum or 0) + event.data end)';
+  await ask('runCommands', {body: {command: ['FUNCTION', 'LOAD', library]}});
+  assert.deepEqual(await ask('appendEvents', {key, 'If-Match': '"0"'}), {version: 1});
+  const events = [{id: 'other', type: 'deposited', data: '5'}];
+  await ask('appendEvents', {key, 'If-Match': '"0"', body: {events}}, 412);
+  assert.equal((await ask('readEvents', {key, from: 1, count: 10})).events[0].data, '100');
+  assert.deepEqual(await ask('getStreamState', {key, reducer: 'sum'}), {version: 1, state: '100'});
+  assert.equal((await ask('getStreamState', {key, reducer: 'sum', moment: '-10m'})).state, null);
+}
+
 // Calls each GET, and again with the example of each of its parameters.
 async function reads() {
   const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
@@ -244,6 +258,7 @@ async function reads() {
   for (const [name, {method, path, parameters}] of operations) {
     if (method !== 'GET') continue;
     if (/counters|siblings/.test(path)) continue; // They need an active keyspace: see conflicts().
+    if (path.includes('streams')) continue; // They need an event stream: see streams().
     inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';
     const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
                                          .map((each) => [each.name, inPath[each.name]]));
@@ -341,8 +356,8 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, feeds, imports, commands, transactions, coordination, users, reads,
-                      changes, conflicts, disaster]) {
+  for (const part of [keys, feeds, imports, commands, transactions, coordination, streams, users,
+                      reads, changes, conflicts, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "commands/streams/events.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
 #include "partition/write/evaluation.h"
@@ -79,7 +80,7 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
 }
 
 // Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
-// nullopt if there are candidates.
+// nullopt if there are candidates. An event stream is never one.
 Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
                                               const GroupState& state) {
     Cache& cache = leading.cache;
@@ -93,6 +94,14 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         }
         auto page = TRY(storage::scan_keys(store_.engine(), rows, replicas_.expiry_time(leading),
                                            kPage, nullptr));
+        Evaluation streams(store_, state, &leading.writes.overlay_);
+        std::erase_if(page.items, [&](const storage::ScannedKey& key) {
+            return key.type == crdt::Type::kStream &&
+                   commands::is_event_stream(streams.workspace(), key.name.key).value_or(true);
+        });
+        if (!streams.is_complete()) {
+            return Attempt{NeedsRows{streams.missing(), true}};
+        }
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone && !model::is_hidden(key.name.key) &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&

@@ -10,6 +10,7 @@
 #include "commands/families.h"
 #include "commands/key_view.h"
 #include "commands/keys/whole_value.h"
+#include "commands/streams/events.h"
 #include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
@@ -177,6 +178,9 @@ Result<void> restore_loser(Invocation& call) {
     const auto row = base::from_bytes<Conflict>(TRY(log.get(call.words[3])).value_or(""));
     if (!row || row->key != call.words[2]) {
         return refuse("NOTFOUND this region has no such conflict of that key; see CONFLICTS LIST");
+    }
+    if (TRY(is_event_stream(keys, row->key))) {
+        return std::unexpected(keeps_its_events());
     }
     if (row->rule == Conflict::Rule::kDiffers) {
         call.out.simple("OK");

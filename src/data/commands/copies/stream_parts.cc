@@ -58,7 +58,7 @@ std::vector<model::Change::Element> elements_of(const Part& part) {
 }
 
 Result<std::optional<Part>> part_in(const model::Change::Element& element) {
-    if (!element.value || element.name.empty() || element.name.starts_with('o')) {
+    if (!element.value || element.name.empty() || base::ByteView("ios").contains(element.name[0])) {
         return std::nullopt;
     }
     const Bytes& value = *element.value;

@@ -48,7 +48,8 @@ struct Pending {
 using Part = std::variant<Head, Entry, Group, Consumer, Pending>;
 
 std::vector<model::Change::Element> elements_of(const Part& part);
-// Returns nullopt if the element is removed, or only an index of others.
+// Returns nullopt if the element is removed, or only an index or a saved state of others. So an
+// event stream gives the parts of a plain one.
 base::Result<std::optional<Part>> part_in(const model::Change::Element& element);
 
 }  // namespace distkv::commands::stream_parts

@@ -1,5 +1,6 @@
 // The commands that add, read and remove the entries of a stream.
 #include "commands/families.h"
+#include "commands/streams/events.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -12,6 +13,14 @@ using wire::RespArguments;
 using namespace flag;
 
 namespace {
+
+Result<XStream> open_to_change(Invocation& call) {
+    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
+    if (TRY(stream.has_events())) {
+        return std::unexpected(keeps_its_events());
+    }
+    return stream;
+}
 
 // ---- Adding and trimming
 
@@ -182,7 +191,7 @@ Result<void> xadd(Invocation& call) {
     if (wanted.ms == 0U && wanted.sequence == 0U) {
         return refuse("ERR The ID specified in XADD must be greater than 0-0");
     }
-    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
+    XStream stream = TRY(open_to_change(call));
     if (!stream.exists() && !may_create) {
         call.out.null();
         return {};
@@ -208,7 +217,7 @@ Result<void> xtrim(Invocation& call) {
         }
     }
     TRY(check_options(trimming, true));
-    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
+    XStream stream = TRY(open_to_change(call));
     call.out.integer(TRY(trim(call, stream, trimming)));
     return {};
 }
@@ -216,7 +225,7 @@ Result<void> xtrim(Invocation& call) {
 // ---- Other changes
 
 Result<void> xdel(Invocation& call) {
-    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
+    XStream stream = TRY(open_to_change(call));
     if (!stream.exists()) {
         call.out.integer(0);
         return {};
@@ -271,7 +280,7 @@ Result<IdSetting> id_setting_in(RespArguments words) {
 
 Result<void> xsetid(Invocation& call) {
     const IdSetting setting = TRY(id_setting_in(call.words));
-    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
+    XStream stream = TRY(open_to_change(call));
     if (!stream.exists()) {
         return refuse(kNoSuchStream);
     }

@@ -20,6 +20,10 @@ void fields(auto& f, base::Like<EntryId> auto& id) {
 
 void fields(auto& f, base::Like<StreamFacts> auto& facts) {
     f(facts.last_id, facts.deleted_id_max, facts.removed);
+    if (f.goes_on(facts.start.has_value())) {
+        auto& start = f.present(facts.start);
+        f(start.version, start.at);
+    }
 }
 
 void fields(auto& f, base::Like<GroupFacts> auto& facts) {

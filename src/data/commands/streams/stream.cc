@@ -21,6 +21,11 @@ constexpr const char* kEntry = "x";
 
 // ---- Bytes
 
+bool are_facts_of_events(ByteView element, ByteView stored) {
+    return element == kFacts &&
+           from_stream_value<StreamFacts>(stored).value_or(StreamFacts{}).start;
+}
+
 std::string EntryId::text() const {
     return fmt::format("{}-{}", ms, sequence);
 }
@@ -84,6 +89,11 @@ Result<StreamFacts> XStream::facts() {
 Result<void> XStream::put(const StreamFacts& facts) {
     static_cast<void>(TRY(all_.put(kFacts, to_stream_value(facts))));
     return {};
+}
+
+Result<bool> XStream::has_events() {
+    const model::MaybeBytes stored = TRY(all_.get(kFacts));
+    return stored && are_facts_of_events(kFacts, *stored);
 }
 
 Result<Ranks> XStream::entries() {

@@ -1,11 +1,12 @@
 // The stream of Redis (XADD), as the elements of one collection.
 //
 //     element      value, after a version byte (1)
-//     'm'          id last; id highest that XDEL took; varint entries that were removed
+//     'm'          id last; id highest that XDEL took; varint entries that were removed;
+//                  only in an event stream: varint version and 8 bytes stamp of its start
 //     'x' id       bytes of each field and each value
 //
-// An id is its two numbers, each in eight bytes, big-endian. group.h has further elements,
-// which sort before the entries.
+// An id is its two numbers, each in eight bytes, big-endian. group.h and events.h have further
+// elements, which sort before the entries.
 //
 // XADD writes only its entry: the last id is that of the last entry, unless 'm' has a higher one.
 // 'm' is written when entries go, so an empty stream still has an element. RESTORE can bring any
@@ -45,11 +46,19 @@ struct StreamEntry {
     model::MaybeBytes stored;  // nullopt if it was deleted.
 };
 
+// An event stream (events.h) has the events after this version. Both are 0 until a DEL.
+struct StreamStart {
+    std::uint64_t version = 0;
+    time::Hlc at;
+};
+
 struct StreamFacts {
     EntryId last_id;
     EntryId deleted_id_max;
     std::uint64_t removed = 0;  // With the length, it tells how many entries were ever added.
+    std::optional<StreamStart> start = {};
 };
+bool are_facts_of_events(base::ByteView element, base::ByteView stored);
 
 std::unexpected<base::Error> damaged_stream();
 // Returns the id with which an element ends.
@@ -69,6 +78,7 @@ public:
 
     base::Result<StreamFacts> facts();
     base::Result<void> put(const StreamFacts& facts);
+    base::Result<bool> has_events();  // Whether it is an event stream. Corrupt facts say no.
 
     // Return where all entries are, and those of a range.
     base::Result<Ranks> entries();

@@ -66,6 +66,9 @@ Task<void> saga_list(Turn& turn);
 Task<void> conflicts_list(Turn& turn);
 base::Result<void> saga_show(const Turn& turn, Plan& plan);
 
+// event_state.cc
+Task<void> estate(Turn& turn);
+
 // feed.cc
 Task<void> feed(Turn& turn);
 

@@ -1,4 +1,4 @@
-// Whole nodes with clients who follow a feed.
+// Whole nodes with clients who follow a feed, or append events.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -56,6 +56,12 @@ TEST(PlantedBugs, ABatchThatIsAppliedTwiceIsNoticed) {
 
 TEST(PlantedBugs, AFeedThatHidesALossIsNoticed) {
     expect_caught("feed_hides_losses", "differs from the keyspace", 40, follow_through_losses);
+}
+
+TEST(PlantedBugs, AnEventThatIsAppendedTwiceIsNoticed) {
+    expect_caught("events_forget_their_ids", "got another answer", 3, [](std::uint64_t seed) {
+        return run_cluster({.seed = seed, .calm = true, .event_streams = true, .length = 60s});
+    });
 }
 #endif
 

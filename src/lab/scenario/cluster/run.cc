@@ -60,9 +60,10 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             .clock_error_max = 50ms,
             .good_clocks = layout.good_clocks,
             // A cluster that is still forming has no keyspace for their clients.
-            .calm_for = run.disasters                                 ? run.length / 6
-                        : run.transactions || run.active || run.feeds ? run.length / 12
-                                                                      : 0ns};
+            .calm_for = run.disasters ? run.length / 6
+                        : run.transactions || run.active || run.feeds || run.event_streams
+                            ? run.length / 12
+                            : 0ns};
 }
 
 // Runs a node on each server, and the workloads' tasks on every machine.

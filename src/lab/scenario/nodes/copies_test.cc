@@ -103,11 +103,12 @@ constexpr std::string_view kOfEachType =
     "SET s v PX 900000, INCRBY n 5, HSET h z 1 a 2, HINCRBY h a 3, SADD set x y, ZADD z 1.5 m, "
     "ZINCRBY z 1 m, RPUSH l a b c, LINSERT l BEFORE b x, PEXPIRE l 900000, PFADD hll a b c, "
     "XADD x 1-1 f v, XADD x 2-1 f w, XDEL x 2-1, XGROUP CREATE x g 0, "
-    "XREADGROUP GROUP g me STREAMS x >, IDEMPOTENT once INCR n";
+    "XREADGROUP GROUP g me STREAMS x >, IDEMPOTENT once INCR n, EAPPEND e 0 one paid 5, DEL e, "
+    "EAPPEND e 1 two paid 6";
 constexpr std::string_view kReadsOfEachType =
     "DBSIZE; GET s; PEXPIRETIME s; GET n; HMGET h z a; SMEMBERS set; ZSCORE z m; LRANGE l 0 -1; "
     "PEXPIRETIME l; PFCOUNT hll; XINFO STREAM x; XPENDING x g; IDEMPOTENT once INCR n; GET n; "
-    "LPUSH l first; LRANGE l 0 -1";
+    "LPUSH l first; LRANGE l 0 -1; EREAD e 1; EAPPEND e 1 two paid 6; EAPPEND e 2 next paid 7";
 
 TEST(Copies, EachTypeComesThroughTheScan) {
     with_a_copier(ThreeNodes(1, 150s), "", "", [](Talk& talk, Copier& copier) -> Task<void> {

@@ -1,0 +1,57 @@
+// An event stream (docs/decisions/0047-event-streams.md) is a stream whose facts have a start. Its
+// entries are its events. These are further elements of its collection (stream.h):
+//
+//     element                                 value, after a version byte (1)
+//     'i' id of an event                      varint its version
+//     's' reducer ' ' sha of its code, place  the state after that event (lua/reducer.h)
+//     'x' version, 0                          the fields id, type, data and time
+//
+// A place has the form of an entry's id: the event's stamp, then its version. Stamps never fall as
+// versions grow, so one lookup finds the last saved state before a moment.
+//
+// A stream has each event after its start. A fold needs only those after its saved state, and
+// checks that it gets them. So events below a saved state could be trimmed.
+#pragma once
+
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+inline constexpr std::uint64_t kEventsBetweenStates = 1000;
+
+// ---- What keeps a version from being used twice
+
+// It loads one element of a stream, and nothing of any other key.
+base::Result<bool> is_event_stream(Workspace& keys, base::ByteView key);
+// The error for any write that would change events, or take the version away.
+base::Error keeps_its_events();
+// DEL: removes all but the version. Returns whether there was more.
+base::Result<bool> delete_events(Workspace& keys, base::ByteView key);
+
+// For whoever has only the cells of a write. The first tells an append or a DEL.
+bool changes_events(const crdt::Effect& effect);
+bool is_of_saved_state(const crdt::Effect& effect);
+
+// ---- ESTATE. A node sends a fold to the stream until it is done, and each time gets it back.
+
+struct Fold {
+    time::Hlc until{UINT64_MAX};             // Events with a later stamp stay out.
+    std::uint64_t version_max = UINT64_MAX;  // The first slice fixes it, so every fold ends.
+    std::uint64_t version = 0;               // These three are of the last event that is folded.
+    time::Hlc at = {};
+    base::Bytes state = {};    // Empty if there is no such event.
+    std::uint64_t events = 0;  // How many the last slice has folded.
+
+    [[nodiscard]] bool is_done() const { return version >= version_max; }
+    [[nodiscard]] bool is_to_be_saved() const {
+        return events > 0 && version % kEventsBetweenStates == 0;
+    }
+};
+
+// Only reads. It folds up to the next state that is to be saved, or less.
+model::Op fold_slice(base::ByteView key, const lua::Script& reducer, const Fold& fold);
+base::Result<Fold> fold_in(const model::OpReply& reply);
+// Does nothing unless the stream still has the fold's last event.
+model::Op save_state(base::ByteView key, const lua::Script& reducer, const Fold& fold);
+
+}  // namespace distkv::commands

@@ -1,0 +1,234 @@
+#include "lua/reducer.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "lua/state.h"
+
+namespace distkv::lua {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::uint64_t kSliceWork = kWorkMax / 20;
+constexpr int kStateDepthMax = 32;
+constexpr std::size_t kFailureBytesMax = 512;
+
+std::unexpected<base::Error> unfit_state(ByteView what) {
+    return base::fail(base::Errc::kInvalid, fmt::format("its state {}", what));
+}
+
+// Writes a state as JSON, with the members of an object in the order of their names. It calls
+// nothing that can raise an error, if the stack has room for two values of each level.
+class StateWriter {
+public:
+    explicit StateWriter(lua_State* lua) : lua_(lua) {}
+
+    // Pops a value.
+    Result<Bytes> value(int depth = 0) {
+        Bytes text = TRY(lua_istable(lua_, -1) ? table(depth) : scalar());
+        lua_pop(lua_, 1);
+        return text;
+    }
+
+private:
+    Result<Bytes> counted(Bytes text) {
+        bytes_ += text.size() + 1;  // A comma, a colon or a bracket follows.
+        if (bytes_ > kStateBytesMax) {
+            return unfit_state(fmt::format("has more than {} bytes", kStateBytesMax));
+        }
+        return text;
+    }
+
+    Result<Bytes> string(ByteView bytes) {
+        Bytes text = "\"";
+        for (const char each : bytes.substr(0, kStateBytesMax)) {
+            if (static_cast<unsigned char>(each) < ' ') {
+                text += fmt::format("\\u{:04x}", static_cast<int>(each));
+            } else {
+                text.append(each == '"' || each == '\\' ? 1 : 0, '\\').push_back(each);
+            }
+        }
+        return counted(text + '"');
+    }
+
+    Result<Bytes> scalar() {
+        const int type = lua_type(lua_, -1);
+        if (type == LUA_TSTRING) {
+            return string(text_at(lua_, -1));
+        }
+        if (type == LUA_TNUMBER) {
+            const double number = lua_tonumber(lua_, -1);
+            return std::isfinite(number) ? counted(fmt::format("{}", number))
+                                         : unfit_state("has a number that is not finite");
+        }
+        if (type == LUA_TBOOLEAN || type == LUA_TLIGHTUSERDATA) {  // The second is cjson.null.
+            return counted(type != LUA_TBOOLEAN           ? "null"
+                           : lua_toboolean(lua_, -1) != 0 ? "true"
+                                                          : "false");
+        }
+        return unfit_state(fmt::format("has a {}; use tables, strings, numbers and booleans",
+                                       luaL_typename(lua_, -1)));
+    }
+
+    Result<Bytes> table(int depth) {
+        if (depth == kStateDepthMax) {
+            return unfit_state(fmt::format("has more than {} levels", kStateDepthMax));
+        }
+        if (!tables_.insert(lua_topointer(lua_, -1)).second || lua_getmetatable(lua_, -1) != 0) {
+            return unfit_state("has one table twice, or one with a metatable; use plain copies");
+        }
+        TRY(counted("{}"));
+        std::map<double, Bytes> items;
+        std::map<Bytes, Bytes> members;
+        bool has_other_keys = false;
+        for (lua_pushnil(lua_); lua_next(lua_, -2) != 0;) {
+            Bytes text = TRY(value(depth + 1));
+            if (lua_type(lua_, -1) == LUA_TSTRING) {
+                members.emplace(TRY(string(text_at(lua_, -1))), std::move(text));
+            } else {
+                has_other_keys = has_other_keys || lua_type(lua_, -1) != LUA_TNUMBER;
+                items.emplace(lua_tonumber(lua_, -1), std::move(text));
+            }
+        }
+        Bytes all;
+        for (double next = 1; const auto& [index, text] : items) {
+            if (has_other_keys || !members.empty() || index != next++) {
+                return unfit_state("has a table whose keys are neither all strings nor 1 to n");
+            }
+            all.append(all.empty() ? "" : ",").append(text);
+        }
+        for (const auto& [name, text] : members) {
+            all.append(all.empty() ? "" : ",").append(name).append(":").append(text);
+        }
+        return items.empty() ? "{" + all + "}" : "[" + all + "]";
+    }
+
+    lua_State* lua_;
+    std::size_t bytes_ = 0;
+    std::set<const void*> tables_;
+};
+
+// It raises no error of Lua, so it may have locals with destructors.
+void take_state(lua_State* lua, Run& run, Reduction& reduction) {
+    Result<Bytes> text = StateWriter(lua).value();
+    if (text) {
+        reduction.reached = *std::move(text);
+    } else {
+        run.failure = std::move(text).error().detail;
+    }
+}
+
+// The decoder is a new one: the library may have changed the settings of its own.
+bool push_state(lua_State* lua, Run& run, ByteView text) {
+    if (text.empty()) {
+        lua_pushnil(lua);
+        return true;
+    }
+    push_json(lua);
+    lua_getfield(lua, -1, "decode");
+    push(lua, text);
+    if (lua_pcall(lua, 1, 1, 0) != 0) {
+        run.failure = "its saved state is corrupt";
+    }
+    return run.failure.empty();
+}
+
+void push_event(lua_State* lua, const Event& event) {
+    lua_createtable(lua, 0, static_cast<int>(event.fields.size() / 2) + 1);
+    for (std::size_t i = 0; i + 1 < event.fields.size(); i += 2) {
+        push(lua, event.fields[i]);
+        push(lua, event.fields[i + 1]);
+        lua_rawset(lua, -3);
+    }
+    lua_pushnumber(lua, static_cast<double>(event.version));
+    lua_setfield(lua, -2, "version");
+}
+
+// Puts the reducer at that index, unless the one that is there can remember nothing.
+bool renew_reducer(lua_State* lua, State& state, int index) {
+    if (lua_isnil(lua, index) || state.json_has_settings ||
+        lua_getupvalue(lua, index, 1) != nullptr) {
+        state.run.functions.clear();
+        if (!push_registered(lua, state)) {
+            return false;
+        }
+        push(lua, state.run.script->function);
+        lua_rawget(lua, -2);
+        lua_replace(lua, index);
+    }
+    return true;
+}
+
+}  // namespace
+
+Result<void> Reduction::run(wire::RespArguments /*words*/, wire::RespVersion /*version*/,
+                            Bytes& /*reply*/) {
+    return base::fail(base::Errc::kInvalid,
+                      "it calls a command; put what it needs into the event instead");
+}
+
+int run_reducer(lua_State* lua, Reduction& reduction) {
+    State& state = state_of(lua);
+    Run& run = state.run;
+    run.is_reducing = true;
+    const std::uint64_t work_max = run.work + kSliceWork;
+    if (push_state(lua, run, reduction.state)) {
+        const int folded = lua_gettop(lua);
+        const int reducer = folded + 1;
+        lua_pushnil(lua);
+        do {
+            const Event& event = reduction.events[reduction.begun++];
+            if (!renew_reducer(lua, state, reducer)) {
+                break;
+            }
+            lua_settop(lua, reducer);
+            lua_pushvalue(lua, reducer);
+            lua_pushvalue(lua, folded);
+            push_event(lua, event);
+            if (lua_pcall(lua, 2, 1, 0) != 0) {
+                note_failure(lua, run);
+            } else if (lua_isnil(lua, -1) || lua_islightuserdata(lua, -1)) {
+                run.failure = "it returns nothing; return the next state";
+            }
+            lua_replace(lua, folded);
+        } while (run.failure.empty() && reduction.begun < reduction.events.size() &&
+                 run.work < work_max);
+        lua_settop(lua, folded);
+    }
+    if (run.failure.empty()) {
+        luaL_checkstack(lua, 2 * (kStateDepthMax + 1), "nested too deeply");
+        take_state(lua, run, reduction);
+    }
+    reduction.failure = run.failure;
+    return 0;
+}
+
+Result<Reduced> reduce(Interpreter& interpreter, const Script& reducer, ByteView state,
+                       std::span<const Event> events, Spent& spent) {
+    CHECK(!events.empty());
+    Reduction reduction;
+    reduction.state = state;
+    reduction.events = events;
+    Bytes no_reply;
+    wire::RespWriter out(no_reply);
+    const Result<void> ran = interpreter.run(reducer, reduction, spent, out);
+    if (ran && reduction.failure.empty()) {
+        return Reduced{.events = reduction.begun, .state = std::move(reduction.reached)};
+    }
+    ByteView why = ran ? reduction.failure : ran.error().detail;
+    why.remove_prefix(why.starts_with("ERR ") ? 4 : 0);
+    const Event& last = events[std::max<std::size_t>(reduction.begun, 1) - 1];
+    return base::fail(base::Errc::kInvalid,
+                      fmt::format("REDUCER '{}' fails at version {}: {}", reducer.function,
+                                  last.version, why.substr(0, kFailureBytesMax)));
+}
+
+}  // namespace distkv::lua
