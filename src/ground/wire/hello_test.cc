@@ -45,9 +45,9 @@ TEST(Hello, EveryOtherLengthIsRefused) {
 
 TEST(Hello, NamesWhatIsWrong) {
     base::Bytes other_version = encode_hello(example());
-    other_version[4] = 11;
+    other_version[4] = 12;
     EXPECT_EQ(to_string(decode_hello(other_version).error()),
-              "invalid: the peer speaks version 11, we speak 10");
+              "invalid: the peer speaks version 12, we speak 11");
     EXPECT_EQ(to_string(decode_hello("GET / HTTP/1.1").error()),
               "corrupt: the connection does not begin with a hello");
     const Party me{.node = {9}, .reactor = {0}};
