@@ -86,6 +86,16 @@ Task<Result<commands::FillCursor>> CopiesClient::fill_cursor() const {
     co_return commands::FillCursor{*run->number(), *position->number()};
 }
 
+Task<Result<bool>> CopiesClient::is_empty() const {
+    for (service::CopyPage page{.cursor = "snapshot"}; page.changes.empty();) {
+        if (page.scanned_slots == model::kSlots) {
+            co_return true;
+        }
+        page = CO_TRY(co_await read(page.cursor));
+    }
+    co_return false;
+}
+
 Task<Result<void>> CopiesClient::empty() const {
     HttpQuestion question{.method = "DELETE", .target = ""};
     static_cast<void>(CO_TRY(co_await call(std::move(question))));

@@ -28,6 +28,8 @@ public:
     world::Task<base::Result<void>> put_note(std::string name, base::Bytes text) const;
     world::Task<base::Result<void>> fill(const commands::Fill& batch) const;
     world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
+    // Hidden keys count too, such as locks and sequences.
+    world::Task<base::Result<bool>> is_empty() const;
     // Removes all keys and cursors. The keyspace must be primary, and must not be read-only.
     world::Task<base::Result<void>> empty() const;
 

@@ -102,7 +102,7 @@ private:
             co_return State::kBegun;
         }
         // The cursors of an active keyspace cannot be removed.
-        if (CO_TRY(co_await is_empty()) && (cursor.run == 0 || mode() != "active")) {
+        if (CO_TRY(co_await copies_.is_empty()) && (cursor.run == 0 || mode() != "active")) {
             if (value_in(*settings, "mode") != mode()) {
                 co_return refuse(fmt::format(
                     "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
@@ -123,22 +123,11 @@ private:
                                "--keyspace and --as under another name, or drop it");
     }
 
-    // Hidden keys count too.
-    Task<Result<bool>> is_empty() {
-        for (service::CopyPage page{.cursor = "snapshot"}; page.scanned_slots < model::kSlots;) {
-            page = CO_TRY(co_await copies_.read(page.cursor));
-            if (!page.changes.empty()) {
-                co_return false;
-            }
-        }
-        co_return true;
-    }
-
     // A client may have written between the first look and the closing.
     Task<Result<void>> close() {
         const std::string before = access_;
         CO_TRY(co_await calls_.set(name_, "access=closed"));
-        if (!CO_TRY(co_await is_empty())) {
+        if (!CO_TRY(co_await copies_.is_empty())) {
             CO_TRY(co_await calls_.set(name_, "access=" + before));
             co_return refuse("was written meanwhile, and stays as it was");
         }

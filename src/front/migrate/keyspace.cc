@@ -52,17 +52,6 @@ Task<Result<void>> Keyspace::set_access(std::string access) const {
     co_return Result<void>();
 }
 
-// A copy also shows locks, sequences and their kin, which a count of keys does not.
-Task<Result<bool>> Keyspace::is_empty() const {
-    for (service::CopyPage page{.cursor = "snapshot"}; page.changes.empty();) {
-        if (page.scanned_slots == model::kSlots) {
-            co_return true;
-        }
-        page = CO_TRY(co_await copies_.read(page.cursor));
-    }
-    co_return false;
-}
-
 Task<Result<time::Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
     service::CopyPage page;
     for (std::span<const Bytes> left = keys; !left.empty();) {

@@ -32,7 +32,6 @@ public:
     world::Task<base::Result<std::optional<Settings>>> settings() const;
     world::Task<base::Result<void>> create_closed() const;
     world::Task<base::Result<void>> set_access(std::string access) const;
-    world::Task<base::Result<bool>> is_empty() const;
 
     // Gives the pieces of each key in order; a missing key is one change without a type. Returns a
     // stamp after the reads.

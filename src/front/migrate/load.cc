@@ -76,7 +76,7 @@ Task<Result<void>> Load::inspect() {
     const std::optional<Note> left = CO_TRY(co_await read_note(into));
     has_keyspace_ = settings->access == "closed" && left && left->stage != Note::Stage::kIsDone;
     if (!has_keyspace_) {
-        co_return CO_TRY(co_await into.is_empty()) ? Result<void>() : not_empty(into);
+        co_return CO_TRY(co_await into.copies().is_empty()) ? Result<void>() : not_empty(into);
     }
     const commands::FillCursor cursor = CO_TRY(co_await into.copies().fill_cursor());
     const bool is_whole = left->cursor.position == 0 || (cursor.run == left->cursor.run &&
@@ -93,7 +93,7 @@ Task<Result<void>> Load::take_keyspace() {
     const Keyspace& into = import_.into;
     const std::optional<Keyspace::Settings> before = CO_TRY(co_await into.settings());
     CO_TRY(co_await (before ? into.set_access("closed") : into.create_closed()));
-    if (before && !CO_TRY(co_await into.is_empty())) {
+    if (before && !CO_TRY(co_await into.copies().is_empty())) {
         CO_TRY(co_await into.set_access(before->access));
         co_return not_empty(into);
     }

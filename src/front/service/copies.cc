@@ -106,22 +106,6 @@ Task<Result<void>> send_lanes(world::World& world, Cluster& cluster, model::Cont
     co_return outcome;
 }
 
-Task<Result<commands::Piece>> piece_with_value(Cluster& cluster, model::Context context, Bytes key,
-                                               const model::OpReply& read) {
-    commands::Piece piece = CO_TRY(commands::piece_in(read, key));
-    if (piece.lacks_value) {
-        std::vector<model::Op> get(1, {key, model::Get{}});
-        model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
-        auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
-        piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
-        piece.change = piece.change->value ? std::move(piece.change) : std::nullopt;
-    }
-    if (!piece.change) {
-        piece.change = {.key = std::move(key), .is_whole = true};
-    }
-    co_return piece;
-}
-
 }  // namespace
 
 void CopyPage::encode(base::Encoder& out) const {
@@ -167,14 +151,12 @@ Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, Name
         }
         const auto read = co_await cluster.run_each(context, ops);
         for (std::size_t i = 0; i < read.size() && !is_full(); ++i) {
-            if (!read[i]) {
-                co_return std::unexpected(read[i].error());
-            }
-            commands::Piece piece = CO_TRY(
-                co_await piece_with_value(cluster, context, named.keys[first + i], read[i]->reply));
-            bytes += piece.change->bytes();
-            page.now = std::max(page.now, read[i]->at);
-            page.changes.push_back(*std::move(piece.change));
+            const Bytes& key = named.keys[first + i];
+            commands::Piece piece =
+                CO_TRY(co_await piece_of_read(cluster, context, key, read[i], page.now));
+            page.changes.push_back(
+                std::move(piece.change).value_or(model::Change{.key = key, .is_whole = true}));
+            bytes += page.changes.back().bytes();
             page.cursor = std::move(piece.next);
         }
     }

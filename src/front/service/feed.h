@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/copies/pieces.h"
 #include "service/cluster.h"
 #include "world/world.h"
 
@@ -60,6 +61,13 @@ struct FeedCursor {
     [[nodiscard]] std::string text() const;
     static std::optional<FeedCursor> parse(base::ByteView text);
 };
+
+// Returns the piece that commands::read_piece() has read, and gets its value if it lacks that.
+// Raises `newest` to the last write that the piece may show.
+world::Task<base::Result<commands::Piece>> piece_of_read(Cluster& cluster, model::Context context,
+                                                         base::Bytes key,
+                                                         const base::Result<model::Done>& read,
+                                                         time::Hlc& newest);
 
 class Feed {
 public:

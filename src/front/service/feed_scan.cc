@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "commands/copies/pieces.h"
 #include "model/slot.h"
 #include "service/feed.h"
 
@@ -74,21 +73,28 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& read,
-                                    Batch& batch) {
+Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base::Bytes key,
+                                  const Result<model::Done>& read, time::Hlc& newest) {
     if (!read) {
         co_return std::unexpected(read.error());
     }
     Piece piece = CO_TRY(commands::piece_in(read->reply, key));
-    time::Hlc at = read->at;
+    newest = std::max(newest, read->at);
     if (piece.lacks_value) {
-        std::vector<model::Op> get(1, {key, model::Get{}});
-        model::Reply reply = CO_TRY(co_await cluster_.run(context_of_scan(), std::move(get), {}));
+        std::vector<model::Op> get(1, {std::move(key), model::Get{}});
+        model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
         auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
         piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
         piece.change = piece.change->value ? std::move(piece.change) : std::nullopt;
-        at = std::max(at, reply.at);
+        newest = std::max(newest, reply.at);
     }
+    co_return piece;
+}
+
+Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& read,
+                                    Batch& batch) {
+    time::Hlc at;
+    Piece piece = CO_TRY(co_await piece_of_read(cluster_, context_of_scan(), key, read, at));
     cursor_.scanned_until = std::max(cursor_.scanned_until, at);
     cursor_.scan = {ScanPlace::at(model::slot_of(key), model::scan_hash(key)),
                     piece.next.empty() ? base::Bytes() : std::move(key), std::move(piece.next)};
