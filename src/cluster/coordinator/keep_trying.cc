@@ -219,6 +219,9 @@ struct Coordinator::Errand {
             context->branch = last_home;
         }
         const Route home = TRY(owner.route_write(*context, slot));
+        if (context->passes_closed && !home.is_closed && request != nullptr && request->clears) {
+            return base::fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
+        }
         // The home of a partition that has become primary remembers only its own answers.
         if (!home.is_active() && context->was_active && request != nullptr &&
             request->is_repeated && context->branch != home.group) {

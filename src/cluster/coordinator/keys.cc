@@ -223,6 +223,9 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     time::Hlc last;
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
         if (CO_TRY(route(context.keyspace, slots.from)).is_active()) {
+            if (context.passes_closed) {
+                co_return consistency::needs_primary("a fill that begins again");
+            }
             co_return co_await remove_all(context, slots.from, last);
         }
         model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};

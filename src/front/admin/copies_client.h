@@ -30,7 +30,7 @@ public:
     world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
     // Hidden keys count too, such as locks and sequences.
     world::Task<base::Result<bool>> is_empty() const;
-    // Removes all keys and cursors. The keyspace must be primary, and must not be read-only.
+    // Removes all keys and cursors. The keyspace must be primary and closed.
     world::Task<base::Result<void>> empty() const;
 
 private:

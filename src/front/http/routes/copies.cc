@@ -149,7 +149,7 @@ std::vector<HttpRoute> copies_routes(Service& service) {
             copy_route(service, empty_for_fill,
                        {.method = "DELETE",
                         .path = "/v1/copies/{keyspace}",
-                        .what = "Removes all keys, also from a keyspace with access=closed.",
+                        .what = "Removes all keys from a keyspace with access=closed.",
                         .name = "emptyKeyspace",
                         .answers = {{200, {"Empty"}}}}),
             copy_route(service, tell_fill_cursor,

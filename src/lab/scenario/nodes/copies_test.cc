@@ -204,6 +204,9 @@ TEST(Fills, ClientsAndFillsExcludeEachOther) {
         EXPECT_SAYS(co_await talk.say(1, "fill 1 a b"), "unknown command");
         co_await copier.set_access("readwrite");
         EXPECT_SAYS(co_await copier.fill(batch), "open to writers");
+        const admin::CopiesClient late = copier.of("to");
+        EXPECT_SAYS((co_await late.empty()).error().detail, "access=closed");
+        EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "1");
     });
 }
 
