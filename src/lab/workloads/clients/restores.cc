@@ -61,7 +61,8 @@ private:
         [[nodiscard]] bool is_done() const { return moment && sent == batches.size(); }
     };
 
-    // Creates the keyspace, and lets readers in once it is filled. No operator looks after it.
+    // Creates the keyspace, and lets readers in once it is filled. After the comparison it lets
+    // writers in, so that the restored sagas go on. No operator looks after it.
     Task<void> tend(node::Running& running) {
         for (;; co_await running.world.sleep_for(500ms)) {
             const directory::State& state = running.directory.state();
@@ -74,11 +75,13 @@ private:
                 for (const directory::Failover& failover : keyspace.failovers) {
                     has_lost_ = has_lost_ || failover.lossy > 0;
                 }
-                if (attempt_.is_done() && keyspace.access == model::Access::kClosed) {
-                    co_await submit(running,
-                                    directory::set_policy(*id, keyspace, &directory::Policy::access,
-                                                          model::Access::kReadOnly),
-                                    3s);
+                using enum model::Access;
+                const model::Access next = keyspace.access == kClosed ? kReadOnly : kReadWrite;
+                if (keyspace.access != next &&
+                    (next == kReadOnly ? attempt_.is_done() : is_compared_ && !bed_.is_quiet())) {
+                    co_await submit(
+                        running,
+                        directory::set_policy(*id, keyspace, &directory::Policy::access, next), 3s);
                 }
             } else if (auto command = admin::planned({.name = std::string(kRestoredKeyspace),
                                                       .partitions = 2,

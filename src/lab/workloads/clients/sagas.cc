@@ -201,6 +201,7 @@ private:
             for (const auto& [group, machine] : running->store.machines()) {
                 const partition::Record& record = machine->now();
                 if (all_healed && record.counts.sagas != 0 && record.state.is_home() &&
+                    record.state.access == model::Access::kReadWrite &&
                     running->partitions.replicas.lead_now(group)) {
                     violate(fmt::format("group {} is left with {} sagas that have not ended", group,
                                         record.counts.sagas));
