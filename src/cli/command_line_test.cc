@@ -180,8 +180,10 @@ void expect_help_below(const std::string& parent, std::set<std::string>& footers
         // The examples of a verb without subverbs use only its options.
         std::istringstream used(
             help.contains("\nSubcommands:") ? "" : footer.substr(footer.find("\nTry:") + 1));
+        bool is_ours = true;
         for (std::string word; used >> word;) {
-            EXPECT_TRUE(!word.starts_with("--") || help.contains("\n  " + word + " "))
+            is_ours = word == "distkv" || (is_ours && word != "|");
+            EXPECT_TRUE(!is_ours || !word.starts_with("--") || help.contains("\n  " + word + " "))
                 << verb << " has no " << word;
         }
         expect_help_below(verb + " ", footers);

@@ -133,6 +133,8 @@ constexpr Syntax kSyntaxes[] = {
     // Scripts.
     {"eval eval_ro", "script numkeys [key ...] [argument ...]"},
     {"evalsha evalsha_ro", "sha1 numkeys [key ...] [argument ...]"},
+    {"feed", "FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] "
+     "[BLOCK ms]"},
     {"fcall fcall_ro", "function numkeys [key ...] [argument ...]"},
     {"script|load", "script"},
     {"script|exists", "sha1 [sha1 ...]"},

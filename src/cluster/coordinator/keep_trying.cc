@@ -153,12 +153,11 @@ Result<T> keeping_doubt(Result<T> result, bool may_have_happened) {
 }
 
 struct KeyspaceOf {
-    model::KeyspaceId operator()(const auto& asked) const
-        requires requires { asked.context; }
-    {
-        return asked.context.keyspace;
+    auto operator()(
+        const base::OneOf<model::Request, model::Scan, model::JournalQuery> auto& one) const {
+        return one.context.keyspace;
     }
-    model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
+    model::KeyspaceId operator()(const auto& one) const { return one.keyspace; }
 };
 
 // Returns the answer if it has the type and the size that the query calls for.

@@ -58,7 +58,7 @@ TEST(Question, WhatIsDamagedIsRefused) {
         EXPECT_FALSE(decode_answer(base::ByteView(elsewhere).substr(0, size))) << size;
     }
     EXPECT_FALSE(decode_answer(elsewhere + "x"));
-    EXPECT_EQ(decode_answer(Bytes("\x01\x09", 2)).error().detail, "kind of answer: 9 is above 7");
+    EXPECT_EQ(decode_answer(Bytes("\x01\x09", 2)).error().detail, "kind of answer: 9 is above 8");
     EXPECT_FALSE(decode_question(Bytes("\x01\x05\x03", 3)));
 }
 

@@ -16,7 +16,7 @@ TEST(HttpServer, ListsWhatCanBeAsked) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         const std::string people = co_await client.ask("GET /");
-        EXPECT_TRUE(people.contains("\nPUT     /v1/kv/{keyspace}/{key}    Writes a key; "))
+        EXPECT_TRUE(people.contains("\nPUT     /v1/kv/{keyspace}/{key}             Writes a key; "))
             << people;
         const std::string programs = co_await client.ask("GET /v1");
         EXPECT_TRUE(programs.contains(R"({"method":"GET","path":"/health","what":"Reports )"))

@@ -141,7 +141,7 @@ TEST(Copies, TheTypesOfAnActiveKeyspaceComeThrough) {
                   });
 }
 
-TEST(Copies, TheLargestValueComesThrough) {
+TEST(CopiesLong, TheLargestValueComesThrough) {
     with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
         const std::string value(base::limits::kValueBytesMax, 'v');
         co_await talk.ask(0, {"SET", "a", value});

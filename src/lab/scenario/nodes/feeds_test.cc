@@ -112,7 +112,7 @@ TEST(Feeds, EachTypeShowsWhatTheWriteHasLeft) {
     });
 }
 
-TEST(Feeds, AValueOfTheGreatestSizeFitsItsEntryAndAPage) {
+TEST(FeedsLong, AValueOfTheGreatestSizeFitsItsEntryAndAPage) {
     with_a_feed([](Talk& talk, FeedReader& feed) -> Task<void> {
         const std::string value(base::limits::kValueBytesMax, 'v');
         EXPECT_EQ(co_await talk.ask(0, {"SET", "a", value}), "OK");
