@@ -39,8 +39,8 @@ STEPS=(
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
-    "moving        | waits | docs/guide/moving.md; a real Redis moves in, out  | release"
-    "backup        | waits | docs/operate/backup.md; runs that are killed      | release"
+    "moving        | waits | docs/guide/moving.md, to the letter               | release"
+    "backup        | waits | docs/operate/backup.md, to the letter             | release"
     "events        | waits | docs/guide/events.md, to the letter               | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
@@ -74,9 +74,10 @@ DEEP_STEPS=(
     "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
+    "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
     "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
-    "backup_faults | waits | backups while a node and a region die             | release"
+    "backup_faults | waits | backups while they, a node and a region die       | release"
     "backup_memory | waits | a backup of 2 GB takes the memory of 200 MB       | release"
     "backup_s3     | fetch | backups to a real S3 server                       | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
@@ -235,8 +236,9 @@ step_feeds() {
 
 step_moving() {
     timeout 180 tests/system/try_page.sh docs/guide/moving.md
-    timeout 400 tests/system/moving.py
+    echo "1 0 0" >"$COUNTS"
 }
+step_moving_redis() { timeout 400 tests/system/moving.py; }
 step_moving_newer() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches Redis and Valkey" && return; }
     local name
@@ -249,10 +251,9 @@ step_moving_newer() {
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() {
     timeout 180 tests/system/try_page.sh docs/operate/backup.md
-    timeout 180 tests/system/backup.py killed
-    echo "2 0 0" >"$COUNTS"
+    echo "1 0 0" >"$COUNTS"
 }
-step_backup_faults() { timeout 600 tests/system/backup.py under_load whole_cluster; }
+step_backup_faults() { timeout 600 tests/system/backup.py killed under_load whole_cluster; }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }
