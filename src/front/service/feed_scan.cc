@@ -16,8 +16,12 @@ using world::Task;
 
 namespace {
 
-constexpr std::size_t kScannedAtOnce = 2048;
-constexpr std::size_t kWorkOfAScan = 512;
+constexpr std::size_t kScannedAtOnce = 900;  // A partition looks at 1,000 keys at once.
+constexpr std::size_t kWorkOfAScan = 2500;   // So a call has eight steps, which may each be far.
+// While the keyspace is written, a step is followed by a rest so many times as long. The bound is
+// for steps that have waited for the network.
+constexpr int kScanRestFactor = 3;
+constexpr time::Duration kScanRestMax = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -37,6 +41,8 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
         cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
         rewind();
     }
+    const time::MonoTime began = world_.mono_now();
+    const time::Hlc scanned_before = cursor_.scanned_until;
     const FeedScan from = cursor_.scan.value();
     const std::size_t room = batch.count - batch.items.size();
     ScanPage page{.next = from.place.word, .keys = {{from.key}}};
@@ -66,6 +72,11 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
             cursor_.scan.reset();
         }
     }
+    if (cursor_.scan && scanned_before != time::Hlc{} && scanned_before < cursor_.scanned_until) {
+        co_await world_.sleep_for(
+            std::min(kScanRestMax, kScanRestFactor * (world_.mono_now() - began)));
+    }
+    co_await world_.yield();
     if (!cursor_.scan && MUTANT(snapshot_plays_from_its_end)) {
         cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(cursor_.scanned_until));
         rewind();
