@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::string_view kNoJournal = "journal=0s";
-// A run lends this to a keyspace that has no journal. Nobody else would choose the length, so any
+// A run lends this to a keyspace that has no journal. The length is unusual, so any
 // later run knows that it must take the journal back.
 constexpr std::string_view kLentJournal = "journal=1441m";
 

@@ -111,7 +111,7 @@ Result<Bytes> unseal(ByteView sealed, const std::optional<Key>& key) {
     if (!sealed.ends_with(sha256_of(body))) {
         return base::fail(Errc::kCorrupt, "is damaged: its SHA-256 is wrong");
     }
-    // Who has a key must not take a plain file: anybody could have made that.
+    // A reader with a key refuses a plain file, because an attacker could have written it.
     if ((body[kSealFormat.size()] != '\0') != key.has_value()) {
         return base::fail(Errc::kInvalid,
                           key ? "is not encrypted; leave --key-file out, or use another place"

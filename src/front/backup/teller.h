@@ -1,4 +1,4 @@
-// How long work speaks to the person who has started it.
+// Long work reports its progress to the operator through this.
 #pragma once
 
 #include <cstdint>

@@ -112,7 +112,7 @@ Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
     note_.total = keys_expected;
     counts_ = {};
     rewind();
-    // The first note is refused if somebody has opened the keyspace. The second outlives empty().
+    // An opened keyspace refuses the first note. The second outlives empty().
     CO_TRY(co_await write_note(import_.into, note_));
     CO_TRY(co_await import_.into.copies().empty());
     co_return co_await write_note(import_.into, note_);

@@ -63,7 +63,7 @@ Result<Words> step_of_set(ByteView key, ByteView value, RespArguments options) {
     return commands::write_piece(change);
 }
 
-// One step for each key: one for all would be a transaction, and nobody sees the keyspace yet.
+// One step for each key: one for all would be a transaction, and clients cannot read yet.
 Result<Steps> steps_of_pairs(RespArguments pairs, RespArguments options) {
     Steps steps;
     for (std::size_t at = 0; at + 1 < pairs.size(); at += 2) {

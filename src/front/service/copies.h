@@ -49,7 +49,7 @@ inline constexpr std::size_t kNamedKeysMax = 512;
 world::Task<base::Result<CopyPage>> read_named(Cluster& cluster, model::Context context,
                                                NamedKeys named);
 
-// A *note* is a text that those who fill a keyspace leave in it. No client sees it, and no backup
+// A *note* is a text that an import leaves in its keyspace. No client sees it, and no backup
 // has it. It goes when the keyspace is emptied, and can be written only while a fill can.
 base::Bytes key_of_note(base::ByteView name);
 world::Task<base::Result<void>> put_note(Cluster& cluster, model::Context context, base::Bytes name,

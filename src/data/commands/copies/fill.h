@@ -15,7 +15,7 @@
 namespace distkv::commands {
 
 struct FillCursor {
-    std::uint64_t run = 0;  // Chosen at random by whoever begins. 0: no fill has begun.
+    std::uint64_t run = 0;  // The restore or import chooses it. 0: no fill has begun.
     std::uint64_t position = 0;
 
     bool operator==(const FillCursor&) const = default;

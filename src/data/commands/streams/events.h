@@ -28,7 +28,7 @@ base::Error keeps_its_events();
 // DEL: removes all but the version. Returns whether there was more.
 base::Result<bool> delete_events(Workspace& keys, base::ByteView key);
 
-// For whoever has only the cells of a write. The first tells an append or a DEL.
+// The search for orphans has only the cells of a write. The first tells an append or a DEL.
 bool changes_events(const crdt::Effect& effect);
 bool is_of_saved_state(const crdt::Effect& effect);
 

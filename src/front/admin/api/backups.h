@@ -38,7 +38,7 @@ struct SharedAdded {
         return {{"added", added}, {"kept", kept, "Those that the cluster has in another form."}};
     }
 };
-// It replaces nothing, and leaves the caller alone. So it locks nobody out.
+// The node adds only what is missing, and never the calling user. So all logins still work.
 inline constexpr Operation<NoFields, SharedAdded> kAddSharedSettings{
     {"addSharedSettings", "POST", "/v1/shared-settings", Permission::kClusterAdmin,
      "Adds the users, libraries and shared settings of a backup. It also needs ACL SETUSER."}};
