@@ -134,10 +134,18 @@ Task<Result<void>> MemoryEngine::prefetch(std::vector<Bytes> keys, const Snapsho
     co_return Result<void>();
 }
 
+// Many ranges also warm what lies between them, as the blocks of a real engine do. Otherwise a
+// request with more lookups than there are warm ranges would miss other rows in each attempt.
 Task<Result<void>> MemoryEngine::prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
                                                  const Snapshot* at) {
+    constexpr std::size_t kReadAheadRanges = 24;
     const MemoryTable::Pin pin(table_, sequence_of(at));
     co_await world_.yield();
+    if (ranges.size() >= kReadAheadRanges) {
+        warm_.add(std::ranges::min(ranges, {}, &Range::from).from,
+                  std::ranges::max(ranges, {}, &Range::until).until);
+        co_return Result<void>();
+    }
     std::size_t bytes = 0;
     for (Range& range : ranges) {
         bytes += warm(std::move(range), bytes_max, pin);
