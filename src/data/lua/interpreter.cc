@@ -84,9 +84,6 @@ void renew_globals(lua_State* lua, State& state, bool is_library) {
 int run_script(lua_State* lua) {
     State& state = state_of(lua);
     Run& run = state.run;
-    if (auto* const reduction = dynamic_cast<Reduction*>(run.commands)) {
-        return run_reducer(lua, *reduction);
-    }
     const Script& script = *run.script;
     const bool is_library = !script.function.empty();
     lua_pushcfunction(lua, note_place);
@@ -218,16 +215,26 @@ Interpreter::~Interpreter() {
     close_state(*state_);
 }
 
+State& Interpreter::idle_state() {
+    if (state_->run.script == nullptr) {
+        return *state_;
+    }
+    if (!state_->inner) {
+        state_->inner = std::make_unique<Interpreter>(state_->clock);
+    }
+    return state_->inner->idle_state();
+}
+
 Result<void> Interpreter::run(const Script& script, Commands& commands, Spent& spent,
                               wire::RespWriter& out) {
-    if (state_->run.script != nullptr) {
-        if (!state_->inner) {
-            state_->inner = std::make_unique<Interpreter>(state_->clock);
-        }
-        return state_->inner->run(script, commands, spent, out);
-    }
-    TRY(perform(*state_, run_script, {.script = &script, .commands = &commands, .out = &out},
+    TRY(perform(idle_state(), run_script, {.script = &script, .commands = &commands, .out = &out},
                 spent));
+    return {};
+}
+
+Result<void> Interpreter::run(const Script& script, Reduction& reduction, Spent& spent) {
+    TRY(perform(idle_state(), run_reduction,
+                {.script = &script, .commands = &reduction, .reduction = &reduction}, spent));
     return {};
 }
 

@@ -67,6 +67,8 @@ struct Spent {
     time::Duration time{};
 };
 
+struct Reduction;
+
 // An interpreter costs almost nothing until it is used.
 class Interpreter {
 public:
@@ -82,6 +84,9 @@ public:
     base::Result<void> run(const Script& script, Commands& commands, Spent& spent,
                            wire::RespWriter& out);
 
+    // For reducer.h.
+    base::Result<void> run(const Script& script, Reduction& reduction, Spent& spent);
+
     // Returns kInvalid if the code does not compile.
     base::Result<void> check(base::ByteView code);
     // Runs the top level of a library. Returns kInvalid if that fails.
@@ -90,6 +95,8 @@ public:
     struct State;
 
 private:
+    State& idle_state();
+
     std::unique_ptr<State> state_;
 };
 

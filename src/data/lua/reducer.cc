@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "base/limits.h"
 #include "lua/state.h"
 
 namespace distkv::lua {
@@ -167,6 +168,69 @@ bool renew_reducer(lua_State* lua, State& state, int index) {
     return true;
 }
 
+// Calls the function at that index with the next event, and with the state just below the function
+// if it has one. Leaves the result on top.
+bool call_with_next_event(lua_State* lua, State& state, int function) {
+    Reduction& reduction = *state.run.reduction;
+    const Event& event = reduction.events[reduction.begun++];
+    if (!renew_reducer(lua, state, function)) {
+        return false;
+    }
+    lua_settop(lua, function);
+    lua_pushvalue(lua, function);
+    if (reduction.routed == nullptr) {
+        lua_pushvalue(lua, function - 1);
+    }
+    push_event(lua, event);
+    if (lua_pcall(lua, lua_gettop(lua) - function - 1, 1, 0) != 0) {
+        note_failure(lua, state.run);
+    }
+    return state.run.failure.empty();
+}
+
+// Like take_state(), it raises no error of Lua.
+void take_targets(lua_State* lua, Run& run) {
+    Targets targets;
+    const auto take = [&] {
+        const bool fits = lua_type(lua, -1) == LUA_TSTRING && targets.size() < kTargetsMax &&
+                          lua_objlen(lua, -1) <= base::limits::kKeyBytesMax;
+        if (!fits) {
+            run.failure = fmt::format("return a key as a string, a list of up to {} keys, or nil",
+                                      kTargetsMax);
+        } else {
+            targets.emplace_back(text_at(lua, -1));
+        }
+        return fits;
+    };
+    if (lua_istable(lua, -1)) {
+        for (lua_pushnil(lua); lua_next(lua, -2) != 0 && take();) {
+            lua_pop(lua, 1);
+        }
+    } else if (!lua_isnil(lua, -1)) {
+        take();
+    }
+    if (run.failure.empty()) {
+        std::ranges::sort(targets);
+        targets.erase(std::ranges::unique(targets).begin(), targets.end());
+        run.reduction->routed->push_back(std::move(targets));
+    }
+}
+
+Result<void> run_or_explain(Interpreter& interpreter, const Script& function, Reduction& reduction,
+                            Spent& spent) {
+    CHECK(!reduction.events.empty());
+    const Result<void> ran = interpreter.run(function, reduction, spent);
+    if (ran && reduction.failure.empty()) {
+        return {};
+    }
+    ByteView why = ran ? reduction.failure : ran.error().detail;
+    why.remove_prefix(why.starts_with("ERR ") ? 4 : 0);
+    const Event& last = reduction.events[std::max<std::size_t>(reduction.begun, 1) - 1];
+    return base::fail(base::Errc::kInvalid,
+                      fmt::format("REDUCER '{}' fails at version {}: {}", function.function,
+                                  last.version, why.substr(0, kFailureBytesMax)));
+}
+
 }  // namespace
 
 Result<void> Reduction::run(wire::RespArguments /*words*/, wire::RespVersion /*version*/,
@@ -175,35 +239,30 @@ Result<void> Reduction::run(wire::RespArguments /*words*/, wire::RespVersion /*v
                       "it calls a command; put what it needs into the event instead");
 }
 
-int run_reducer(lua_State* lua, Reduction& reduction) {
+int run_reduction(lua_State* lua) {
     State& state = state_of(lua);
     Run& run = state.run;
-    run.is_reducing = true;
+    Reduction& reduction = *run.reduction;
     const std::uint64_t work_max = run.work + kSliceWork;
     if (push_state(lua, run, reduction.state)) {
         const int folded = lua_gettop(lua);
-        const int reducer = folded + 1;
         lua_pushnil(lua);
-        do {
-            const Event& event = reduction.events[reduction.begun++];
-            if (!renew_reducer(lua, state, reducer)) {
-                break;
-            }
-            lua_settop(lua, reducer);
-            lua_pushvalue(lua, reducer);
-            lua_pushvalue(lua, folded);
-            push_event(lua, event);
-            if (lua_pcall(lua, 2, 1, 0) != 0) {
-                note_failure(lua, run);
+        while (call_with_next_event(lua, state, folded + 1)) {
+            if (reduction.routed != nullptr) {
+                take_targets(lua, run);
             } else if (lua_isnil(lua, -1) || lua_islightuserdata(lua, -1)) {
                 run.failure = "it returns nothing; return the next state";
+            } else {
+                lua_replace(lua, folded);
             }
-            lua_replace(lua, folded);
-        } while (run.failure.empty() && reduction.begun < reduction.events.size() &&
-                 run.work < work_max);
+            if (!run.failure.empty() || reduction.begun == reduction.events.size() ||
+                run.work >= work_max) {
+                break;
+            }
+        }
         lua_settop(lua, folded);
     }
-    if (run.failure.empty()) {
+    if (run.failure.empty() && reduction.routed == nullptr) {
         luaL_checkstack(lua, 2 * (kStateDepthMax + 1), "nested too deeply");
         take_state(lua, run, reduction);
     }
@@ -213,22 +272,23 @@ int run_reducer(lua_State* lua, Reduction& reduction) {
 
 Result<Reduced> reduce(Interpreter& interpreter, const Script& reducer, ByteView state,
                        std::span<const Event> events, Spent& spent) {
-    CHECK(!events.empty());
     Reduction reduction;
     reduction.state = state;
     reduction.events = events;
-    Bytes no_reply;
-    wire::RespWriter out(no_reply);
-    const Result<void> ran = interpreter.run(reducer, reduction, spent, out);
-    if (ran && reduction.failure.empty()) {
-        return Reduced{.events = reduction.begun, .state = std::move(reduction.reached)};
-    }
-    ByteView why = ran ? reduction.failure : ran.error().detail;
-    why.remove_prefix(why.starts_with("ERR ") ? 4 : 0);
-    const Event& last = events[std::max<std::size_t>(reduction.begun, 1) - 1];
-    return base::fail(base::Errc::kInvalid,
-                      fmt::format("REDUCER '{}' fails at version {}: {}", reducer.function,
-                                  last.version, why.substr(0, kFailureBytesMax)));
+    TRY(run_or_explain(interpreter, reducer, reduction, spent));
+    return Reduced{.events = reduction.begun, .state = std::move(reduction.reached)};
+}
+
+Result<std::vector<Targets>> route(Interpreter& interpreter, const Script& function,
+                                   std::span<const Event> events) {
+    std::vector<Targets> routed;
+    Reduction reduction;
+    reduction.events = events;
+    reduction.routed = &routed;
+    Spent spent;
+    const Result<void> ran = run_or_explain(interpreter, function, reduction, spent);
+    TRY(routed.empty() ? ran : Result<void>());
+    return routed;
 }
 
 }  // namespace distkv::lua

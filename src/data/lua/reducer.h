@@ -30,4 +30,14 @@ struct Reduced {
 base::Result<Reduced> reduce(Interpreter& interpreter, const Script& reducer, base::ByteView state,
                              std::span<const Event> events, Spent& spent);
 
+// The keys of a view that an event changes.
+using Targets = std::vector<base::Bytes>;
+inline constexpr std::size_t kTargetsMax = 16;
+
+// A *route* is as pure as a reducer. It takes an event, and returns a key, a list of keys, or nil.
+// This returns the targets of the first events, and stops early like reduce(). It fails only if the
+// very first event does.
+base::Result<std::vector<Targets>> route(Interpreter& interpreter, const Script& function,
+                                         std::span<const Event> events);
+
 }  // namespace distkv::lua

@@ -182,7 +182,7 @@ int say_zero(lua_State* lua) {
 
 int draw(lua_State* lua) {
     Run& run = state_of(lua).run;
-    if (run.is_reducing) {
+    if (run.reduction != nullptr) {
         return luaL_error(lua, "a reducer draws no numbers; put them into the event instead");
     }
     base::Rng& rng = run.rng ? *run.rng : run.rng.emplace(run.script->seed);

@@ -36,6 +36,7 @@ struct Run {
     const Script* script = nullptr;
     Commands* commands = nullptr;
     wire::RespWriter* out = nullptr;
+    Reduction* reduction = nullptr;
 
     std::uint64_t work = 0;
     std::uint64_t next_check = 0;  // The bounds are checked when `work` reaches it.
@@ -46,7 +47,6 @@ struct Run {
     wire::RespVersion version = wire::RespVersion::k2;  // redis.setresp()
     std::optional<base::Rng> rng;
     bool is_registering = false;  // The top level of a library runs.
-    bool is_reducing = false;
     std::vector<Function> functions;
     std::vector<base::ByteView> words;
     base::Bytes scratch;  // For functions that run no code of the script while they use it.
@@ -133,19 +133,20 @@ bool push_registered(lua_State* lua, State& state);
 
 // ---- reducer.cc
 
-// A run that has these as its commands is a fold. It refuses them all.
+// A fold, or the routing of events. It refuses all commands.
 struct Reduction final : Commands {
     base::ByteView state;
     std::span<const Event> events;
     std::size_t begun = 0;  // Counts the events that the reducer has got.
     base::Bytes reached;
+    std::vector<Targets>* routed = nullptr;  // If set, the function is a route.
     base::Bytes failure;
 
     base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
                            base::Bytes& reply) override;
     [[nodiscard]] bool knows(wire::RespArguments /*words*/) const override { return false; }
 };
-int run_reducer(lua_State* lua, Reduction& reduction);
+int run_reduction(lua_State* lua);
 
 // ---- sandbox.cc
 
