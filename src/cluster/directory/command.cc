@@ -84,6 +84,10 @@ void fields(auto& f, Like<DropKeyspace> auto& command) {
     f(command.keyspace);
 }
 
+void fields(auto& f, Like<ReplaceView> auto& command) {
+    f(command.old, command.rebuilt);
+}
+
 void fields(auto& f, Like<SetPolicy> auto& command) {
     f(command.keyspace, command.expected_version, command.policy);
 }
@@ -201,7 +205,8 @@ std::string_view name_of(const Command& command) {
         "change settings",
         "set directory voters",
         "seal partition",
-        "change mode"};
+        "change mode",
+        "replace view"};
     return kNames[command.index()];
 }
 

@@ -117,6 +117,13 @@ struct SetPolicy {
     bool operator==(const SetPolicy&) const = default;
 };
 
+// A rebuilt view takes the name of the one before it (views.h).
+struct ReplaceView {
+    KeyspaceId old;
+    KeyspaceId rebuilt;
+    bool operator==(const ReplaceView&) const = default;
+};
+
 // Returns the command that changes one setting, and keeps the others as `keyspace` has them.
 template <class T>
 SetPolicy set_policy(KeyspaceId id, const Keyspace& keyspace, T Policy::* setting,
@@ -290,7 +297,7 @@ using Command =
                  Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
-                 SetDirectoryVoters, SealPartition, ChangeMode>;
+                 SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "directory/state.h"
+#include "directory/views.h"
 #include "directory/weight.h"
 #include "directory/words.h"
 #include "model/slot.h"
@@ -37,6 +38,7 @@ base::Result<void> check_active(const Policy& policy) {
              policy.level != model::Level::kCausal,
          "level but causal, session or eventual"},
         {policy.history_ms > 0, "history"},
+        {policy.is_audited, "audit"},
         {policy.journal_ms > 0, "journal"},
         {policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
          "standby, failover or orphans, and is always async"},
@@ -51,6 +53,20 @@ base::Result<void> check_active(const Policy& policy) {
                 fmt::format("an active keyspace has no {}; give that up, or use mode=primary",
                             what));
         }
+    }
+    return {};
+}
+
+base::Result<void> check_journal_users(const Policy& policy) {
+    if (policy.is_audited && policy.journal_ms == 0) {
+        return fail(Errc::kInvalid, "the audit needs a journal; set journal=30d, or audit=off");
+    }
+    if (!policy.view.empty() && (policy.access == model::Access::kReadWrite || policy.is_active ||
+                                 policy.limit.eviction != model::Eviction::kNone ||
+                                 policy.protection.orphans != OrphanRule::kReview)) {
+        return fail(Errc::kInvalid,
+                    "only its source writes to a view, so it cannot have access=readwrite, "
+                    "mode=active, eviction or a rule for orphans");
     }
     return {};
 }
@@ -80,6 +96,15 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_standby(command.policy.protection, command.regions));
     TRY(check_active(command.policy));
+    TRY(check_journal_users(command.policy));
+    const auto is_view = [](const auto& each) {
+        return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
+    };
+    if (!command.policy.view.empty() &&
+        std::cmp_greater_equal(std::ranges::count_if(contents_.keyspaces, is_view), kViewsMax)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("a cluster has at most {} views, indexes and rebuilds", kViewsMax));
+    }
     if (command.policy.is_active && command.regions.empty()) {
         return fail(Errc::kInvalid, "an active keyspace needs regions; name them in 'regions'");
     }
@@ -228,6 +253,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
     TRY(check_active(policy));
+    TRY(check_journal_users(policy));
+    if (policy.view != keyspace.view) {
+        return fail(Errc::kInvalid, "the definition of a view changes only by a rebuild");
+    }
     const bool changes_mode = policy.is_active != keyspace.is_active;
     if (changes_mode) {
         TRY(check_new_mode(keyspace));
@@ -255,6 +284,20 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     keyspace.policy_version += same ? 0 : 1;
     return Answer{.changed = !same || keyspace.level_is_named != was_named,
                   .number = keyspace.policy_version};
+}
+
+base::Result<Answer> State::run(const ReplaceView& command) {
+    Keyspace& old = *TRY(keyspace_at(command.old));
+    Keyspace& rebuilt = *TRY(keyspace_at(command.rebuilt));
+    if (old.name == name_when_replaced(command.old)) {
+        return Answer{};
+    }
+    if (old.view.empty() || rebuilt.name != name_of_successor(command.old) ||
+        command.rebuilt <= command.old || keyspace_named(name_when_replaced(command.old))) {
+        return fail(Errc::kInvalid, "only its successor replaces a view");
+    }
+    rebuilt.name = std::exchange(old.name, name_when_replaced(command.old));
+    return Answer{.changed = true};
 }
 
 base::Result<void> State::check_standby(const Protection& protection,

@@ -16,6 +16,8 @@ namespace distkv::directory {
 // The history_ms or journal_ms of a keyspace that keeps all.
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
+inline constexpr std::size_t kViewBytesMax = std::size_t{64} << 10;
+
 struct Policy {
     std::uint64_t replication_factor = 1;
     std::uint64_t history_ms = 0;  // How long replaced versions are kept. 0: a few seconds.
@@ -35,6 +37,8 @@ struct Policy {
     base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.
     std::uint64_t journal_ms = 0;   // How long the journal reaches back. 0: there is none.
     model::Access access = model::Access::kReadWrite;
+    bool is_audited = false;  // Nodes sign the journal.
+    base::Bytes view = {};    // If not empty, what fills the keyspace (views.h). It never changes.
 
     bool operator==(const Policy&) const = default;
 };
@@ -74,6 +78,8 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         part(policy.access, [](auto& io, auto& access) {
             io.choice(access, model::Access::kReadWrite, model::Access::kClosed);
         });
+        part(policy.is_audited);
+        part(policy.view, base::BytesUpTo{kViewBytesMax});
     });
     f(policy.replication_factor);
 }

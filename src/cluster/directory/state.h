@@ -116,6 +116,7 @@ private:
     base::Result<Answer> run(const CreateKeyspace& command);
     base::Result<Answer> run(const DropKeyspace& command);
     base::Result<Answer> run(const SetPolicy& command);
+    base::Result<Answer> run(const ReplaceView& command);
     [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
                                                    const std::vector<RegionId>& regions) const;
     base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);

@@ -142,6 +142,9 @@ void Attempt::describe(partition::Outcome& changes) const {
     changes.request = options_.id;
     changes.span = partition::span_of(start_.first.hlc, run_->last().hlc);
     changes.hints.is_strong = is_strong_;
+    for (std::size_t i = 0; changes.labels && i < convoy().size(); ++i) {
+        changes.cause = std::max(changes.cause, convoy()[i]->request.context.seen);
+    }
     if (const model::Request& request = convoy().front()->request; convoy().size() == 1) {
         changes.request = request.id;
         changes.needs_from = request.needs_from;

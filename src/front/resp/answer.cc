@@ -140,6 +140,9 @@ model::Level level_of(const Connection& client) {
 Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
         turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(service::kDefaultKeyspace));
+    } else if (turn.client.keyspace->is_view) {
+        turn.client.keyspace =
+            TRY(turn.service.cluster().find_keyspace(turn.client.keyspace->name));
     }
     return turn.client.keyspace->id;
 }
@@ -217,7 +220,8 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
 
 bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     Connection& client = turn.client;
-    if (client.tracked || client.outer != nullptr || !client.keyspace || !client.region) {
+    if (client.tracked || client.outer != nullptr || !client.keyspace || !client.region ||
+        client.keyspace->is_view) {
         return false;
     }
     model::Context context{.keyspace = client.keyspace->id,

@@ -49,6 +49,7 @@ struct Keyspace {
     std::string name;
     model::Level level = model::Level::kStrong;  // For reads that name no level.
     model::OnPartition on_partition = model::OnPartition::kConsistent;
+    bool is_view = false;  // Then a rebuild gives the name to another id.
 };
 
 // A scan of the keys of a keyspace. Every key that exists from the beginning to the end of the scan
@@ -171,6 +172,9 @@ public:
     virtual world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) {
         co_return std::unexpected(journal_of(query.context.keyspace).error());
     }
+
+    // Returns the encoded View (views.h); empty for other keyspaces. Valid until the caller waits.
+    virtual base::ByteView view_of(model::KeyspaceId /*keyspace*/) { return {}; }
 
     // The next three read at the level of the context.
     // Returns kInvalid if there is no such cursor.

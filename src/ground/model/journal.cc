@@ -23,6 +23,9 @@ void fields(auto& f, Like<Change> auto& change) {
     });
     f.maybe(change.expires_ms, "expires");
     f.number(change.flushed_until, kSlots, "end of the flushed slots");
+    f.number(change.client_region, kRegionIdMax, "region");
+    f.number(change.home, kRegionIdMax, "region");
+    f(change.cause.word);
 }
 
 std::size_t Change::bytes() const {
@@ -50,6 +53,7 @@ void fields(auto& f, Like<JournalQuery> auto& query) {
     f(query.after);
     f.number(query.bytes_max, kJournalPageBytesMax, "bytes");
     f(query.insists);
+    f.maybe(query.key, "has a key", base::BytesUpTo{base::limits::kKeyBytesMax});
 }
 
 void fields(auto& f, Like<JournalPage> auto& page) {

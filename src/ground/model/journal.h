@@ -37,6 +37,10 @@ struct Change {
     std::optional<std::uint64_t> expires_ms = {};
     // If not 0, FLUSHDB has removed all keys from `slot` up to this one, and there is no `key`.
     SlotId flushed_until = {};
+    // Only changes from a journal have these three.
+    RegionId client_region = {};  // 0 if not known.
+    RegionId home = {};           // The region that has stamped it.
+    time::Hlc cause = {};         // The latest write that the client's session had made or seen.
 
     [[nodiscard]] bool is_flush() const { return flushed_until != SlotId{}; }
     [[nodiscard]] std::size_t bytes() const;  // About what it takes in memory.
@@ -55,7 +59,8 @@ struct JournalQuery {
     SlotId slot;
     time::Hlc after;
     std::uint64_t bytes_max = kJournalPageBytesMax;
-    bool insists = false;  // The page has its first change, however large that is.
+    bool insists = false;                 // The page has its first change, however large that is.
+    std::optional<base::Bytes> key = {};  // If set, the page has only its changes, and flushes.
 
     bool operator==(const JournalQuery&) const = default;
 };

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "directory/region_names.h"
 #include "directory/spread.h"
+#include "directory/views.h"
 #include "orphans/list.h"
 #include "partition/write/ticks.h"
 #include "service/database.h"
@@ -306,7 +307,8 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
         return base::fail(Errc::kRetry,
                           "this node has just started, and may not know all keyspaces");
     }
-    if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {
+    if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive ||
+        name.starts_with(directory::kViewPrefix)) {
         return base::fail(Errc::kNotFound,
                           "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
     }
@@ -317,7 +319,8 @@ Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
     return service::Keyspace{.id = *found,
                              .name = std::string(name),
                              .level = directory.find(*found)->level,
-                             .on_partition = directory.find(*found)->on_partition};
+                             .on_partition = directory.find(*found)->on_partition,
+                             .is_view = !directory.find(*found)->view.empty()};
 }
 
 // A database that stands in for its keyspace is not found. It has one partition anyway.

@@ -48,6 +48,7 @@ public:
     world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
         return coordinator_.read_journal(std::move(query));
     }
+    base::ByteView view_of(model::KeyspaceId keyspace) override;
     world::Task<base::Result<service::ScanPage>> scan(model::Context context,
                                                       service::ScanFrom from) override;
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;

@@ -32,4 +32,9 @@ Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
     return journal;
 }
 
+base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {
+    const directory::Keyspace* const found = copy_.state().find(keyspace);
+    return found == nullptr ? base::ByteView() : found->view;
+}
+
 }  // namespace distkv::node

@@ -110,7 +110,8 @@ Result<void> JournalWalk::add(const storage::JournalPlace& place, base::ByteView
         page_.changes.push_back({.at = place.at,
                                  .slot = slots_.from,
                                  .event = "flushdb",
-                                 .flushed_until = slots_.until});
+                                 .flushed_until = slots_.until,
+                                 .home = entry.header.origin.region});
     }
     const auto* const changes = std::get_if<Changes>(&entry.what);
     if (changes == nullptr || (place.finished_at == Hlc{} && decision_of(entry) != Hlc{})) {
@@ -119,7 +120,12 @@ Result<void> JournalWalk::add(const storage::JournalPlace& place, base::ByteView
     for (const Outcome& outcome : changes->outcomes) {
         if (outcome.labels) {
             commands::add_changes(outcome.set, *outcome.labels,
-                                  {.at = place.at, .client = outcome.client.name}, page_.changes);
+                                  {.at = place.at,
+                                   .client = outcome.client.name,
+                                   .client_region = outcome.client.region,
+                                   .home = entry.header.origin.region,
+                                   .cause = outcome.cause},
+                                  page_.changes);
         } else if (!outcome.set.keys.empty()) {
             return journal_lacks(place.at);  // Its leader had no journal.
         }
@@ -135,6 +141,9 @@ bool JournalWalk::cut_short() {
 }
 
 model::JournalPage JournalWalk::page() && {
+    std::erase_if(page_.changes, [this](const model::Change& one) {
+        return query_.key && !one.is_flush() && one.key != *query_.key;
+    });
     std::ranges::sort(page_.changes, {},
                       [](const model::Change& one) { return std::tie(one.at, one.slot, one.key); });
     return std::move(page_);

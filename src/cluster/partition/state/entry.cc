@@ -120,6 +120,7 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     if (has_labels) {
         f.list(f.present(outcome.labels), kUnbounded, "label",
                [](auto& f, auto& label) { label_fields(f, label); });
+        f(outcome.cause.word);
     }
     if (has_decision) {
         f(outcome.decided_at);

@@ -29,7 +29,8 @@
 //         has messages + 8 has steps + 16 is guarded + 32 has a span + 64 has labels + 128 names
 //         its decision; varint number of increments, of each: varint place, signed varint amount,
 //         sum; varint number of summaries, bytes of each; the messages (model/event.h); the steps
-//         (transactions.h); the span's two stamps; the labels; the stamp of the decision
+//         (transactions.h); the span's two stamps; the labels, varint cause; the stamp of the
+//         decision
 #pragma once
 
 #include <cstdint>
@@ -92,8 +93,9 @@ struct Outcome {
     std::vector<model::Event> messages = {};
     std::vector<TxnStep> steps = {};
     Span span = {};
-    // Only a keyspace with a journal has these two (machine/journal.h).
+    // Only a keyspace with a journal has these three (machine/journal.h).
     std::optional<std::vector<commands::Label>> labels = {};
+    time::Hlc cause = {};       // As in model::Change.
     time::Hlc decided_at = {};  // Of a finish.
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.

@@ -75,6 +75,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
     outcome.labels = std::move(written.labels);
+    outcome.cause = state.journal_ms > 0 ? request.context.seen : time::Hlc{};
     if (state.is_active()) {
         entry.header.causes = request.context.elsewhere;
     }
