@@ -25,6 +25,7 @@ std::span<const Command> stream_commands();
 std::span<const Command> stream_delivery_commands();
 std::span<const Command> stream_admin_commands();
 std::span<const Command> event_commands();
+std::span<const Command> archive_commands();
 std::span<const Command> bit_commands();
 std::span<const Command> hyperloglog_commands();
 std::span<const Command> saga_commands();

@@ -42,6 +42,7 @@ std::vector<Command> rows_of_all_families() {
     add(stream_delivery_commands());
     add(stream_admin_commands());
     add(event_commands());
+    add(archive_commands());
     add(saga_commands());
     add(script_commands());
     return rows;

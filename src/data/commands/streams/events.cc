@@ -6,9 +6,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/families.h"
-#include "commands/streams/fields.h"
-#include "commands/words.h"
-#include "lua/reducer.h"
+#include "commands/streams/event_stream.h"
 
 namespace distkv::commands {
 
@@ -24,74 +22,15 @@ void fields(auto& f, base::Like<Fold> auto& fold) {
 
 namespace {
 
-constexpr char kEventId = 'i';
-constexpr char kSavedState = 's';
 constexpr ByteView kFoldRow = "estate";
 constexpr ByteView kSaveRow = "esave";
 
 constexpr std::uint64_t kEventsAtOnce = 1000;
 constexpr std::size_t kEventNameBytesMax = 256;  // For an id and a type.
 constexpr std::size_t kEventDataBytesMax = std::size_t{64} << 10;
-constexpr std::uint64_t kEventPageBytes = std::uint64_t{1} << 20;   // If events are of usual size.
-constexpr std::uint64_t kEventVersionMax = std::uint64_t{1} << 53;  // Lua counts exactly so far.
 static_assert(kEventsAtOnce * 2 * kEventDataBytesMax < base::limits::kBytesReadMax);
 
 constexpr auto kStateText = [](auto& f, auto& text) { f.rest(text); };
-
-// Points into an entry.
-struct StoredEvent : lua::Event {
-    time::Hlc at;
-
-    [[nodiscard]] ByteView type() const { return fields[3]; }
-    [[nodiscard]] ByteView data() const { return fields[5]; }
-};
-
-Result<StoredEvent> event_in(const StreamEntry& entry) {
-    StoredEvent event{{entry.id.ms, TRY(fields_and_values_in(entry.stored.value()))}, {}};
-    const Result<time::Hlc> at = time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
-    if (!at) {
-        return damaged_stream();
-    }
-    event.at = *at;
-    return event;
-}
-
-// A missing key is an event stream at version 0.
-struct EventStream {
-    XStream stream;
-    StreamFacts facts;
-    std::uint64_t usual_bytes = 0;  // Of an event.
-
-    static Result<EventStream> open(Workspace& keys, ByteView key) {
-        EventStream events{TRY(XStream::open(keys, key)), {}};
-        events.facts = TRY(events.stream.facts());
-        if (!events.stream.exists()) {
-            events.facts.start.emplace();
-        } else if (!events.facts.start) {
-            return refuse("WRONGTYPE this is a stream of XADD; keep events under another key");
-        }
-        if (events.version() > kEventVersionMax || events.version() < events.facts.start->version) {
-            return damaged_stream();
-        }
-        events.usual_bytes = TRY(keys.open(key))->core.summary.bytes /
-                             (1 + events.version() - events.facts.start->version);
-        return events;
-    }
-
-    [[nodiscard]] std::uint64_t version() const { return facts.last_id.ms; }
-
-    // Returns up to `most` entries from that version on; fewer if they are large.
-    Result<std::vector<StreamEntry>> page(std::uint64_t first, std::uint64_t most) {
-        most = std::min(most, 1 + (kEventPageBytes / (1 + usual_bytes)));
-        return stream.read(TRY(stream.entries({.first = {first, 0}})).first(most));
-    }
-
-    // After a loss or a FLUSHDB, the same version is another event. Its stamp tells them apart.
-    Result<bool> has_last_event_of(const Fold& fold) {
-        const StreamEntry entry = TRY(stream.read(EntryId{fold.version, 0}));
-        return entry.stored && TRY(event_in(entry)).at == fold.at;
-    }
-};
 
 // ---- EAPPEND
 
@@ -135,9 +74,12 @@ Result<void> check_events(RespArguments words) {
 // If these events were appended before, returns the version of the last one.
 Result<std::optional<std::uint64_t>> version_of_repeat(XStream& stream, RespArguments words) {
     std::vector<std::uint64_t> versions;  // 0: the id is new.
+    std::vector<Bytes> prints;
     for (std::size_t i = 0; i < words.size(); i += 3) {
         const model::MaybeBytes stored = TRY(stream.all().get(kEventId + Bytes(words[i])));
-        versions.push_back(stored ? TRY(from_stream_value<std::uint64_t>(*stored)) : 0);
+        KnownId id = stored ? TRY(from_stream_value<KnownId>(*stored)) : KnownId{};
+        versions.push_back(id.version);
+        prints.push_back(std::move(id.print));
         if (stored) {
             stream.want({versions.back(), 0});
         }
@@ -156,9 +98,12 @@ Result<std::optional<std::uint64_t>> version_of_repeat(XStream& stream, RespArgu
         if (versions[i] == 0 || versions[i] != versions[0] + i) {
             return mismatch(known - versions.begin(), "which came with other events");
         }
-        const StreamEntry entry = TRY(stream.read(EntryId{versions[i], 0}));
-        const StoredEvent event = TRY(entry.stored ? event_in(entry) : damaged_stream());
-        if (event.type() != words[(3 * i) + 1] || event.data() != words[(3 * i) + 2]) {
+        if (prints[i].empty()) {
+            const StreamEntry entry = TRY(stream.read(EntryId{versions[i], 0}));
+            const StoredEvent event = TRY(entry.stored ? event_in(entry) : damaged_stream());
+            prints[i] = print_of_event(event.type(), event.data());
+        }
+        if (prints[i] != print_of_event(words[(3 * i) + 1], words[(3 * i) + 2])) {
             return mismatch(i, "which has another type or other data");
         }
     }
@@ -194,7 +139,7 @@ Result<void> eappend(Invocation& call) {
                                   "data", words[i + 2], "time", stamp};
         TRY(stream.add({++version, 0}, entry));
         static_cast<void>(
-            TRY(stream.all().put(kEventId + Bytes(words[i]), to_stream_value(version))));
+            TRY(stream.all().put(kEventId + Bytes(words[i]), to_stream_value(KnownId{version}))));
     }
     call.keys.notify('t', "eappend", call.words[1]);
     call.out.integer(static_cast<std::int64_t>(version));
@@ -292,7 +237,7 @@ Result<void> fold_events(Invocation& call, EventStream& events, Fold& fold) {
 Result<void> run_fold_slice(Invocation& call) {
     Fold fold = TRY(base::from_bytes<Fold>(call.words[4]));
     EventStream events = TRY(EventStream::open(call.keys, call.words[1]));
-    const StreamStart start = *events.facts.start;
+    const StreamStart& start = *events.facts.start;
     if (fold.until < start.at) {
         return refuse(
             fmt::format("ERR the events up to version {} were deleted at {}; ask for a "

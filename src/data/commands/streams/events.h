@@ -2,15 +2,15 @@
 // entries are its events. These are further elements of its collection (stream.h):
 //
 //     element                                 value, after a version byte (1)
-//     'i' id of an event                      varint its version
+//     'i' id of an event                      varint its version; once it was archived, 8 bytes print
 //     's' reducer ' ' sha of its code, place  the state after that event (lua/reducer.h)
 //     'x' version, 0                          the fields id, type, data and time
 //
 // A place has the form of an entry's id: the event's stamp, then its version. Stamps never fall as
 // versions grow, so one lookup finds the last saved state before a moment.
 //
-// A stream has each event after its start. A fold needs only those after its saved state, and
-// checks that it gets them. So events below a saved state could be trimmed.
+// A stream has each event after its start, unless that is archived (archive.h). A fold needs only
+// those after its saved state, and checks that it gets them.
 #pragma once
 
 #include "commands/workspace.h"
@@ -31,6 +31,11 @@ base::Result<bool> delete_events(Workspace& keys, base::ByteView key);
 // The search for orphans has only the cells of a write. The first tells an append or a DEL.
 bool changes_events(const crdt::Effect& effect);
 bool is_of_saved_state(const crdt::Effect& effect);
+
+// If the change has the facts of an event stream, returns the version up to which its events are
+// archived; else 0. A snapshot has the facts before any event. Each step of an archive or a recall
+// has them too, and the event "archive" or "recall".
+std::uint64_t archived_version_in(const model::Change& change);
 
 // ---- ESTATE. A node sends a fold to the stream until it is done, and each time gets it back.
 

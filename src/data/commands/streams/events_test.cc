@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/digits.h"
 #include "commands/copies/pieces.h"
 #include "commands/dialogue_test.h"
 #include "commands/streams/stream.h"
@@ -192,6 +193,121 @@ TEST(Events, AFoldOfOtherEventsBeginsAgainAndIsNotSaved) {
     EXPECT_TRUE(
         client.ask_in_words(std::get<model::Call>(save.action).words).contains("no longer"));
     EXPECT_EQ(slice_of(client, stale).state, "1000");
+}
+
+// ---- Archives
+
+void save_states(Client& client) {
+    for (Fold fold; !fold.is_done();) {
+        fold = slice_of(client, fold);
+        if (fold.is_to_be_saved()) {
+            client.raw(std::get<model::Call>(save_state("s", kCounts, fold).action).words);
+        }
+    }
+}
+
+std::string next_pack(Client& client, const std::string& words) {
+    return client.value("EPACK s " + words).items.at(9).text;
+}
+
+// Returns the pack that it has archived.
+std::string archive(Client& client, int version, const std::string& force = "") {
+    const std::string pack = next_pack(client, std::to_string(version) + force);
+    const std::string last = std::to_string(decode_pack(pack).value().last);
+    const std::string line = "EARCHIVE s " + last + " " + name_of_pack(pack) + force;
+    speak(client, {{line, last}, {line, last}});
+    return pack;
+}
+
+std::string said_to_fold(Client& client, const lua::Script& reducer, const Fold& fold) {
+    return client.ask_in_words(std::get<model::Call>(fold_slice("s", reducer, fold).action).words);
+}
+
+TEST(Events, WhatNeedsArchivedOnesIsToldAndAllElseGoesOn) {
+    Client client;
+    append_ones(client, "a", 1000);
+    append_ones(client, "b", 5);
+    expect_parts(client, {{"EPACK s 2000", "no reducer has saved a state"}});
+    save_states(client);
+    expect_parts(client, {{"EPACK s 2000", R"("until", 1000, "reason", "the reducer 'n' has)"}});
+    archive(client, 2000);
+    EXPECT_EQ(slice_of(client, {}).state, "1005");
+    lua::Script changed = kCounts;
+    changed.sha = "2";
+    EXPECT_TRUE(said_to_fold(client, changed, {}).contains("ARCHIVED"));
+    EXPECT_TRUE(said_to_fold(client, kCounts, {.until = {1}}).contains("ARCHIVED"));
+    speak(client, {{"XLEN s", "5"}, {"EAPPEND s 0 a6 t 1 a7 t 1", "8"}});
+    expect_parts(client, {{"EAPPEND s 0 a6 t 2", "MISMATCH"},
+                          {"EREAD s 1000", "`distkv stream recall` brings back"},
+                          {"EREAD s 1001", R"("id", "b0")"},
+                          {"EREAD s 1 COUNT 0", R"("version", 1005)"},
+                          {"XREAD STREAMS s 999", "ARCHIVED"},
+                          {"XREAD STREAMS s 1000", "1001-0"},
+                          {"XGROUP CREATE s late 0", "OK"},
+                          {"XREADGROUP GROUP late c STREAMS s >", "ARCHIVED"},
+                          {"DEL s", "1"},
+                          {"EREAD s 1", R"(["events", [], "version", 1005])"}});
+}
+
+TEST(Events, NoneIsArchivedBeforeEachGroupHasAcknowledgedIt) {
+    Client client;
+    append_ones(client, "a", 9);
+    const std::string all = "EARCHIVE s 9 " + name_of_pack(next_pack(client, "9 FORCE"));
+    expect_parts(client, {{all, "version 1 must stay: no reducer"},
+                          {"XGROUP CREATE s g 5", "OK"},
+                          {all + " FORCE", "version 6 must stay: the consumer group 'g'"},
+                          {"XREADGROUP GROUP g c STREAMS s >", "9-0"},
+                          {"XACK s g 6 7 9", "3"},
+                          {all + " FORCE", "version 8 must stay"},
+                          {"XACK s g 8", "1"},
+                          {all + " FORCE", "9"},
+                          {"EAPPEND s 9 b t 1", "10"},
+                          {"XINFO GROUPS s", R"("lag", 1)"}});
+}
+
+TEST(Events, OnlyTheirOwnPacksTakeThemAwayAndBringThemBack) {
+    Client client;
+    for (int i = 0; i < 12; ++i) {
+        client.ask_in_words(
+            {"EAPPEND", "s", "ANY", std::to_string(i), "t", std::string(65536, 'd')});
+    }
+    const std::string before = client.ask("XINFO STREAM s FULL COUNT 0");
+    expect_parts(client, {{"EARCHIVE s 3 " + name_of_pack("other") + " FORCE", "MISMATCH"},
+                          {"EARCHIVE s 0 '' FORCE", "MISMATCH"},
+                          {"EPACK s -1", "use EPACK"},
+                          {"EPACK none 1", "NOTFOUND"}});
+    const std::string first = archive(client, 12, " FORCE");
+    const std::string second = archive(client, 12, " FORCE");
+    const auto facts = [&client] {
+        const model::MaybeBytes piece = client.raw({"readpiece", "s", ""});
+        return archived_version_in(*piece_in({.answer = piece}, "s")->change);
+    };
+    EXPECT_EQ(facts(), 12);
+    std::string forged = second;
+    forged[forged.size() - 100] = 'f';
+    for (const std::string& pack : {first, forged, std::string("junk")}) {
+        EXPECT_TRUE(client.ask_in_words({"ERECALL", "s", pack}).contains("MISMATCH"));
+    }
+    for (const auto& [pack, left] : {std::pair(second, "8"), {second, "8"}, {first, "0"}}) {
+        EXPECT_EQ(client.ask_in_words({"ERECALL", "s", pack}), left);
+    }
+    EXPECT_EQ(facts(), 0);
+    EXPECT_TRUE(client.ask("XINFO STREAM s FULL COUNT 0") == before);
+}
+
+TEST(Events, TheStoredFormOfAnArchiveStaysAsItIs) {
+    using namespace std::string_literals;
+    Client client;
+    speak(client, {{"EAPPEND s 0 a t d", "1"}});
+    const std::string pack = archive(client, 1, " FORCE");
+    EXPECT_EQ(pack,
+              "\1\0\0\0\1\1\67\1\2id\1a\4type\1t\4data\1d\4time\0352027-01-15T08:00:00.001000Z+0"s);
+    std::string stored;
+    for (const auto& [field, cell] : client.stored("s").all()) {
+        stored += field.tag == crdt::Tag::kStreamPart ? cell.value : "";
+    }
+    EXPECT_EQ(base::hex(stored.substr(0, 10)), "0101fe0745c1e9bd4db3");
+    EXPECT_TRUE(stored.ends_with("\1\67\100" + name_of_pack(pack)));
 }
 
 TEST(Events, TheStoredFormStaysAsItIs) {

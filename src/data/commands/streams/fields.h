@@ -18,11 +18,19 @@ void fields(auto& f, base::Like<EntryId> auto& id) {
     }
 }
 
+void fields(auto& f, base::Like<Archived> auto& archived) {
+    f(archived.version, archived.bytes);
+    f.bytes(archived.pack, 64);
+}
+
 void fields(auto& f, base::Like<StreamFacts> auto& facts) {
     f(facts.last_id, facts.deleted_id_max, facts.removed);
     if (f.goes_on(facts.start.has_value())) {
         auto& start = f.present(facts.start);
         f(start.version, start.at);
+        if (f.goes_on(start.archived.version > 0)) {
+            f(start.archived);
+        }
     }
 }
 

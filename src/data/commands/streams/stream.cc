@@ -38,6 +38,13 @@ std::unexpected<base::Error> damaged_stream() {
     return refuse("ERR the stream is corrupt, or was written by a newer version");
 }
 
+std::unexpected<base::Error> events_are_archived(const Archived& archived) {
+    return refuse(fmt::format(
+        "ARCHIVED this needs archived events; `distkv stream recall` brings back those up to "
+        "version {}",
+        archived.version));
+}
+
 Result<EntryId> id_at_end_of(ByteView element) {
     const auto id = base::from_bytes<EntryId>(
         element.substr(element.size() - std::min(element.size(), kIdBytes)));
@@ -107,6 +114,12 @@ Result<Ranks> XStream::entries(IdRange range) {
 
 Result<Ranks> XStream::entries_after(EntryId id) {
     const std::uint64_t from = TRY(all_.rank(kEntry + id.bytes() + '\0'));
+    if (from == TRY(entries()).from) {
+        const Archived archived = TRY(facts()).start.value_or(StreamStart{}).archived;
+        if (id.ms < archived.version) {
+            return events_are_archived(archived);
+        }
+    }
     return Ranks{from, all_.size() - from};
 }
 

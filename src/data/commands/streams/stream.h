@@ -2,7 +2,8 @@
 //
 //     element      value, after a version byte (1)
 //     'm'          id last; id highest that XDEL took; varint entries that were removed;
-//                  only in an event stream: varint version and 8 bytes stamp of its start
+//                  only in an event stream: varint version and 8 bytes stamp of its start;
+//                  only if events are archived: the fields of Archived
 //     'x' id       bytes of each field and each value
 //
 // An id is its two numbers, each in eight bytes, big-endian. group.h and events.h have further
@@ -16,6 +17,7 @@
 #include <compare>
 
 #include "commands/collections/ordered.h"
+#include "commands/streams/archive.h"
 
 namespace distkv::commands {
 
@@ -50,6 +52,7 @@ struct StreamEntry {
 struct StreamStart {
     std::uint64_t version = 0;
     time::Hlc at;
+    Archived archived = {};
 };
 
 struct StreamFacts {
@@ -61,6 +64,7 @@ struct StreamFacts {
 bool are_facts_of_events(base::ByteView element, base::ByteView stored);
 
 std::unexpected<base::Error> damaged_stream();
+std::unexpected<base::Error> events_are_archived(const Archived& archived);
 // Returns the id with which an element ends.
 base::Result<EntryId> id_at_end_of(base::ByteView element);
 base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView stored);
@@ -83,6 +87,7 @@ public:
     // Return where all entries are, and those of a range.
     base::Result<Ranks> entries();
     base::Result<Ranks> entries(IdRange range);
+    // It fails if some of them are archived, so that no reader skips them unawares.
     base::Result<Ranks> entries_after(EntryId id);
     base::Result<std::vector<EntryId>> ids(Ranks ranks);
     base::Result<std::vector<StreamEntry>> read(Ranks ranks);

@@ -1,0 +1,105 @@
+// An event stream while a command works on it. events.h has its layout.
+#pragma once
+
+#include "commands/streams/events.h"
+#include "commands/streams/fields.h"
+#include "commands/words.h"
+#include "lua/reducer.h"
+#include "wire/digest.h"
+
+namespace distkv::commands {
+
+inline constexpr char kEventId = 'i';
+inline constexpr char kSavedState = 's';
+
+// A page has this size if its events are of usual size.
+inline constexpr std::uint64_t kEventPageBytes = std::uint64_t{1} << 20;
+// Lua counts exactly so far.
+inline constexpr std::uint64_t kEventVersionMax = std::uint64_t{1} << 53;
+
+// The value of an id's element.
+struct KnownId {
+    std::uint64_t version = 0;
+    base::Bytes print = {};  // Once its event has been archived, a repeat is compared with this.
+};
+
+void fields(auto& f, base::Like<KnownId> auto& known) {
+    f(known.version);
+    if (f.goes_on(!known.print.empty())) {
+        f.rest(known.print);
+    }
+}
+
+inline base::Bytes print_of_event(base::ByteView type, base::ByteView data) {
+    const base::ByteView both[] = {type, data};
+    const wire::Digest digest =
+        wire::digest_of(to_stream_value(wire::RespArguments(both), kFieldsAndValues));
+    return {digest.begin(), digest.begin() + 8};
+}
+
+// Points into an entry.
+struct StoredEvent : lua::Event {
+    time::Hlc at;
+
+    [[nodiscard]] base::ByteView id() const { return fields[1]; }
+    [[nodiscard]] base::ByteView type() const { return fields[3]; }
+    [[nodiscard]] base::ByteView data() const { return fields[5]; }
+};
+
+inline base::Result<StoredEvent> event_in(const StreamEntry& entry) {
+    StoredEvent event{{entry.id.ms, TRY(fields_and_values_in(entry.stored.value()))}, {}};
+    const base::Result<time::Hlc> at =
+        time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
+    if (!at) {
+        return damaged_stream();
+    }
+    event.at = *at;
+    return event;
+}
+
+// A missing key is an event stream at version 0.
+struct EventStream {
+    XStream stream;
+    StreamFacts facts;
+    std::uint64_t usual_bytes = 0;  // Of an event.
+
+    static base::Result<EventStream> open(Workspace& keys, base::ByteView key) {
+        EventStream events{TRY(XStream::open(keys, key)), {}};
+        events.facts = TRY(events.stream.facts());
+        if (!events.stream.exists()) {
+            events.facts.start.emplace();
+        } else if (!events.facts.start) {
+            return refuse("WRONGTYPE this is a stream of XADD; keep events under another key");
+        }
+        if (events.version() > kEventVersionMax || events.version() < events.lacks_until()) {
+            return damaged_stream();
+        }
+        events.usual_bytes = (TRY(keys.open(key))->core.summary.bytes + events.archived().bytes) /
+                             (1 + events.version() - events.facts.start->version);
+        return events;
+    }
+
+    [[nodiscard]] std::uint64_t version() const { return facts.last_id.ms; }
+    [[nodiscard]] const Archived& archived() const { return facts.start->archived; }
+    // It has each event after this version.
+    [[nodiscard]] std::uint64_t lacks_until() const {
+        return std::max(facts.start->version, archived().version);
+    }
+
+    // Returns up to `most` entries from that version on; fewer if they are large.
+    base::Result<std::vector<StreamEntry>> page(std::uint64_t first, std::uint64_t most) {
+        if (most > 0 && first <= archived().version) {
+            return events_are_archived(archived());
+        }
+        most = std::min(most, 1 + (kEventPageBytes / (1 + usual_bytes)));
+        return stream.read(TRY(stream.entries({.first = {first, 0}})).first(most));
+    }
+
+    // After a loss or a FLUSHDB, the same version is another event. Its stamp tells them apart.
+    base::Result<bool> has_last_event_of(const Fold& fold) {
+        const StreamEntry entry = TRY(stream.read(EntryId{fold.version, 0}));
+        return entry.stored && TRY(event_in(entry)).at == fold.at;
+    }
+};
+
+}  // namespace distkv::commands
