@@ -106,13 +106,6 @@ private:
     time::MonoTime began_;
 };
 
-backup::Calls calls_by(const AdminClient& client) {
-    return {client.world(), [&client](admin::HttpQuestion question) {
-                question.endpoint = client.at();
-                return client.send(std::move(question));
-            }};
-}
-
 std::string pruned_text(std::uint64_t files) {
     return fmt::format("Pruned: {}.\n", counted(files, "file"));
 }
@@ -123,7 +116,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
-    backup::Calls calls = calls_by(client);
+    admin::Calls calls = calls_by(client);
     const std::vector<backup::Saved> all =
         CO_TRY(co_await backup::run(calls, archive, {keyspace, options.is_full, oldest}, teller));
     Json::Array items;
@@ -214,7 +207,7 @@ Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions
         wanted.moment = CO_TRY(time::parse_past(*options.moment, client.world().wall_now()));
     }
     BackupTeller teller(client.world(), output);
-    backup::Calls calls = calls_by(client);
+    admin::Calls calls = calls_by(client);
     const std::vector<backup::Restored> all =
         CO_TRY(co_await backup::restore(calls, archive, std::move(wanted), teller));
     Json::Array items;

@@ -77,12 +77,8 @@ private:
 };
 
 migrate::Keyspace keyspace_to_move(const AdminClient& client, std::string name) {
-    const auto send = [&client](admin::HttpQuestion question) {
-        question.endpoint = client.at();
-        return client.send(std::move(question));
-    };
     const Login login = client.login();
-    return {client.world(), send, {client.at(), login.user, login.password}, std::move(name)};
+    return {calls_by(client), {client.at(), login.user, login.password}, std::move(name)};
 }
 
 // The source never gets the password of DistKV. One process has one authority for TLS.

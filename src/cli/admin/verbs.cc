@@ -113,4 +113,11 @@ std::string rpo_text(const admin::CutOffRpo& rpo) {
            (rpo.writes > 0U ? ", about " + counted(*rpo.writes, "write") : "");
 }
 
+admin::Calls calls_by(const AdminClient& client) {
+    return {client.world(), [&client](admin::HttpQuestion question) {
+                question.endpoint = client.at();
+                return client.send(std::move(question));
+            }};
+}
+
 }  // namespace distkv::cli

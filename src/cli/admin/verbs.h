@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/api/failover.h"
+#include "admin/calls.h"
 #include "cli/admin/admin_client.h"
 #include "cli/options.h"
 
@@ -109,6 +110,8 @@ void add_reservation_verbs(AdminVerbs& verbs);
 void add_id_verbs(AdminVerbs& verbs);
 void add_saga_verbs(AdminVerbs& verbs);
 void add_stream_verbs(AdminVerbs& verbs);
+
+admin::Calls calls_by(const AdminClient& client);
 
 // ---- Printing
 

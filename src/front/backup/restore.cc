@@ -13,6 +13,9 @@
 
 namespace distkv::backup {
 
+using admin::Calls;
+using admin::Settings;
+using admin::value_in;
 using base::Errc;
 using base::Result;
 using world::Task;
@@ -163,12 +166,8 @@ private:
     }
 
     Task<Result<void>> create_with(const Settings& settings) {
-        admin::CreateKeyspace request{name_};
-        for (const std::string& word : settings) {
-            static_cast<void>(CO_TRY(request.settings.take(word, true)));
-        }
-        const Result<admin::Changed> made = co_await calls_.ask(admin::kCreateKeyspace, request);
-        co_return made ? Result<void>() : as_refusal(made.error());
+        const Result<void> made = co_await calls_.create(name_, settings);
+        co_return made ? made : as_refusal(made.error());
     }
 
     // A region that does not exist is "not found".

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "admin/calls.h"
 #include "backup/archive.h"
-#include "backup/calls.h"
 #include "backup/teller.h"
 
 namespace distkv::backup {
@@ -24,7 +24,8 @@ struct Restored {
     time::Hlc moment;
 };
 
-world::Task<base::Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive,
+world::Task<base::Result<std::vector<Restored>>> restore(admin::Calls& calls,
+                                                         const Archive& archive,
                                                          RestoreOptions options,
                                                          const Teller& teller);
 

@@ -8,6 +8,9 @@
 
 namespace distkv::backup {
 
+using admin::Calls;
+using admin::Settings;
+using admin::value_in;
 using base::Errc;
 using base::Result;
 using world::Task;

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "admin/calls.h"
 #include "backup/archive.h"
-#include "backup/calls.h"
 #include "backup/teller.h"
 
 namespace distkv::backup {
@@ -26,7 +26,7 @@ struct Saved {
 };
 
 // A keyspace that fails does not keep the others from being backed up.
-world::Task<base::Result<std::vector<Saved>>> run(Calls& calls, const Archive& archive,
+world::Task<base::Result<std::vector<Saved>>> run(admin::Calls& calls, const Archive& archive,
                                                   RunOptions options, const Teller& teller);
 
 }  // namespace distkv::backup

@@ -14,42 +14,14 @@ using base::Errc;
 using base::Result;
 using world::Task;
 
-namespace {
-
-template <class Request, class Answer>
-Task<Result<Answer>> ask_node(const admin::CopiesClient::Send& send, const Server& node,
-                              admin::Operation<Request, Answer> operation,
-                              std::type_identity_t<Request> request) {
-    const admin::HttpCallResult said =
-        CO_TRY(co_await send(admin::question_for(operation, std::move(request), node.endpoint)));
-    co_return admin::answer_in(operation, said);
-}
-
-}  // namespace
-
 Task<Result<std::optional<Keyspace::Settings>>> Keyspace::settings() const {
-    const auto list =
-        CO_TRY(co_await ask_node(send_, node_, admin::kListKeyspaces, {.rpo = false}));
+    const auto list = CO_TRY(co_await calls_.ask(admin::kListKeyspaces, {.rpo = false}));
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         if (each.name == name_ && each.state != "dropping") {
             co_return Settings{each.policy.text("access"), each.mode == "active"};
         }
     }
     co_return std::nullopt;
-}
-
-Task<Result<void>> Keyspace::create_closed() const {
-    admin::CreateKeyspace request{name_};
-    static_cast<void>(CO_TRY(request.settings.take("access=closed", true)));
-    static_cast<void>(CO_TRY(co_await ask_node(send_, node_, admin::kCreateKeyspace, request)));
-    co_return Result<void>();
-}
-
-Task<Result<void>> Keyspace::set_access(std::string access) const {
-    admin::ChangeSetting request{.name = name_, .setting = "access"};
-    static_cast<void>(CO_TRY(request.values.take("access=" + access, false)));
-    static_cast<void>(CO_TRY(co_await ask_node(send_, node_, admin::kChangeSetting, request)));
-    co_return Result<void>();
 }
 
 Task<Result<time::Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
@@ -86,7 +58,7 @@ Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
     if (codes.empty()) {
         co_return Result<void>();
     }
-    const auto cluster = CO_TRY(co_await ask_node(send_, node_, admin::kClusterStatus, {}));
+    const auto cluster = CO_TRY(co_await calls_.ask(admin::kClusterStatus, {}));
     const auto found = std::ranges::find_if(
         cluster.nodes, [](const admin::NodeInfo& node) { return node.up && !node.resp.empty(); });
     if (found == cluster.nodes.end()) {
@@ -95,7 +67,7 @@ Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
     Server server = node_;
     const bool has_tls = node_.endpoint.starts_with(admin::kTlsScheme);
     server.endpoint = std::string(has_tls ? admin::kTlsScheme : "") + found->resp;
-    Link link = CO_TRY(co_await Link::open(world_, std::move(server)));
+    Link link = CO_TRY(co_await Link::open(world(), std::move(server)));
     const Words known = CO_TRY(co_await link.ask({"FUNCTION", "LIST", "WITHCODE"}));
     for (const Bytes& code : codes) {
         if (std::ranges::find(known, code) != known.end()) {

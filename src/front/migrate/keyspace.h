@@ -5,22 +5,21 @@
 #include <optional>
 #include <string>
 
-#include "admin/copies_client.h"
+#include "admin/calls.h"
 #include "migrate/link.h"
 
 namespace distkv::migrate {
 
 class Keyspace {
 public:
-    // `node` has the HTTP endpoint, and the login with which `send` calls it.
-    Keyspace(world::World& world, admin::CopiesClient::Send send, Server node, std::string name)
-        : world_(world),
-          send_(send),
+    // `node` has the HTTP endpoint, and the login of the calls.
+    Keyspace(admin::Calls calls, Server node, std::string name)
+        : calls_(std::move(calls)),
           node_(std::move(node)),
           name_(name),
-          copies_(world, std::move(send), std::move(name)) {}
+          copies_(calls_.copies(std::move(name))) {}
 
-    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] world::World& world() const { return calls_.world(); }
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const admin::CopiesClient& copies() const { return copies_; }
 
@@ -30,8 +29,12 @@ public:
     };
     // Returns nullopt if there is no such keyspace.
     world::Task<base::Result<std::optional<Settings>>> settings() const;
-    world::Task<base::Result<void>> create_closed() const;
-    world::Task<base::Result<void>> set_access(std::string access) const;
+    world::Task<base::Result<void>> create_closed() const {
+        return calls_.create(name_, {"access=closed"});
+    }
+    world::Task<base::Result<void>> set_access(const std::string& access) const {
+        return calls_.set(name_, "access=" + access);
+    }
 
     // Gives the pieces of each key in order; a missing key is one change without a type. Returns a
     // stamp after the reads.
@@ -43,8 +46,7 @@ public:
     world::Task<base::Result<void>> add_libraries(const Words& codes) const;
 
 private:
-    world::World& world_;
-    admin::CopiesClient::Send send_;
+    mutable admin::Calls calls_;  // It only remembers that the node has answered.
     Server node_;
     std::string name_;
     admin::CopiesClient copies_;

@@ -1,10 +1,9 @@
-#include "backup/calls.h"
+#include "admin/calls.h"
 
 #include "admin/api/keyspaces.h"
 
-namespace distkv::backup {
+namespace distkv::admin {
 
-using admin::HttpCallResult;
 using base::Errc;
 using base::Result;
 using world::Task;
@@ -18,7 +17,7 @@ std::string value_in(const Settings& settings, std::string_view name) {
     return "";
 }
 
-Task<Result<HttpCallResult>> Calls::send(admin::HttpQuestion question) {
+Task<Result<HttpCallResult>> Calls::send(HttpQuestion question) {
     using namespace std::chrono_literals;
     for (const auto due = world_.mono_now() + 1min;; co_await world_.sleep_for(500ms)) {
         Result<HttpCallResult> said = co_await send_(question);
@@ -37,17 +36,25 @@ Task<Result<HttpCallResult>> Calls::send(admin::HttpQuestion question) {
 }
 
 Task<Result<Settings>> Calls::settings_of(std::string keyspace) {
-    admin::SettingWords words =
-        CO_TRY(co_await ask(admin::kGetKeyspaceSettings, {std::move(keyspace)}));
+    SettingWords words = CO_TRY(co_await ask(kGetKeyspaceSettings, {std::move(keyspace)}));
     co_return std::move(words.settings);
 }
 
 Task<Result<void>> Calls::set(std::string keyspace, std::string word) {
-    admin::ChangeSetting request{.name = keyspace, .forced = true};
+    ChangeSetting request{.name = keyspace, .forced = true};
     request.setting = CO_TRY(request.values.take(word, false))->name;
-    CO_TRY(co_await ask(admin::kChangeSetting, std::move(request)));
+    CO_TRY(co_await ask(kChangeSetting, std::move(request)));
     CO_TRY(co_await settings_of(std::move(keyspace)));
     co_return Result<void>();
 }
 
-}  // namespace distkv::backup
+Task<Result<void>> Calls::create(std::string keyspace, Settings settings) {
+    CreateKeyspace request{std::move(keyspace)};
+    for (const std::string& word : settings) {
+        static_cast<void>(CO_TRY(request.settings.take(word, true)));
+    }
+    CO_TRY(co_await ask(kCreateKeyspace, std::move(request)));
+    co_return Result<void>();
+}
+
+}  // namespace distkv::admin

@@ -1,4 +1,4 @@
-// The calls that a backup or a restore makes to a node.
+// The calls that the program makes to a node while it moves keys in or out.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 #include "admin/api/backups.h"
 #include "admin/copies_client.h"
 
-namespace distkv::backup {
+namespace distkv::admin {
 
 using Settings = std::vector<std::string>;  // "history=24h"
 
@@ -16,34 +16,34 @@ std::string value_in(const Settings& settings, std::string_view name);
 
 class Calls {
 public:
-    Calls(world::World& world, admin::CopiesClient::Send send)
-        : world_(world), send_(std::move(send)) {}
+    Calls(world::World& world, CopiesClient::Send send) : world_(world), send_(std::move(send)) {}
 
     [[nodiscard]] world::World& world() const { return world_; }
-    [[nodiscard]] admin::CopiesClient copies(std::string keyspace) const {
+    [[nodiscard]] CopiesClient copies(std::string keyspace) const {
         return {world_, send_, std::move(keyspace)};
     }
 
     // Returns a success. Once the node has answered, a call is repeated for up to a minute.
     // kInvalid: the node refuses. kNotFound: there is no such keyspace.
-    world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question);
+    world::Task<base::Result<HttpCallResult>> send(HttpQuestion question);
 
     template <class Request, class Answer>
-    world::Task<base::Result<Answer>> ask(admin::Operation<Request, Answer> operation,
+    world::Task<base::Result<Answer>> ask(Operation<Request, Answer> operation,
                                           std::type_identity_t<Request> request) {
-        const admin::HttpCallResult said =
-            CO_TRY(co_await send(admin::question_for(operation, std::move(request), {})));
-        co_return admin::answer_in(operation, said);
+        const HttpCallResult said =
+            CO_TRY(co_await send(question_for(operation, std::move(request), {})));
+        co_return answer_in(operation, said);
     }
 
     world::Task<base::Result<Settings>> settings_of(std::string keyspace);
     // On success the node goes by the new setting.
     world::Task<base::Result<void>> set(std::string keyspace, std::string word);
+    world::Task<base::Result<void>> create(std::string keyspace, Settings settings);
 
 private:
     world::World& world_;
-    admin::CopiesClient::Send send_;
+    CopiesClient::Send send_;
     bool has_answered_ = false;
 };
 
-}  // namespace distkv::backup
+}  // namespace distkv::admin
