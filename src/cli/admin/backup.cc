@@ -2,6 +2,7 @@
 #include <ostream>
 
 #include "admin/keyspaces/history_text.h"
+#include "backup/events.h"
 #include "backup/restore.h"
 #include "backup/run.h"
 #include "backup/upkeep.h"
@@ -32,6 +33,11 @@ struct BackupOptions {
     bool is_full = false;
     std::optional<std::string> as;
     std::optional<std::string> moment;
+    bool is_deep = false;
+    std::string stream;
+    std::uint64_t until = INT64_MAX;
+    std::uint64_t from = 1;
+    bool is_forced = false;
 };
 
 Result<Archive> archive_at(const BackupOptions& options) {
@@ -181,11 +187,15 @@ Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions&
                                  const Output& output) {
     const Archive archive = CO_TRY(archive_at(options));
     BackupTeller teller(client.world(), output);
-    const auto [backups, files, changes] =
-        CO_TRY(backup::verify(archive, options.keyspace.value_or(""), teller));
-    co_return teller.end(Json::Object{{"backups", backups}, {"files", files}, {"changes", changes}},
-                         fmt::format("All is sound: {}, {}, {}.\n", counted(backups, "backup"),
-                                     counted(files, "file"), counted(changes, "record")),
+    const auto [backups, files, changes, events] =
+        CO_TRY(backup::verify(archive, options.keyspace.value_or(""), teller, options.is_deep));
+    const Json answer = Json::Object{
+        {"backups", backups}, {"files", files}, {"changes", changes}, {"events", events}};
+    co_return teller.end(answer,
+                         fmt::format("All is sound: {}, {}, {}{}{}.\n", counted(backups, "backup"),
+                                     counted(files, "file"), counted(changes, "record"),
+                                     options.is_deep ? " that a restore can write" : "",
+                                     events > 0 ? ", " + counted(events, "archived event") : ""),
                          output);
 }
 
@@ -219,10 +229,35 @@ Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions
     co_return teller.end(Json::Object{{"keyspaces", items}}, text, output);
 }
 
-Verb with_place(Verb verb, BackupOptions& options) {
-    return verb.option({"place", "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
+Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& options,
+                               const Output& output, bool recalls) {
+    const Archive archive = CO_TRY(archive_at(options));
+    BackupTeller teller(client.world(), output);
+    admin::Calls calls = calls_by(client);
+    const backup::EventOptions wanted{options.keyspace.value_or("default"), options.stream,
+                                      recalls ? options.from : options.until, options.is_forced};
+    const auto move = recalls ? backup::recall_events : backup::archive_events;
+    const backup::MovedEvents moved = CO_TRY(co_await move(calls, archive, wanted, teller));
+    const std::string why = printable(moved.reason);
+    if (!recalls && moved.archived == 0) {
+        co_return base::fail(Errc::kInvalid, why.empty() ? "the stream has no such events"
+                                                         : "the first event must stay: " + why);
+    }
+    const Json answer =
+        Json::Object{{"events", moved.events}, {"archived", moved.archived}, {"reason", why}};
+    const std::string text = fmt::format(
+        "{} {}. {}{}\n", recalls ? "Recalled" : "Archived", counted(moved.events, "event"),
+        moved.archived == 0 ? "The stream lacks none."
+                            : fmt::format("The stream lacks those up to {}.", moved.archived),
+        why.empty() ? "" : " The next one stays: " + why + ".");
+    co_return teller.end(answer, text, output);
+}
+
+Verb with_place(Verb verb, BackupOptions& options, const char* name = "place",
+                const char* of_keyspace = "Only this one (default: all)") {
+    return verb.option({name, "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
         .required()
-        .option({"--keyspace", "NAME"}, options.keyspace, "Only this one (default: all)")
+        .option({"--keyspace", "NAME"}, options.keyspace, of_keyspace)
         .option({"--key-file", "FILE"}, options.key_file,
                 "The key that encrypts it, from `openssl rand -hex 32`")
         .check([&options](const std::string&) { return check_backup_options(options); });
@@ -256,12 +291,39 @@ void add_backup_verbs(AdminVerbs& verbs) {
     with_place(verbs.add("verify", "Read every file, and find any damage", options, backup_verify)
                    .calls_no_node(),
                options)
-        .help("Exit code 1 means that a backup cannot be restored.", {"/srv/backups"});
+        .flag("--deep", options.is_deep, "Also write each change, in memory, as a restore would")
+        .help("Exit code 1 means that a backup cannot be restored, or archived events are lost.",
+              {"/srv/backups", "/srv/backups --deep"});
     with_place(verbs.add("prune", "Remove old backups", options, backup_prune).calls_no_node(),
                options)
         .option(keep, options.keep, "Keep what a moment of this age needs, like 30d")
         .required()
         .help("The newest backup of a keyspace always stays.", {"/srv/backups --keep 30d"});
+}
+
+void add_stream_archive_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.more_options<BackupOptions>();
+    const auto add = [&](const char* name, const char* one_line, bool recalls) {
+        Verb verb = verbs.add(name, one_line,
+                              [&options, recalls](const AdminClient& client, const Output& output) {
+                                  return move_events(client, options, output, recalls);
+                              });
+        verb.option({"key", "KEY"}, options.stream, "The key of the stream").required();
+        return with_place(verb, options, "--backup", "The keyspace (default: default)");
+    };
+    add("archive", "Move old events to the place of the backups", false)
+        .option({"--until", "N"}, options.until, "No later version", {.min = 1, .max = INT64_MAX})
+        .flag("--force", options.is_forced, "Also events that no saved state covers")
+        .help(
+            "It takes the events up to the last saved state of each reducer, if every consumer "
+            "group has acknowledged them. The place must have a backup of the keyspace. It then "
+            "has the only copy, and pruning keeps that. If it is killed, run it again.",
+            {"acct:1 --backup /srv/backups"});
+    add("recall", "Bring archived events back", true)
+        .option({"--from", "N"}, options.from, "Stop once this version is back (default 1)",
+                {.min = 1})
+        .help("New code of a reducer needs all events, and so does a new view. The files stay.",
+              {"acct:1 --backup /srv/backups"});
 }
 
 void add_restore_verb(AdminVerbs& verbs) {

@@ -486,6 +486,7 @@ void add_stream_verbs(AdminVerbs& verbs) {
          {"state", "getStreamState", "Fold the events with a reducer, and show the state",
           "The state is JSON. Its version is that of the last event in it.",
           "acct:1 balance --moment -10m"}});
+    add_stream_archive_verbs(verbs);
 }
 
 }  // namespace distkv::cli

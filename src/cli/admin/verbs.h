@@ -54,6 +54,10 @@ public:
     Options& family(const char* name, const char* one_line, std::string_view text,
                     std::string examples) {
         begin_family(name, one_line, text, std::move(examples));
+        return more_options<Options>();
+    }
+    template <class Options>
+    Options& more_options() {
         return options_.emplace_back().emplace<Options>();
     }
 
@@ -110,6 +114,7 @@ void add_reservation_verbs(AdminVerbs& verbs);
 void add_id_verbs(AdminVerbs& verbs);
 void add_saga_verbs(AdminVerbs& verbs);
 void add_stream_verbs(AdminVerbs& verbs);
+void add_stream_archive_verbs(AdminVerbs& verbs);
 
 admin::Calls calls_by(const AdminClient& client);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format.h"
+#include "commands/streams/archive.h"
 #include "service/feed.h"
 
 namespace distkv::backup {
@@ -15,6 +16,12 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kUsualFileBytes = std::size_t{4} << 20;
+constexpr const char* kPackFolder = "events/";
+constexpr ByteView kPackEnd = ".pack";
+
+std::string path_of_pack(const std::string& name) {
+    return fmt::format("{}{}{}", kPackFolder, name, kPackEnd);
+}
 
 // The scan reads each key at another moment, and all of them count.
 time::Hlc counts_from(const model::Change& change) {
@@ -53,6 +60,37 @@ Result<std::vector<std::string>> Archive::keyspaces() const {
         }
     }
     return found;
+}
+
+Result<std::vector<std::string>> Archive::packs() const {
+    std::vector<std::string> found;
+    for (const std::string& name : TRY(place->list(kPackFolder))) {
+        if (name.size() == (2 * kDigestBytes) + kPackEnd.size() && name.ends_with(kPackEnd)) {
+            found.push_back(name.substr(0, 2 * kDigestBytes));
+        }
+    }
+    return found;
+}
+
+Result<Bytes> Archive::read_pack(const std::string& name) const {
+    if (!is_plain_name(name)) {
+        return base::fail(Errc::kCorrupt, "the name of a pack is damaged");
+    }
+    Result<Bytes> pack = unseal(TRY(place->get(path_of_pack(name))), key);
+    if (pack && commands::name_of_pack(*pack) != name) {
+        pack = base::fail(Errc::kCorrupt, "was written under another name");
+    }
+    if (!pack) {
+        pack.error().detail.insert(0, path_of_pack(name) + " ");
+    }
+    return pack;
+}
+
+Result<std::string> Archive::write_pack(ByteView pack) const {
+    std::string name = commands::name_of_pack(pack);
+    TRY(place->put(path_of_pack(name), seal(pack, key)));
+    static_cast<void>(TRY(read_pack(name)));
+    return name;
 }
 
 // ---- Folder

@@ -1,8 +1,9 @@
-// The files of a place (docs/decisions/0045-backups.md). None is ever written twice.
+// The files of a place (docs/decisions/0045-backups.md). None ever changes what it says.
 //
 //     keyspaces/NAME/FROM_UNTIL_RUN.manifest   those with the same FROM have the same base
 //     keyspaces/NAME/BEGAN_RUN_NUMBER.data
 //     cluster/FROM_UNTIL_RUN.manifest
+//     events/NAME.pack                         see commands/streams/archive.h; none is removed
 #pragma once
 
 #include <memory>
@@ -24,6 +25,11 @@ struct Archive {
 
     // Returns those that have a folder.
     [[nodiscard]] base::Result<std::vector<std::string>> keyspaces() const;
+
+    [[nodiscard]] base::Result<std::vector<std::string>> packs() const;  // Their names, sorted.
+    [[nodiscard]] base::Result<base::Bytes> read_pack(const std::string& name) const;
+    // Returns its name, once it is durable and has been read back.
+    [[nodiscard]] base::Result<std::string> write_pack(base::ByteView pack) const;
 };
 
 // The backups of one keyspace. It knows the names that were there when it was opened.

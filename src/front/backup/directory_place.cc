@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 
 #include "backup/place.h"
@@ -42,9 +43,9 @@ public:
                 return cannot("make the directory", folder);
             }
         }
-        const std::string part = whole + ".part";
-        const os::Fd file(
-            ::open(part.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+        // A writer that was killed, or is still at work, may have a part of the same file.
+        std::string part = whole + ".XXXXXX.part";
+        const os::Fd file(::mkostemps(part.data(), sizeof ".part" - 1, O_CLOEXEC));
         for (base::ByteView left = bytes; !left.empty();) {
             const ssize_t written = file ? ::write(file.get(), left.data(), left.size()) : -1;
             if (written < 0) {

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/calls.h"
 #include "base/format.h"
+#include "commands/copies/pieces.h"
+#include "commands/streams/archive.h"
 
 namespace distkv::backup {
 
@@ -12,20 +15,83 @@ using base::Result;
 
 namespace {
 
-Result<void> verify_backup(const Archive& archive, const Folder& folder, const Manifest& manifest,
-                           const Teller& teller, Verified& verified) {
-    for (const std::string& keyspace : manifest.keyspaces) {
-        TRY(folders_of(archive, keyspace));
+struct Verifier {
+    const Archive& archive;
+    const Teller& teller;
+    bool is_deep = false;
+    std::vector<std::string> packs;
+    Verified verified = {};
+    std::uint64_t bad_backups = 0;
+    std::set<std::string> bad_packs = {};
+
+    void need(const commands::Archived& archived, const std::string& whose) {
+        constexpr std::size_t kNotedMax = 1000;
+        if (archived.version > 0 && !std::ranges::binary_search(packs, archived.pack) &&
+            bad_packs.size() < kNotedMax && bad_packs.insert(archived.pack).second) {
+            teller.note(fmt::format("events/{}.pack is missing. It ends with version {} of {}.",
+                                    archived.pack, archived.version, whose));
+        }
     }
-    TRY(folder.check_has_files(manifest));
-    const std::string what = folder.keyspace() + ": files checked";
-    for (Reader reader(folder, manifest, time::kHlcMax); TRY(reader.next()); ++verified.changes) {
-        teller.progress(what, reader.files_begun() - 1, manifest.files.size());
+
+    Result<void> check_backup(const Folder& folder, const Manifest& manifest) {
+        for (const std::string& keyspace : manifest.keyspaces) {
+            TRY(folders_of(archive, keyspace));
+        }
+        TRY(folder.check_has_files(manifest));
+        const std::string what = folder.keyspace() + ": files checked";
+        const bool is_active = admin::value_in(manifest.settings, "mode") == "active";
+        Reader reader(folder, manifest, time::kHlcMax);
+        for (; const auto change = TRY(reader.next()); ++verified.changes) {
+            const auto whose = [&] {
+                return fmt::format("key {} of {}", base::quoted(change->key), folder.keyspace());
+            };
+            if (const auto archived = commands::archived_in(*change); archived.version > 0) {
+                need(archived, whose());
+            }
+            if (is_deep && !change->is_flush()) {
+                if (const Result<void> ran = commands::rehearse(*change, is_active); !ran) {
+                    return base::fail(Errc::kCorrupt, fmt::format("{} cannot be restored: {}",
+                                                                  whose(), ran.error().detail));
+                }
+            }
+            teller.progress(what, reader.files_begun() - 1, manifest.files.size());
+        }
+        ++verified.backups;
+        verified.files += manifest.files.size();
+        return {};
     }
-    ++verified.backups;
-    verified.files += manifest.files.size();
-    return {};
-}
+
+    // Only a wrong key is an error.
+    Result<void> check_folder(const Folder& folder) {
+        const std::vector<std::string> backups = folder.backups();
+        const auto check = [&](const std::string& name) -> Result<void> {
+            const Manifest manifest = TRY(folder.read(name));
+            ++verified.files;
+            return std::ranges::binary_search(backups, name) ? check_backup(folder, manifest)
+                                                             : Result<void>();
+        };
+        for (const std::string& name : folder.names()) {
+            const Result<void> sound =
+                name.ends_with(Folder::kManifestEnd) ? check(name) : Result<void>();
+            if (!sound && sound.error().code == Errc::kInvalid) {
+                return sound;
+            }
+            if (!sound) {
+                teller.note(sound.error().detail + ".");
+                ++bad_backups;
+            }
+        }
+        return {};
+    }
+
+    Result<void> check_pack(const std::string& name) {
+        const auto pack = TRY(commands::decode_pack(TRY(archive.read_pack(name))));
+        need(pack.before, "the stream of " + name);
+        ++verified.files;
+        verified.events += pack.events.size();
+        return {};
+    }
+};
 
 // Manifests come first. If it is killed, files are left over, but no backup lacks one.
 Result<std::vector<std::string>> needless_in(const Folder& folder, const std::string& oldest) {
@@ -83,37 +149,33 @@ Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string
     return folders;
 }
 
-Result<Verified> verify(const Archive& archive, const std::string& keyspace, const Teller& teller) {
-    Verified verified;
-    std::uint64_t failures = 0;
-    for (const Folder& folder : TRY(folders_of(archive, keyspace))) {
-        const std::vector<std::string> backups = folder.backups();
-        const auto check = [&](const std::string& name) -> Result<void> {
-            const Manifest manifest = TRY(folder.read(name));
-            ++verified.files;
-            return std::ranges::binary_search(backups, name)
-                       ? verify_backup(archive, folder, manifest, teller, verified)
-                       : Result<void>();
-        };
-        for (const std::string& name : folder.names()) {
-            const Result<void> sound =
-                name.ends_with(Folder::kManifestEnd) ? check(name) : Result<void>();
-            if (!sound && sound.error().code == Errc::kInvalid) {
-                return std::unexpected(sound.error());
-            }
-            if (!sound) {
-                teller.note(sound.error().detail + ".");
-                ++failures;
-            }
+Result<Verified> verify(const Archive& archive, const std::string& keyspace, const Teller& teller,
+                        bool is_deep) {
+    // A pack is older than any backup that names it, so packs are listed last.
+    const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
+    Verifier all{archive, teller, is_deep, TRY(archive.packs())};
+    for (const Folder& folder : folders) {
+        TRY(all.check_folder(folder));
+    }
+    for (std::size_t i = 0; i < all.packs.size(); ++i) {
+        teller.progress("packs of events checked", i, all.packs.size());
+        if (const Result<void> sound = all.check_pack(all.packs[i]); !sound) {
+            teller.note(sound.error().detail + ".");
+            all.bad_packs.insert(all.packs[i]);
         }
     }
-    if (failures > 0) {
+    if (all.bad_backups > 0) {
         return base::fail(Errc::kCorrupt,
                           fmt::format("{} of the backups cannot be restored; `distkv backup run "
                                       "--full` makes a new one",
-                                      failures));
+                                      all.bad_backups));
     }
-    return verified;
+    if (!all.bad_packs.empty()) {
+        return base::fail(Errc::kCorrupt,
+                          "archived events cannot be recalled from this place; copy the files "
+                          "named above from one that has them");
+    }
+    return all.verified;
 }
 
 Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,

@@ -18,11 +18,13 @@ struct Verified {
     std::uint64_t backups = 0;
     std::uint64_t files = 0;
     std::uint64_t changes = 0;
+    std::uint64_t events = 0;  // Archived ones.
 };
 
 // Reads every manifest, and every file of every backup. It notes each backup that is damaged.
+// It also reads all archived events. If `is_deep`, it rehearses each change as a step of a restore.
 base::Result<Verified> verify(const Archive& archive, const std::string& keyspace,
-                              const Teller& teller);
+                              const Teller& teller, bool is_deep = false);
 
 // Removes what no restore to `oldest` or a later moment needs, and what killed runs have left
 // before then. The newest backup always stays. Returns how many files it has removed.

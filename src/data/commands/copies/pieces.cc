@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/collections/index.h"
+#include "commands/copies/fill.h"
 #include "commands/families.h"
 #include "commands/key_view.h"
 #include "commands/keys/whole_value.h"
@@ -198,6 +199,25 @@ std::vector<Bytes> write_piece(const Change& change) {
     base::Encoder out;
     change.encode(out);
     return {Bytes(kWritePieceRow), change.key, std::move(out).take()};
+}
+
+Result<void> rehearse(const Change& change, bool is_active) {
+    const crdt::KeyState missing;
+    WholeKeys source([&missing](ByteView) { return &missing; });
+    Workspace keys(source);
+    const model::Dot first{time::Hlc{1}, {model::RegionId{1}, 1}};
+    Treasury treasury;
+    if (is_active) {
+        keys.set_active({.slots = {}, .origin = first.origin, .treasury = &treasury});
+    }
+    keys.begin(first.hlc, first);
+    const Fill fill{.run = 1, .until = 1, .steps = {{1, write_piece(change)}}};
+    const model::OpReply reply = TRY(keys.run(TRY(fill_partition("any", fill))));
+    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*error);
+    }
+    static_cast<void>(TRY(keys.finish()));
+    return {};
 }
 
 std::span<const Command> copy_commands() {

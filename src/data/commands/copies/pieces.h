@@ -23,5 +23,7 @@ base::Result<Piece> piece_in(const model::OpReply& reply, base::ByteView key);
 
 // Returns the words of a step of a fill (fill.h) that applies the change. It must be no flush.
 std::vector<base::Bytes> write_piece(const model::Change& change);
+// Runs that step in an empty keyspace in memory. Fails with the error that a fill would get there.
+base::Result<void> rehearse(const model::Change& change, bool is_active);
 
 }  // namespace distkv::commands

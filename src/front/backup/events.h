@@ -1,0 +1,32 @@
+// Moves old events of a stream into a place, and back (docs/decisions/0047-event-streams.md). A
+// file is written and read back before its events go, and is never removed. So both may be killed
+// at any point, and run again.
+#pragma once
+
+#include <string>
+
+#include "admin/calls.h"
+#include "backup/archive.h"
+#include "backup/teller.h"
+
+namespace distkv::backup {
+
+struct EventOptions {
+    std::string keyspace;
+    base::Bytes key;
+    std::uint64_t version = 0;  // The last to archive, or the first to recall.
+    bool is_forced = false;     // Also archives events that no saved state covers.
+};
+
+struct MovedEvents {
+    std::uint64_t events = 0;
+    std::uint64_t archived = 0;  // The stream now lacks the events up to this version.
+    std::string reason = {};     // Why the next event stays, if more were wanted.
+};
+
+world::Task<base::Result<MovedEvents>> archive_events(admin::Calls& calls, const Archive& archive,
+                                                      EventOptions options, const Teller& teller);
+world::Task<base::Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
+                                                     EventOptions options, const Teller& teller);
+
+}  // namespace distkv::backup
