@@ -101,7 +101,8 @@ void print_keyspace_health(const ClusterInfo& status, const Output& output) {
                  {"history", Align::kRight},
                  {"moving", Align::kRight},
                  {"short of replicas", Align::kRight},
-                 {"without majority", Align::kRight}});
+                 {"without majority", Align::kRight},
+                 {"last backup"}});
     const auto bad = [](std::uint64_t count) {
         return Cell(shown(count), count > 0 ? Tone::kBad : Tone::kPlain);
     };
@@ -109,7 +110,7 @@ void print_keyspace_health(const ClusterInfo& status, const Output& output) {
         table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
                    shown(each.regions), shown(each.partitions), shown(each.replication),
                    shown(each.history), shown(each.changing), bad(each.short_of_replicas),
-                   bad(each.lost_majority)});
+                   bad(each.lost_majority), backup_age_text(each.backup_age_s)});
     }
     table.print(output.out, output.out_colours);
 }

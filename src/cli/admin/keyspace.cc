@@ -71,7 +71,9 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                  {"history", Align::kRight},
                  {"level"},
                  {"protection"},
-                 {"RPO"}});
+                 {"RPO"},
+                 {"access"},
+                 {"last backup"}});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)"
                                        : each.changing > 0 ? " (becoming " + shown(each.mode) + ")"
@@ -81,7 +83,8 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                    shown(each.policy.text("replication")), shown(each.policy.text("history")),
                    shown(each.policy.text("level")),
                    each.safety ? protection_cell(each.safety->state) : Cell(""),
-                   each.safety ? rpo_cell(each.safety->rpo) : ""});
+                   each.safety ? rpo_cell(each.safety->rpo) : "", shown(each.policy.text("access")),
+                   backup_age_text(each.backup_age_s)});
     }
     table.print(output.out, output.out_colours);
 }
@@ -97,6 +100,9 @@ void print_keyspace(const admin::KeyspaceDetails& details, const Output& output)
             const bool has_standbys = keyspace.safety && !keyspace.safety->standbys.empty();
             text = fmt::format("N={} R={} W={}{}", n, r, w,
                                has_standbys ? ", and a majority in each standby" : "");
+        }
+        if (name == "backup_age_s" && text.empty()) {
+            text = "never";
         }
         const char* const if_empty = name.starts_with("rpo_") ? "unknown" : "-";
         output.out << fmt::format("{:12} {}\n", name, text.empty() ? if_empty : text);

@@ -113,6 +113,10 @@ std::string rpo_text(const admin::CutOffRpo& rpo) {
            (rpo.writes > 0U ? ", about " + counted(*rpo.writes, "write") : "");
 }
 
+std::string backup_age_text(std::optional<std::uint64_t> seconds) {
+    return seconds ? short_text(std::chrono::seconds(*seconds)) + " ago" : "never";
+}
+
 admin::Calls calls_by(const AdminClient& client) {
     return {client.world(), [&client](admin::HttpQuestion question) {
                 question.endpoint = client.at();

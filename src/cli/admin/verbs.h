@@ -141,6 +141,9 @@ std::string shown(const auto& value) {
     return shown(admin::to_json(value));
 }
 
+// "never", "2h ago".
+std::string backup_age_text(std::optional<std::uint64_t> seconds);
+
 // "0", "130 ms, 4 writes", "unknown".
 std::string rpo_text(const admin::RpoInfo& rpo);
 // "8,130 ms, about 250 writes".

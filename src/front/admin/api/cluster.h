@@ -82,6 +82,7 @@ struct KeyspaceHealth {
     std::uint64_t changing = 0;
     std::uint64_t short_of_replicas = 0;
     std::uint64_t lost_majority = 0;
+    std::optional<std::uint64_t> backup_age_s = {};
     Fields fields() {
         return {{"keyspace", keyspace},
                 {"name", name},
@@ -93,7 +94,8 @@ struct KeyspaceHealth {
                 {"regions", regions},
                 {"changing", changing},
                 {"short_of_replicas", short_of_replicas},
-                {"lost_majority", lost_majority}};
+                {"lost_majority", lost_majority},
+                {"backup_age_s", backup_age_s, "Null if it has never been backed up."}};
     }
 };
 

@@ -55,6 +55,7 @@ struct KeyspaceInfo {
     SettingValues policy;
     std::optional<Quorums> quorums;
     std::optional<SafetyInfo> safety;
+    std::optional<std::uint64_t> backup_age_s = {};
     Fields fields() {
         return {{"name", name},
                 {"state", state, "active or dropping."},
@@ -68,7 +69,8 @@ struct KeyspaceInfo {
                 {"partitions", partitions},
                 inlined({"replication", policy}),
                 {"quorums", quorums},
-                inlined({"protection", safety})};
+                inlined({"protection", safety}),
+                {"backup_age_s", backup_age_s, "Null if it has never been backed up."}};
     }
 };
 
@@ -97,11 +99,13 @@ struct KeyspaceDetails {
     std::optional<std::uint64_t> keys;
     std::optional<std::uint64_t> bytes;
     std::optional<std::uint64_t> evicted;
+    std::uint64_t journal_bytes = 0;
     Fields fields() {
         return {inlined({"name", keyspace}),
                 {"keys", keys, "Null if they could not be counted in time."},
                 {"bytes", bytes},
-                {"evicted", evicted}};
+                {"evicted", evicted},
+                {"journal_bytes", journal_bytes, "Roughly, on the disk of the answering node."}};
     }
 };
 inline constexpr Operation<KeyspaceRequest, KeyspaceDetails> kDescribeKeyspace{

@@ -145,6 +145,12 @@ Task<Result<SharedAdded>> add_shared(const Parts& parts, NoFields /*request*/, C
 
 }  // namespace
 
+std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace) {
+    const std::int64_t last = service::last_backup(parts.service.cluster().settings(), keyspace);
+    const std::int64_t now = parts.world.wall_now().time_since_epoch() / std::chrono::seconds(1);
+    return last > 0 ? std::optional<std::uint64_t>(std::max(now, last) - last) : std::nullopt;
+}
+
 Routes backup_routes(const Parts& parts) {
     http::HttpRoute read =
         raw_route(kReadSharedSettings, [parts](Call& call) { return read_shared(parts, call); });

@@ -21,6 +21,9 @@ namespace {
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
     ClusterInfo info = cluster_info(parts.state(), parts.probes);
+    for (KeyspaceHealth& each : info.keyspaces) {
+        each.backup_age_s = backup_age_s(parts, each.keyspace);
+    }
     info.cluster.users = parts.service.users().all().size();
     info.cluster.is_open = parts.service.users().is_open();
     info.certificate_expires_in_s = parts.tls.seconds_left(parts.world.wall_now());

@@ -40,6 +40,8 @@ http::HttpRoute change_route(const Operation<Request, Changed>& operation, const
 // Fails until this node has a copy of the directory.
 base::Result<void> check_ready(const Parts& parts, Call& call);
 
+std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
+
 // Returns kNotFound, with a suggestion, if there is no such keyspace.
 base::Result<directory::KeyspaceId> find_keyspace(const directory::State& state,
                                                   std::string_view name);

@@ -95,6 +95,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kActive) {
         co_return base::fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
     }
+    CO_TRY(check_access(*keyspace));
     const auto is_stuck = [&](base::GroupId branch) {
         return !probes_.can_write(*directory.find(branch));
     };

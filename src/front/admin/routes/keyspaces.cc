@@ -54,7 +54,8 @@ Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
     co_return RegionReports();
 }
 
-KeyspaceInfo keyspace_info(const Safety& safety, KeyspaceId id, const RegionReports& reports) {
+KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReports& reports) {
+    const Safety safety = parts.watch.safety();
     const State& state = safety.state;
     const directory::Keyspace& keyspace = *state.find(id);
     KeyspaceInfo info{.name = keyspace.name,
@@ -65,7 +66,8 @@ KeyspaceInfo keyspace_info(const Safety& safety, KeyspaceId id, const RegionRepo
                       .spreads = keyspace.spreads,
                       .paused = region_names(state, keyspace.paused),
                       .partitions = keyspace.partitions,
-                      .policy = SettingValues::of(keyspace.policy(), state)};
+                      .policy = SettingValues::of(keyspace.policy(), state),
+                      .backup_age_s = backup_age_s(parts, id)};
     if (keyspace.is_active) {
         info.mode = "active";
     } else if (!keyspace.regions.empty()) {
@@ -92,9 +94,23 @@ Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces requ
     }
     KeyspaceList list;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
-        list.keyspaces.push_back(keyspace_info(parts.watch.safety(), id, reports));
+        list.keyspaces.push_back(keyspace_info(parts, id, reports));
     }
     co_return list;
+}
+
+Task<std::uint64_t> journal_bytes_in(partition::Store& store, KeyspaceId id) {
+    std::vector<storage::Range> ranges;
+    for (const auto& [group, machine] : store.machines()) {
+        if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
+            ranges.push_back(storage::journal_rows(machine->rows_id(state)));
+        }
+    }
+    std::uint64_t bytes = 0;
+    for (const storage::Range& range : ranges) {
+        bytes += (co_await store.engine().disk_bytes(range)).value_or(0);
+    }
+    co_return bytes;
 }
 
 Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const KeyspaceRequest& request,
@@ -106,14 +122,15 @@ Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const Keyspa
         .keyspace = id,
         .budget = time::Budget::starting(now, std::min(kCountTimeout, call.turn.budget.left(now)))};
     const auto keys = co_await parts.coordinator.count_keys(context);
+    const std::uint64_t journal = co_await journal_bytes_in(parts.orphans.store, id);
     const RegionReports reports = co_await reports_for_rpo(parts.watch, call.turn.budget);
     if (parts.state().find(id) == nullptr) {
         co_return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
-    KeyspaceInfo info = keyspace_info(parts.watch.safety(), id, reports);
-    co_return keys
-        ? KeyspaceDetails{std::move(info), keys->keys, keys->usage.bytes, keys->usage.evicted}
-        : KeyspaceDetails{.keyspace = std::move(info)};
+    KeyspaceInfo info = keyspace_info(parts, id, reports);
+    co_return keys ? KeyspaceDetails{std::move(info), keys->keys, keys->usage.bytes,
+                                     keys->usage.evicted, journal}
+                   : KeyspaceDetails{.keyspace = std::move(info), .journal_bytes = journal};
 }
 
 // ---- Changing keyspaces

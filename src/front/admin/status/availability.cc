@@ -128,4 +128,20 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
     return {};
 }
 
+base::Result<void> check_access(const directory::Keyspace& keyspace) {
+    if (keyspace.access == model::Access::kReadWrite || !keyspace.view.empty() ||
+        keyspace.state != directory::KeyspaceState::kActive) {
+        return {};
+    }
+    return base::fail(
+        base::Errc::kRetry,
+        fmt::format("keyspace '{0}' takes no writes: it is {1}: distkv keyspace set {0} "
+                    "access=readwrite",
+                    keyspace.name,
+                    keyspace.access == model::Access::kClosed
+                        ? "closed. Let its restore or import end, or run that again. To open it as "
+                          "it is"
+                        : "read-only. To change that"));
+}
+
 }  // namespace distkv::admin

@@ -23,6 +23,9 @@ base::Result<void> check_majorities(const directory::State& directory,
                                     const raft::Membership& group, KeyspaceInRegion asked,
                                     const std::function<bool(base::NodeId)>& is_up);
 
+// Returns kRetry if its setting `access` keeps clients from writing. A view is made that way.
+base::Result<void> check_access(const directory::Keyspace& keyspace);
+
 // Returns kRetry if the keyspace needs another home or standby, and the directory cannot commit.
 // `appends` says whether a node is up, and its log takes the directory's entries.
 base::Result<void> check_steering(const directory::State& directory, const raft::Membership& group,

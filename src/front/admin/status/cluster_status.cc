@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "admin/status/availability.h"
 #include "admin/status/failover_advice.h"
 #include "base/format.h"
 #include "directory/branch.h"
@@ -435,6 +436,12 @@ Verdict verdict_on(const ClusterStatus& status) {
                 .text =
                     "Some copies in other regions have no leader right now: an election takes a "
                     "second or two."};
+    }
+    // This may last for days, so it hides nothing else.
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (const base::Result<void> open = check_access(keyspace); !open) {
+            return {.healthy = false, .text = capital(open.error().detail)};
+        }
     }
     std::size_t changing = 0;
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {

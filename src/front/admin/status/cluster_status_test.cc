@@ -54,6 +54,24 @@ TEST(ClusterStatus, HealthyIsWhoLacksNothing) {
     EXPECT_TRUE(verdict.text.starts_with("Healthy: 3 nodes up")) << verdict.text;
 }
 
+TEST(ClusterStatus, AKeyspaceThatClientsCannotWriteIsNamedUnlessItIsAView) {
+    const auto verdict_with = [](const directory::Policy& policy) {
+        State state = test::nodes_in({"here"}, 1);
+        test::apply(
+            state,
+            directory::CreateKeyspace{
+                .name = "shop", .policy = policy, .created = {2}, .placement = {{NodeId{1}}}});
+        return verdict_on(status_of(state));
+    };
+    for (const auto& [access, word] : {std::pair(model::Access::kClosed, "closed"),
+                                       std::pair(model::Access::kReadOnly, "read-only")}) {
+        const Verdict verdict = verdict_with({.access = access});
+        EXPECT_FALSE(verdict.healthy);
+        EXPECT_TRUE(verdict.text.contains(std::string("'shop' takes no writes: it is ") + word));
+        EXPECT_TRUE(verdict_with({.access = access, .view = "any"}).healthy);
+    }
+}
+
 TEST(ClusterStatus, BranchesAreNoPartitions) {
     const State state = test::planet();
     ClusterStatus status = status_of(state);
