@@ -75,6 +75,7 @@ DEEP_STEPS=(
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
+    "moving_faults | waits | an import follows Redis while regions die         | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
     "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
     "backup_faults | waits | backups while they, a node and a region die       | release"
@@ -239,6 +240,7 @@ step_moving() {
     echo "1 0 0" >"$COUNTS"
 }
 step_moving_redis() { timeout 400 tests/system/moving.py; }
+step_moving_faults() { timeout 400 tests/system/moving.py failover; }
 step_moving_newer() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches Redis and Valkey" && return; }
     local name
@@ -253,7 +255,7 @@ step_backup() {
     timeout 180 tests/system/try_page.sh docs/operate/backup.md
     echo "1 0 0" >"$COUNTS"
 }
-step_backup_faults() { timeout 600 tests/system/backup.py killed under_load whole_cluster; }
+step_backup_faults() { timeout 600 tests/system/backup.py killed archived under_load whole_cluster; }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }

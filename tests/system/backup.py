@@ -147,6 +147,7 @@ def under_load(stack, folder):
     second = done(f"backup run {folder} --keyspace shop", nodes[1])["keyspaces"][0]
     expect("the second run is incremental, at another node", first["full"] and not second["full"])
 
+    done(f"backup verify {folder} --deep")
     done(f"restore {folder} --as early --moment {first['until']}", small)
     early = {key: value for key, (_, _, value) in dump(small, "early").items()}
     expect("the moment has all that was acknowledged before", set(before) <= set(early["log"]))
@@ -222,6 +223,51 @@ def killed(stack, folder):
     expect("so does a gap in the journal", "needs a new base" in done(backup, node)["notes"])
 
 
+def archived(stack, folder):
+    """A stream is archived and recalled by programs that are killed, and moves to another keyspace."""
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create shop journal=1h")
+    client = connect(node, "shop")
+    appends = [["EAPPEND", "s", "ANY", *(word for i in range(first, first + 500)
+                                         for word in (str(i), "paid", noise(300)))]
+               for first in range(0, 20_000, 500)]
+    versions = ask_all(client, appends)
+    whole = dump(node, "shop")
+    (folder / "key").write_text(os.urandom(32).hex())
+    place = f"{folder} --key-file {folder / 'key'} --keyspace"
+    archive, recall = f"stream archive s --force --backup {place}", f"stream recall s --backup {place}"
+    expect("a place without a backup gets no events", "no finished backup" in tried(f"{archive} shop", node)["error"])
+    done(f"backup run {place} shop", node)
+    expect("nor one with another key",
+           "key" in tried(f"stream archive s --force --backup {folder} --keyspace shop", node)["error"])
+    ask_all(client, ["ACL SETUSER app on >pw ~* +@all -@admin".split()])
+    (folder / "secret").write_text("pw")
+    expect("it needs the right", "epack" in tried(
+        f"{archive} shop --user app --password-file {folder / 'secret'}", node)["error"])
+    took = timed(f"{archive} shop --until 10000", node)
+    kills = 0
+    while kills < 12:
+        kills += killed_once(f"{RANDOM.choice([archive, recall])} shop", node, took)
+    expect("killed runs go on", done(f"{archive} shop", node)["archived"] == 20_000 and
+           ask_all(client, [["XLEN", "s"]]) == [":0"])
+    expect("repeats get their first answers", ask_all(client, appends) == versions)
+    done(f"backup run {place} shop", node)
+    done(f"restore {place} shop --as by_journal", node)
+    done(f"backup run {place} shop --full --keep 0s", node)
+    done(f"restore {place} shop --as by_base", node)
+    done(f"backup verify {place} shop --deep")
+    for keyspace in ("by_journal", "by_base"):
+        expect("a restore knows what is archived", done(f"{recall} {keyspace}", node)["events"] == 20_000)
+        expect_same("recalled after pruning", whole, dump(node, keyspace))
+    last = folder / "events" / f"{client.ask(['EPACK', 's', '0'])[4]}.pack"
+    last.write_bytes(last.read_bytes()[:-1])
+    expect("a damaged pack is named", last.name in tried(f"{recall} shop", node)["error"] and
+           last.name in tried(f"backup verify {place} shop")["notes"])
+    last.unlink()
+    expect("so is a missing one", last.name in tried(f"{archive} shop", node)["error"] and
+           last.name in tried(f"backup verify {place} shop")["notes"])
+
+
 def settings_of(node, keyspace):
     words = json.loads(http(node.http, f"/v1/keyspaces/{keyspace}/settings")[1])["settings"]
     return {word for word in words if not word.startswith(("home=", "regions="))}
@@ -249,6 +295,7 @@ def whole_cluster(stack, folder):
     expect("the users need a right of their own", "+acl|list" in tried(backup, nodes[0])["error"])
     ask_all(connect(nodes[0], "default"), ["ACL SETUSER saver +acl|list".split()])
     expect("an active keyspace is copied", "carts is active" in done(backup, nodes[0])["notes"])
+    done(f"backup verify {place} --deep")
 
     ask_all(connect(small, "default"), ["ACL SETUSER ops on >pw ~* +@all".split(),
                                         "ACL SETUSER deputy on >pw ~* +@all -acl".split()])

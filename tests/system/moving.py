@@ -2,6 +2,7 @@
 """Moves data from a real Redis into a real node, and out again.
 
     tests/system/moving.py [SERVER [SEED]]     SERVER is redis-server, or another such program
+    tests/system/moving.py failover            an import follows while the home region dies
     tests/system/moving.py memory              the peak memory of an import of 2 GB and of 200 MB
 """
 import contextlib
@@ -13,8 +14,8 @@ import subprocess
 import sys
 import tempfile
 
-from real_nodes import (PATIENCE, PROGRAM, expect, free_ports, is_free, must, says, start_nodes,
-                        wait)
+from real_nodes import (PATIENCE, PROGRAM, expect, distkv, free_ports, http, is_free, must, says,
+                        start_nodes, start_regions, wait)
 from redis_data import (connect, differences, under_load, write_all_forms, write_at_random)
 
 SERVER = (sys.argv[1:] or ["redis-server"])[0]
@@ -27,12 +28,13 @@ LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 7 en
 
 
 class Scene:
-    """One node, and the processes around it."""
+    """The node that is asked, and the processes around it."""
 
-    def __init__(self, stack):
+    def __init__(self, stack, has_regions=False):
         self.stack = stack
         self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        [self.node] = start_nodes(stack, 1)
+        self.nodes = start_regions(stack, self.folder, 1) if has_regions else start_nodes(stack, 1)
+        self.node = self.nodes[-1]
 
     def start(self, *words, **more):
         process = self.stack.enter_context(subprocess.Popen(list(map(str, words)), **more))
@@ -220,6 +222,53 @@ def exports(scene):
         scene.distkv("keyspace set file access=readwrite")
 
 
+def fails_over(scene):
+    """The home region dies twice: with a standby, and then with writes that no other region has."""
+    east, west, asia = scene.nodes
+    at = f"127.0.0.1:{asia.http}"
+
+    def has_home(keyspace, region):
+        return f'"home":"{region}"' in http(asia.http, f"/v1/keyspaces/{keyspace}")[1]
+
+    def ends_equal(keyspace):
+        await_importer(redis, importer)
+        has("it finishes", scene.distkv(f"import finish --into {keyspace}"), "equals its source")
+        scene.is_equal("it is equal", redis, keyspace)
+
+    port, redis = scene.redis(program="redis-server")
+    write_all_forms(redis)
+    distkv(at, "keyspace create safe partitions=4 regions=us-east,eu-west,asia-pac")
+    wait("it is protected", lambda: '"protected"' in http(asia.http, "/v1/keyspaces/safe")[1])
+    with under_load(connect(port), SEED):
+        importer = scene.follow(port, "safe")
+        wait("status names the keyspace", lambda: "'safe' takes no writes" in scene.distkv("cluster status"))
+        has("so does its health check", http(asia.http, "/v1/bdbs/2/availability")[1], "it is closed")
+        east.kill()
+        wait("the home has moved", lambda: has_home("safe", "eu-west") or has_home("safe", "asia-pac"))
+        await_importer(redis, importer)
+    expect("it goes on through a failover, without a new copy", stat(redis, "sync_full") == 1)
+    ends_equal("safe")
+
+    east.start()
+    east.wait_until_ready()
+    distkv(at, "keyspace create risky partitions=4 regions=eu-west,asia-pac acknowledge=async failover=manual")
+    wait("both have it", lambda: http(asia.http, "/v1/bdbs/3/availability?extend_check=lag")[0] == 200)
+    with under_load(connect(port), SEED + 1):
+        importer = scene.follow(port, "risky")
+        distkv(at, "region pause asia-pac --keyspace risky")
+        for _ in range(3):
+            await_importer(redis, importer)
+        west.kill()
+        wait("it is resumed", lambda: "error" not in scene.distkv("region resume asia-pac --keyspace risky --json"))
+        wait("the home is silent", lambda: '"forced"' in http(asia.http, "/v1/regions/eu-west/failover")[1])
+        distkv(at, "failover run eu-west --keyspace risky")
+        expect("a failover with loss stops it", importer.wait(PATIENCE) == 1)
+        has("it says why", importer.said(), "a failover has lost writes")
+        has("and what to do", importer.said(), "run it again")
+        importer = scene.follow(port, "risky")
+    ends_equal("risky")
+
+
 def peak_of_import(scene, megabytes):
     """A tenth of the data is one list. Returns the importer's peak in MiB."""
     port, redis = scene.redis("--enable-debug-command", "yes", "--rdbcompression", "no",
@@ -238,8 +287,10 @@ def peak_of_import(scene, megabytes):
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
-        staged = Scene(running)
-        if SERVER == "memory":
+        staged = Scene(running, has_regions=SERVER == "failover")
+        if SERVER == "failover":
+            fails_over(staged)
+        elif SERVER == "memory":
             small, large = peak_of_import(staged, 200), peak_of_import(staged, 2000)
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:

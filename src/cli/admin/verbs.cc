@@ -114,7 +114,13 @@ std::string rpo_text(const admin::CutOffRpo& rpo) {
 }
 
 std::string backup_age_text(std::optional<std::uint64_t> seconds) {
-    return seconds ? short_text(std::chrono::seconds(*seconds)) + " ago" : "never";
+    constexpr std::pair<std::uint64_t, char> kUnits[] = {{86'400, 'd'}, {3600, 'h'}, {60, 'm'}};
+    for (const auto& [unit, letter] : kUnits) {
+        if (seconds >= 2 * unit) {
+            return fmt::format("{}{} ago", *seconds / unit, letter);
+        }
+    }
+    return seconds ? fmt::format("{}s ago", *seconds) : "never";
 }
 
 admin::Calls calls_by(const AdminClient& client) {

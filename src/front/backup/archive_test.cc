@@ -237,5 +237,18 @@ TEST_F(Backups, NothingIsPrunedForABackupThatLacksAFile) {
     EXPECT_FALSE(Writer(archive_, newest, {}, 0).finish());
 }
 
+TEST_F(Backups, OnlyADeepCheckFindsAChangeThatNoRestoreCanWrite) {
+    const Change removed{.at = second(15), .slot = {0}, .key = "a", .is_whole = true};
+    const Manifest first = run(base_at(10), 20, {removed, flushed(16, {5})});
+    EXPECT_TRUE(verify(archive_, "", {}, true));
+    Change bad = written("b", 25);
+    bad.type = 200;
+    run(first, 30, {bad});
+    EXPECT_TRUE(is_sound());
+    std::string said;
+    EXPECT_FALSE(verify(archive_, "", {.note = [&](const auto& note) { said += note; }}, true));
+    EXPECT_TRUE(said.contains("key \"b\" of shop cannot be restored")) << said;
+}
+
 }  // namespace
 }  // namespace distkv::backup

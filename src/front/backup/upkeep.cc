@@ -5,6 +5,7 @@
 
 #include "admin/calls.h"
 #include "base/format.h"
+#include "base/log.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/archive.h"
 

@@ -2,7 +2,7 @@
 // entries are its events. These are further elements of its collection (stream.h):
 //
 //     element                                 value, after a version byte (1)
-//     'i' id of an event                      varint its version; once it was archived, 8 bytes print
+//     'i' id of an event                      KnownId (event_stream.h)
 //     's' reducer ' ' sha of its code, place  the state after that event (lua/reducer.h)
 //     'x' version, 0                          the fields id, type, data and time
 //
