@@ -236,7 +236,8 @@ def archived(stack, folder):
     (folder / "key").write_text(os.urandom(32).hex())
     place = f"{folder} --key-file {folder / 'key'} --keyspace"
     archive, recall = f"stream archive s --force --backup {place}", f"stream recall s --backup {place}"
-    expect("a place without a backup gets no events", "no finished backup" in tried(f"{archive} shop", node)["error"])
+    expect("a place without a backup gets no events",
+           "no finished backup" in tried(f"{archive} shop", node)["error"])
     done(f"backup run {place} shop", node)
     expect("nor one with another key",
            "key" in tried(f"stream archive s --force --backup {folder} --keyspace shop", node)["error"])
@@ -423,7 +424,7 @@ def memory(stack, folder):
            all(large <= small * 1.25 for small, large in zip(*peaks)))
 
 
-CASES = {case.__name__: case for case in (under_load, killed, whole_cluster, s3, memory)}
+CASES = {case.__name__: case for case in (under_load, killed, archived, whole_cluster, s3, memory)}
 
 
 def main():

@@ -251,7 +251,8 @@ def fails_over(scene):
 
     east.start()
     east.wait_until_ready()
-    distkv(at, "keyspace create risky partitions=4 regions=eu-west,asia-pac acknowledge=async failover=manual")
+    distkv(at, "keyspace create risky partitions=4 regions=eu-west,asia-pac "
+               "acknowledge=async failover=manual")
     wait("both have it", lambda: http(asia.http, "/v1/bdbs/3/availability?extend_check=lag")[0] == 200)
     with under_load(connect(port), SEED + 1):
         importer = scene.follow(port, "risky")
@@ -259,7 +260,8 @@ def fails_over(scene):
         for _ in range(3):
             await_importer(redis, importer)
         west.kill()
-        wait("it is resumed", lambda: "error" not in scene.distkv("region resume asia-pac --keyspace risky --json"))
+        wait("it is resumed",
+             lambda: "error" not in scene.distkv("region resume asia-pac --keyspace risky --json"))
         wait("the home is silent", lambda: '"forced"' in http(asia.http, "/v1/regions/eu-west/failover")[1])
         distkv(at, "failover run eu-west --keyspace risky")
         expect("a failover with loss stops it", importer.wait(PATIENCE) == 1)
