@@ -251,6 +251,8 @@ def archived(stack, folder):
         kills += killed_once(f"{RANDOM.choice([archive, recall])} shop", node, took)
     expect("killed runs go on", done(f"{archive} shop", node)["archived"] == 20_000 and
            ask_all(client, [["XLEN", "s"]]) == [":0"])
+    expect("an export says what it lacks",
+           "lacks its archived" in run(PROGRAM, "export", "--keyspace", "shop", "--at", at(node)))
     expect("repeats get their first answers", ask_all(client, appends) == versions)
     done(f"backup run {place} shop", node)
     done(f"restore {place} shop --as by_journal", node)

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/format.h"
+#include "base/log.h"
+#include "commands/streams/archive.h"
 #include "migrate/redis_writer.h"
 #include "model/hidden.h"
 #include "model/slot.h"
@@ -111,6 +113,11 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
             continue;
         }
         if (is_scanned) {
+            if (commands::archived_in(change).version > 0) {
+                job_.report.say(fmt::format(
+                    "Stream {} lacks its archived events; `distkv stream recall` brings them back.",
+                    base::quoted(change.key)));
+            }
             counts_.keys += change.is_whole ? 1 : 0;
             CO_TRY(writer_.add(change));
             continue;
