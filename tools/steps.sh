@@ -39,6 +39,7 @@ STEPS=(
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
+    "audit         | waits | docs/guide/audit.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md, to the letter               | release"
     "backup        | waits | docs/operate/backup.md, to the letter             | release"
     "events        | waits | docs/guide/events.md, to the letter               | release"
@@ -232,6 +233,11 @@ step_active() {
 
 step_feeds() {
     timeout 180 tests/system/try_page.sh docs/guide/feeds.md
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_audit() {
+    timeout 180 tests/system/try_page.sh docs/guide/audit.md
     echo "1 0 0" >"$COUNTS"
 }
 

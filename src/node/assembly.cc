@@ -6,6 +6,7 @@
 
 #include "admin/routes/health_checks.h"
 #include "admin/routes/routes.h"
+#include "audit/routes.h"
 #include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
@@ -131,8 +132,10 @@ std::optional<std::string> http_address_of(const Running& running, NodeId node) 
 // The servers for clients, each started only if it has an endpoint.
 class Front {
 public:
-    Front(Running& running, admin::RegionWatch& watch, const AssemblyOptions& options)
+    Front(Running& running, admin::RegionWatch& watch, audit::Notary& notary,
+          const AssemblyOptions& options)
         : running_(running),
+          notary_(notary),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           transactions_(running.service,
@@ -146,6 +149,7 @@ public:
                      [this, &running, &watch, tls = options.tls](metrics::MetricsText& text) {
                          transactions_.write_metrics(text);
                          write_expiry(tls, text);
+                         write_signing(running, notary_, text);
                          return write_metrics(running, watch, text);
                      }},
                 routes(running, regions_, watch, options)) {
@@ -199,11 +203,12 @@ private:
         all.push_back(commands_route(running.service));
         std::ranges::move(transactions_.routes(), std::back_inserter(all));
         std::ranges::move(coordination_routes(running.service), std::back_inserter(all));
-        std::ranges::move(
-            admin::routes({running.world, running.clock, running.directory, running.probes,
-                           running.failovers, running.coordinator, running.service, watch,
-                           orphan_parts(running), options.tls}),
-            std::back_inserter(all));
+        const admin::Parts parts{
+            running.world,         running.clock,       running.directory, running.probes,
+            running.failovers,     running.coordinator, running.service,   watch,
+            orphan_parts(running), options.tls};
+        std::ranges::move(admin::routes(parts), std::back_inserter(all));
+        std::ranges::move(audit::routes(parts, notary_), std::back_inserter(all));
         std::ranges::move(join_routes({running.world, running.directory, running.service,
                                        options.admission, options.tls}),
                           std::back_inserter(all));
@@ -215,6 +220,7 @@ private:
     }
 
     Running& running_;
+    audit::Notary& notary_;
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
@@ -344,7 +350,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);
     tell = [&running](Room now) { tell_room(running, now); };
-    Front front(running, watch, options);
+    audit::Notary notary(
+        {world, storage.calls, *storage.partitions, bulletin.copy, plane.probes, services.served});
+    Front front(running, watch, notary, options);
     world::Scope access(world.scheduler());
     co_await start_access(running, access, options.keeps_users);
     serve_users(world, storage.switchboard, services.service.users());
@@ -372,6 +380,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     plane.start(actors);
     actors.spawn("room", room.run());
     services.start(actors, running);
+    if (options.keeps_users) {  // Only such a node has a key.
+        actors.spawn("notary", notary.run());
+    }
     actors.spawn("leave", leave(running, storage.calls, front, options.shutdown_grace));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));

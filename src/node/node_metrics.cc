@@ -374,6 +374,16 @@ void write_safety(const Running& node, const admin::Safety& safety, admin::Regio
 
 }  // namespace
 
+void write_signing(const Running& node, const audit::Notary& notary, MetricsText& text) {
+    text.family("distkv_signing_lag_seconds", Kind::kGauge,
+                "This node's hash chains have all writes of an audited keyspace that are older.");
+    for (const auto& [id, lag] : notary.lags()) {
+        if (const directory::Keyspace* const keyspace = node.directory.state().find(id)) {
+            text.sample({{"keyspace", keyspace->name}}, time::to_seconds(lag));
+        }
+    }
+}
+
 void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
     if (tls.expires) {
         one(text, "distkv_certificate_expiry_timestamp_seconds", Kind::kGauge,

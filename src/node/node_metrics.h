@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/status/region_watch.h"
+#include "audit/notary.h"
 #include "metrics/metrics_text.h"
 #include "node/assembly.h"
 
@@ -10,6 +11,7 @@ namespace distkv::node {
 world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch,
                                 metrics::MetricsText& text);
 
+void write_signing(const Running& node, const audit::Notary& notary, metrics::MetricsText& text);
 void write_expiry(const admin::TlsFacts& tls, metrics::MetricsText& text);
 
 }  // namespace distkv::node

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <set>
 
+#include "audit/notary.h"
 #include "base/digits.h"
 #include "base/format.h"
 #include "cli/read_file.h"
@@ -179,6 +180,10 @@ Result<void> save_secrets(const Settings& settings, const ClusterSecrets& secret
 Result<node::Admission> open_secrets(const Settings& settings, const node::Membership& member) {
     node::Admission admission{
         .secrets = {.secret = TRY(read_secret(SecretFiles(settings).secret))}};
+    // On a full disk the node starts without it, and says that it does not sign.
+    if (const std::string key = settings.data + "/" + audit::kKeyFile; !is_there(key)) {
+        static_cast<void>(replace_private(key, os::random_secret()));
+    }
     if (settings.makes_its_certificate()) {
         const os::Credentials authority = TRY(authority_of_member(settings, member));
         admission.secrets.authority = authority.certificate;

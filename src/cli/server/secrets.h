@@ -1,6 +1,7 @@
 // The secrets of a node, as files in its data directory. Only its owner can read them.
 //
 //     secret        node::ClusterSecrets::secret
+//     signing.key   signs the journals of audited keyspaces; no other node has it
 //     password      the first password of the user `default`; only on a founder that has made one
 //     tls/ca.pem    the cluster's authority, for clients to verify nodes with
 //     tls/ca.key    its key

@@ -145,10 +145,16 @@ void Attempt::describe(partition::Outcome& changes) const {
     for (std::size_t i = 0; changes.labels && i < convoy().size(); ++i) {
         changes.cause = std::max(changes.cause, convoy()[i]->request.context.seen);
     }
-    if (const model::Request& request = convoy().front()->request; convoy().size() == 1) {
+    const model::Request& request = convoy().front()->request;
+    if (convoy().size() == 1) {
         changes.request = request.id;
         changes.needs_from = request.needs_from;
         changes.client = request.context.client;
+    } else if (changes.labels) {
+        const bool is_of_one = std::ranges::all_of(convoy(), [&request](const auto& member) {
+            return member->request.context.client == request.context.client;
+        });
+        changes.client = is_of_one ? request.context.client : model::Client{.name = "(several)"};
     }
 }
 

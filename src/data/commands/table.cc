@@ -1,5 +1,6 @@
 #include "commands/table.h"
 
+#include "commands/active/cells.h"
 #include "commands/families.h"
 #include "commands/words.h"
 
@@ -16,6 +17,7 @@ std::vector<Command> rows_of_all_families() {
         rows.insert(rows.end(), family.begin(), family.end());
     };
     add(conflict_commands());
+    add(cell_commands());
     add(counter_commands());
     add(sibling_commands());
     add(flag_and_rwset_commands());

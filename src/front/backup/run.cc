@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/api/keyspaces.h"
+#include "audit/anchor.h"
 #include "base/format.h"
 #include "model/hidden.h"
 
@@ -66,12 +67,26 @@ public:
         }
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
         CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds}));
+        CO_TRY(co_await keep_anchor());
         co_return saved_;
     }
 
 private:
     void note(const std::string& predicate) const {
         teller_.note(fmt::format("Keyspace {} {}", options_.keyspace, predicate));
+    }
+
+    // It is plain, so that `distkv audit verify` can read it.
+    Task<Result<void>> keep_anchor() {
+        if (value_in(settings_, "audit") != "on") {
+            co_return Result<void>();
+        }
+        const audit::Client client{calls_.world(), std::bind_front(&Calls::send, &calls_),
+                                   options_.keyspace};
+        const audit::Anchor anchor = CO_TRY(co_await audit::take_anchor(client));
+        co_return archive_.place->put(fmt::format("keyspaces/{}/{}_audit.anchor", options_.keyspace,
+                                                  time_in_name(client.world.wall_now())),
+                                      admin::to_json(anchor).line() + '\n');
     }
 
     // A wrong key is an error: a place has one key.

@@ -116,7 +116,8 @@ Result<std::vector<std::string>> needless_in(const Folder& folder, const std::st
         backups.empty() ? "" : std::min<base::ByteView>(oldest, until_in(backups.back()));
     std::vector<std::string> needless;
     for (const std::string& name : folder.names()) {
-        const bool is_file = name.ends_with(Folder::kDataEnd) || name.ends_with(".part");
+        const bool is_file = name.ends_with(Folder::kDataEnd) || name.ends_with(".part") ||
+                             name.ends_with(".anchor");
         if (!kept.contains(name) &&
             (is_file ? from_in(name) < abandoned : name.ends_with(Folder::kManifestEnd))) {
             needless.push_back(name);

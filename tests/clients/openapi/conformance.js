@@ -133,7 +133,7 @@ async function keys() {
 async function feeds() {
   const keyspace = 'fed';
   await call('readFeed', {keyspace: 'shared'}, 400);  // It is active.
-  await call('createKeyspace', {body: {name: keyspace, partitions: 1, journal: '1h'}});
+  await call('createKeyspace', {body: {name: keyspace, partitions: 1, journal: '1h', audit: 'on'}});
   await call('runCommands', {keyspace, body: {command: ['HSET', 'h', 'f', '1']}});
   await call('putKey', {keyspace, key: 'k', ttl: 100, body: Buffer.from([255])}, 201);
   const {body} = await call('readFeed', {keyspace, from: '-1h', match: 'k', wait_ms: 10000});
@@ -143,6 +143,10 @@ async function feeds() {
                                          'Last-Event-ID': body.cursor});
   assert.match(events.body, /^event: mark\nid: /);
   await call('readFeed', {keyspace, from: 'snapshot', limit: 1});
+  const trace = await call('traceKeys', {keyspace, body: {keys: ['h', 'k'], cone: [1, 2]}});
+  assert.equal(trace.body.writes.length, 2);
+  const {copies} = (await call('listStatements', {keyspace, slot: 0})).body;
+  await call('readJournalCopy', {keyspace, ...copies[0], after: 0});
   await call('readCopy', {keyspace, from: 'snapshot', wait_ms: 100});
   await call('setKeyspaceAccess', {name: keyspace, body: {access: 'closed'}});
   await call('emptyKeyspace', {keyspace});

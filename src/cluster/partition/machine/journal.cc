@@ -77,10 +77,12 @@ JournalWalk::JournalWalk(const model::JournalQuery& query, model::SlotRange slot
 // A page ends only before a row of the chain, which proves that nothing is missing up to there.
 Result<bool> JournalWalk::take(base::ByteView name, base::ByteView value) {
     const storage::JournalPlace place = TRY(storage::place_of_journal_key(name));
+    lacks_until_ = place.at;
     base::Decoder in(value);
     const Hlc previous = TRY(Hlc::decode(in));
     if (place.finished_at == Hlc{}) {
         if (previous > linked_) {
+            lacks_until_ = previous;
             return journal_lacks(previous);
         }
         if (place.at > page_.until) {
@@ -100,7 +102,8 @@ Result<bool> JournalWalk::take(base::ByteView name, base::ByteView value) {
     return true;
 }
 
-Result<void> JournalWalk::take_end() const {
+Result<void> JournalWalk::take_end() {
+    lacks_until_ = page_.newest;
     return page_.newest > linked_ ? journal_lacks(page_.newest) : Result<void>();
 }
 
@@ -144,8 +147,9 @@ model::JournalPage JournalWalk::page() && {
     std::erase_if(page_.changes, [this](const model::Change& one) {
         return query_.key && !one.is_flush() && one.key != *query_.key;
     });
-    std::ranges::sort(page_.changes, {},
-                      [](const model::Change& one) { return std::tie(one.at, one.slot, one.key); });
+    std::ranges::stable_sort(page_.changes, {}, [](const model::Change& one) {
+        return std::tie(one.at, one.slot, one.key);
+    });
     return std::move(page_);
 }
 

@@ -32,7 +32,10 @@ public:
 
     // Returns whether it wants another row. Both fail with kNotFound if changes are missing.
     base::Result<bool> take(base::ByteView name, base::ByteView value);
-    [[nodiscard]] base::Result<void> take_end() const;
+    [[nodiscard]] base::Result<void> take_end();
+
+    // After a failure: a later walk may begin at this stamp.
+    [[nodiscard]] time::Hlc lacks_until() const { return std::min(lacks_until_, safe_); }
 
     // Ends the page early, at the last row of the chain. Returns false if that gains nothing.
     [[nodiscard]] bool cut_short();
@@ -47,6 +50,8 @@ private:
     model::JournalPage page_;
     time::Hlc linked_;    // The chain is unbroken up to this stamp.
     time::Hlc complete_;  // Invariant: all changes up to it are in the page.
+    time::Hlc safe_ = page_.until;
+    time::Hlc lacks_until_ = safe_;
     std::size_t bytes_ = 0;
 };
 

@@ -3,6 +3,7 @@
 
 #include "base/mutant.h"
 #include "partition/machine/journal.h"
+#include "partition/read/own_journal.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 
@@ -16,6 +17,11 @@ using world::Task;
 namespace {
 
 constexpr time::Duration kFeedLagMax = std::chrono::seconds(2);  // Then a feed asks the home.
+
+storage::Range rows_after(time::Hlc after, const StoreMachine& machine) {
+    const storage::GroupId id = machine.rows_id(machine.now().state);
+    return {storage::journal_key(id, {time::Hlc{after.word + 1}}), storage::journal_rows(id).until};
+}
 
 // Returns what must come from the disk; nullopt once the walk has a page.
 Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, storage::Range rows,
@@ -82,12 +88,8 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
         }
         return Attempt{Scanned{}};
     }
-    const storage::GroupId rows_id = replica.machine.rows_id(record.state);
     JournalWalk walk(query, record.state.slots, page);
-    auto missing = walk_journal(store_.engine(),
-                                {storage::journal_key(rows_id, {time::Hlc{query.after.word + 1}}),
-                                 storage::journal_rows(rows_id).until},
-                                walk);
+    auto missing = walk_journal(store_.engine(), rows_after(query.after, replica.machine), walk);
     if (!missing && missing.error().code == Errc::kNotFound) {  // The home may have more.
         missing.error().code = record.state.is_home() ? Errc::kInvalid : Errc::kRedirect;
     }
@@ -96,6 +98,32 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
     }
     page = std::move(walk).page();
     return Attempt{Scanned{}};
+}
+
+// A query beyond all stamps is admitted like any other, and tells the safe time.
+Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
+                                       model::JournalQuery query) {
+    model::JournalQuery beyond = query;
+    beyond.after = time::kHlcMax;
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        const model::JournalPage safe = CO_TRY(co_await partitions.reads.read_journal(id, beyond));
+        if (safe.until <= query.after) {
+            co_return OwnPage{safe};
+        }
+        const StoreMachine& machine = CO_TRY(partitions.replicas.here(id)).machine;
+        JournalWalk walk(query, machine.now().state.slots, safe);
+        const auto missing = walk_journal(partitions.replicas.store().engine(),
+                                          rows_after(query.after, machine), walk);
+        if (!missing && !walk.cut_short()) {
+            co_return OwnPage{{.until = walk.lacks_until(), .has_more = true}, true};
+        }
+        if (!missing || !*missing) {
+            co_return OwnPage{std::move(walk).page()};
+        }
+        Attempt attempt{NeedsRows{{**missing}}};
+        CO_TRY(co_await partitions.replicas.wait(id, attempt, {}));
+    }
+    co_return base::fail(Errc::kRetry, "the journal left the cache before it could be read");
 }
 
 }  // namespace distkv::partition

@@ -31,6 +31,7 @@ constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
 constexpr std::string_view kOrphanRules[] = {"review",  "newest", "first-write", "sum",
                                              "minimum", "union",  "saga"};
 constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
+constexpr std::string_view kOffOrOn[] = {"off", "on"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
 
 template <class T>
@@ -146,6 +147,14 @@ constexpr Setting kKeyspaceSettings[] = {
      },
      .show = [](const Policy& policy, const State&) {
          return Json(history_text(policy.journal_ms));
+     }},
+    {.name = "audit", .example = "on", .by_default = "`off`",
+     .help = "Whether nodes sign the journal, so that `distkv audit verify` shows tampering.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kOffOrOn, draft.policy.is_audited);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kOffOrOn[policy.is_audited ? 1 : 0]);
      }},
     {.name = "access", .example = "readonly", .by_default = "`readwrite`",
      .help = "What clients may do: readwrite, readonly or closed. A restore or an import sets it.",

@@ -56,6 +56,9 @@ std::vector<std::string> words_for(const directory::State& state,
     for (const auto& [name, value] : policy.values) {
         words.push_back(fmt::format("{}={}", name, policy.text(name)));
     }
+    // A restore sets them one by one, and the audit needs its journal.
+    std::ranges::stable_partition(words,
+                                  [](const std::string& word) { return word != "audit=on"; });
     return words;
 }
 

@@ -1,0 +1,92 @@
+#include "commands/active/cells.h"
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "commands/workspace.h"
+#include "crdt/elements.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using crdt::Tag;
+
+constexpr std::size_t kTracedBytesMax = 256;
+
+void fields(auto& f, base::Like<TracedCells> auto& cells) {
+    f.list(cells.all, base::kUnbounded, "cell", [](auto& f, auto& cell) {
+        f(cell.dot, cell.seen);
+        for (auto* const text : {&cell.event, &cell.element, &cell.value}) {
+            f.clipped(*text, kTracedBytesMax);
+        }
+    });
+    f(cells.lacks_elements);
+}
+
+namespace {
+
+constexpr base::ByteView kReadCellsRow = "readcells";
+
+TracedCell traced_cell(const crdt::Field& field, const crdt::Cell& cell) {
+    TracedCell traced{cell.dot, cell.clears, "set", field.element, {}};
+    if (cell.kind == crdt::Kind::kAmount) {
+        traced.event = "add";
+        traced.value = field.tag == Tag::kScoreAmount ? fmt::format("{} in all", cell.amount.real)
+                                                      : fmt::format("{} in all", cell.amount.whole);
+    } else if (cell.kind == crdt::Kind::kGone || field.tag == Tag::kHeader) {
+        traced.event = field.tag == Tag::kHeader ? "del or expire" : "remove";
+    } else if (field.tag == Tag::kScore) {
+        traced.value = fmt::format("{}", crdt::decode_score(cell.value));
+    } else if (field.tag == Tag::kRegister || field.tag == Tag::kMapField ||
+               field.tag == Tag::kListItem) {
+        traced.value = cell.value.substr(0, kTracedBytesMax);
+    }
+    return traced;
+}
+
+Result<void> run_read_cells(Invocation& call) {
+    const bool is_whole =
+        TRY(call.keys.load_whole(call.words[1], kTracedElementsMax, std::uint64_t{1} << 20));
+    const crdt::Type type = TRY(call.keys.type_of(call.words[1]));
+    TracedCells cells{.lacks_elements = !is_whole && crdt::has_element(crdt::tag_of(type))};
+    const auto add = [&cells](const crdt::KeyState& state) {
+        for (const auto& [field, cell] : state.all()) {
+            if (field.tag != Tag::kDebris && field.tag != Tag::kIndex) {
+                cells.all.push_back(traced_cell(field, cell));
+            }
+        }
+    };
+    const OpenKey& key = *TRY(call.keys.open(call.words[1]));
+    add(key.core);
+    for (const auto& [name, part] : key.parts) {
+        add(part.cells);
+    }
+    call.out.bulk(base::to_bytes(cells));
+    return {};
+}
+
+constexpr Command kCellCommands[] = {{kReadCellsRow, 2,
+                                      flag::kReadonly | flag::kNoScript | flag::kInternal, kOneKey,
+                                      "active", "-", "Reads the cells of a key.", run_read_cells}};
+
+}  // namespace
+
+model::Op read_cells(base::ByteView key) {
+    const base::ByteView words[] = {kReadCellsRow, key};
+    return call_of(words, kCellCommands[0].flags, kOneKey, wire::RespVersion::k2);
+}
+
+Result<TracedCells> cells_in(const model::OpReply& reply) {
+    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*error);
+    }
+    const auto* const bulk = std::get_if<model::MaybeBytes>(&reply.answer);
+    base::ByteView bytes = bulk != nullptr && *bulk ? **bulk : base::ByteView();
+    bytes.remove_prefix(bytes.find('\n') + 1);
+    return base::from_bytes<TracedCells>(bytes.substr(0, bytes.size() - 2), "the cells of a key");
+}
+
+std::span<const Command> cell_commands() {
+    return kCellCommands;
+}
+
+}  // namespace distkv::commands

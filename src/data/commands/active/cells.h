@@ -1,0 +1,31 @@
+// The writes that the cells of a key still show, for a trace of an active keyspace.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "commands/table.h"
+#include "model/version_vector.h"
+
+namespace distkv::commands {
+
+inline constexpr std::uint64_t kTracedElementsMax = 1000;
+
+struct TracedCell {
+    model::Dot dot;
+    model::VersionVector seen;  // The writes that it has replaced.
+    base::Bytes event;          // Like "set".
+    base::Bytes element;        // These two may be cut short.
+    base::Bytes value;
+};
+struct TracedCells {
+    std::vector<TracedCell> all;
+    bool lacks_elements = false;
+};
+
+model::Op read_cells(base::ByteView key);
+base::Result<TracedCells> cells_in(const model::OpReply& reply);
+
+std::span<const Command> cell_commands();
+
+}  // namespace distkv::commands

@@ -1,0 +1,122 @@
+#include "audit/chain.h"
+
+#include <algorithm>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "wire/base64.h"
+#include "wire/signature.h"
+
+namespace distkv::audit {
+
+using time::Hlc;
+
+void fields(auto& f, base::Like<Chain> auto& chain) {
+    f.version(1);
+    f(chain.cluster, chain.keyspace, chain.node, chain.journal_ms, chain.checked);
+    f.number(chain.slots.from, model::kSlots - 1, "slot");
+    f.number(chain.slots.until, model::kSlots, "slot");
+    f.list(chain.links, kLinksMax, "link",
+           [](auto& f, auto& link) { f(link.at, link.changes, link.hash); });
+    f.check(chain.links.size() >= 2 && std::ranges::is_sorted(chain.links, {}, &Link::at),
+            "its links do not ascend");
+}
+
+namespace {
+
+constexpr time::Duration kSegmentLength = std::chrono::minutes(1);
+constexpr std::uint64_t kSegmentWords = Hlc{}.ahead_by(kSegmentLength).word;
+
+Hlc minute_of(Hlc stamp) {
+    return {stamp.word - (stamp.word % kSegmentWords)};
+}
+
+// Leaves the last link at that stamp, and goes on with a copy. If that is one link too many, the
+// two shortest neighbours are joined. So the segments stay about equally long.
+void fix_last_link(std::vector<Link>& links, Hlc at) {
+    links.back().at = at;
+    links.push_back(links.back());
+    if (links.size() <= kLinksMax) {
+        return;
+    }
+    const auto joined = [](auto link) { return link[1].at.word - link[-1].at.word; };
+    auto best = links.begin() + 1;
+    for (auto link = best; link < links.end() - 2; ++link) {
+        best = joined(link) < joined(best) ? link : best;
+    }
+    links.erase(best);
+}
+
+}  // namespace
+
+void Link::add(base::ByteView change) {
+    hash = wire::digest_of(base::Bytes(hash.begin(), hash.end()).append(change));
+    ++changes;
+}
+
+// The margin of a minute is for clocks that differ.
+Hlc Chain::horizon(Hlc now) const {
+    return journal_ms >= now.micros() / 1000
+               ? Hlc{}
+               : Hlc::at(now.physical() - std::chrono::milliseconds(journal_ms) + kSegmentLength);
+}
+
+void Chain::add(const model::Change& change) {
+    const Hlc before{change.at.word - 1};
+    pass(before);
+    if (links.end()[-2].at < minute_of(before)) {
+        fix_last_link(links, minute_of(before));
+    }
+    links.back().add(base::to_bytes(change, base::ByType{}));
+    links.back().at = change.at;
+}
+
+void Chain::pass(Hlc stamp) {
+    const Link& fixed = links.end()[-2];
+    const Hlc end = minute_of(fixed.at).ahead_by(kSegmentLength);
+    if (fixed.changes != links.back().changes && end < stamp) {
+        fix_last_link(links, std::max(end, until()));
+    }
+    links.back().at = std::max(until(), stamp);
+}
+
+void Chain::take_back(Hlc kept_until) {
+    if (std::erase_if(links, [kept_until](const Link& link) { return link.at > kept_until; }) > 0) {
+        links.resize(std::max<std::size_t>(links.size(), 1));
+        links.push_back(links.back());
+    }
+}
+
+// A segment without changes can be cut anywhere. Any other goes as a whole.
+void Chain::forget_old(Hlc now) {
+    const Hlc oldest = horizon(now);
+    while (links.size() > 1 && links[0].at < oldest &&
+           (links[1].at <= oldest || links[0].changes != links[1].changes)) {
+        links.erase(links.begin());
+    }
+    if (links.size() == 1) {
+        links.push_back(links.back());
+    }
+    links[0].at = std::max(links[0].at, std::min(oldest, links[1].at));
+}
+
+Statement Statement::of(const Chain& chain, const wire::Digest& private_key) {
+    const base::Bytes text = base::to_bytes(chain);
+    return {chain.node, wire::to_base64(wire::public_key_of(private_key)), wire::to_base64(text),
+            wire::to_base64(wire::signature_of(text, private_key))};
+}
+
+base::Result<Chain> Statement::open() const {
+    const auto bytes = [](const std::string& text) { return wire::from_base64(text).value_or(""); };
+    const base::Bytes text = bytes(chain);
+    if (wire::is_signed(text, {bytes(key), bytes(signature)})) {
+        if (const Chain opened = TRY(base::from_bytes<Chain>(text, "a chain"));
+            opened.node == node) {
+            return opened;
+        }
+    }
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("a statement of node {} does not fit its signature", node));
+}
+
+}  // namespace distkv::audit

@@ -1,0 +1,68 @@
+// The hash chain over the journal of one partition (docs/decisions/0049-trace-and-audit.md).
+//
+//     hash of a change = SHA-256(hash of the change before, model::Change::encode())
+//
+// Only some hashes are kept, as *links*. Between two links lies a *segment*, which can be checked
+// alone. A segment has no changes, or those of one minute, until old ones are joined.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/fields.h"
+#include "model/journal.h"
+#include "wire/digest.h"
+
+namespace distkv::audit {
+
+inline constexpr std::size_t kLinksMax = 128;
+
+struct Link {
+    time::Hlc at;  // The other two are of all changes up to this stamp.
+    std::uint64_t changes = 0;
+    wire::Digest hash = {};
+
+    void add(base::ByteView change);
+    bool operator==(const Link&) const = default;
+};
+
+struct Chain {
+    base::ClusterId cluster;
+    model::KeyspaceId keyspace;
+    model::SlotRange slots;
+    base::NodeId node;
+    std::uint64_t journal_ms = 0;
+    std::uint64_t checked = 0;  // The directory's revision. It has nothing that was lost by then.
+    std::vector<Link> links = {{}, {}};  // At least two. Only the last one moves.
+
+    [[nodiscard]] time::Hlc until() const { return links.back().at; }
+    // What lies before this stamp may be trimmed from the journal.
+    [[nodiscard]] time::Hlc horizon(time::Hlc now) const;
+
+    void add(const model::Change& change);
+    void pass(time::Hlc stamp);  // There are no more changes up to it.
+    void take_back(time::Hlc kept_until);
+    void forget_old(time::Hlc now);
+
+    bool operator==(const Chain&) const = default;
+};
+
+// A chain, signed by its node.
+struct Statement {
+    base::NodeId node;
+    std::string key;
+    std::string chain;
+    std::string signature;
+    admin::Fields fields() {
+        return {{"node", node},
+                {"key", key, "The node's public key, Ed25519. All three are in base64."},
+                {"chain", chain},
+                {"signature", signature}};
+    }
+
+    static Statement of(const Chain& chain, const wire::Digest& private_key);
+    // Fails with kCorrupt unless `key` has signed it.
+    [[nodiscard]] base::Result<Chain> open() const;
+};
+
+}  // namespace distkv::audit

@@ -1,0 +1,94 @@
+// The part of a node that signs. It follows the journal of each audited replica here, up to the
+// safe time, and keeps its chain. No write waits for it.
+//
+//     signing.key             in the data directory; the program makes it (cli/server/secrets.h)
+//     chains/KEYSPACE-SLOT    the last statement, in JSON; replaced at most once a minute
+//
+// A crash loses no more than work: the chain goes on from the file.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "audit/chain.h"
+#include "control/probes/probes.h"
+#include "partition/read/own_journal.h"
+#include "service/cluster.h"
+
+namespace distkv::audit {
+
+inline constexpr const char* kKeyFile = "signing.key";
+
+base::Bytes encode(const partition::OwnPage& page);
+base::Result<partition::OwnPage> decode_own_page(base::ByteView bytes);
+
+class Notary {
+public:
+    struct Parts {
+        world::World& world;
+        peer::Calls& calls;
+        partition::Partitions& partitions;
+        control::DirectoryCopy& copy;
+        control::Probes& probes;
+        service::Cluster& cluster;
+    };
+    explicit Notary(const Parts& parts);
+
+    world::Task<void> run();
+
+    struct Replica {
+        base::NodeId node;
+        base::GroupId group;
+    };
+    // Its node signs up to now. If that takes seconds, it signs what it has.
+    world::Task<base::Result<Statement>> statement_of(Replica replica);
+    // The keyspace need not be audited. With a key, the page has only its changes, and flushes.
+    world::Task<base::Result<partition::OwnPage>> page_of(Replica replica, time::Hlc after,
+                                                          std::optional<base::Bytes> key);
+
+    // For each audited keyspace with replicas here: the chains have all writes older than this.
+    [[nodiscard]] std::map<model::KeyspaceId, time::Duration> lags() const;
+
+private:
+    struct Question;
+    struct Followed {
+        Followed(world::World& world, Chain blank)
+            : chain(std::move(blank)),
+              current_at(world.mono_now()),
+              asked(world.scheduler()),
+              task(world.scheduler()) {}
+
+        Chain chain;
+        std::optional<Chain> saved;
+        time::MonoTime save_from = time::MonoTime::min();
+        time::Hlc wanted;  // By an anchor.
+        time::MonoTime current_at;
+        world::Signal asked;
+        world::Scope task;
+    };
+
+    void follow_directory();
+    world::Task<void> remove_old_files();
+    world::Task<void> follow(base::GroupId group, Followed& one);
+    world::Task<base::Result<void>> load(Followed& one);
+    world::Task<base::Result<void>> catch_up(base::GroupId group, Followed& one);
+    bool take_losses(Chain& chain);
+    world::Task<base::Result<void>> save(Followed& one);
+    [[nodiscard]] time::Hlc newest_of(base::GroupId group) const;
+    [[nodiscard]] bool is_excused(base::GroupId group) const;
+
+    world::Task<base::Result<base::Bytes>> ask(base::NodeId node, Question question);
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
+    world::Task<base::Result<Statement>> sign_now(base::GroupId group);
+    world::Task<base::Result<partition::OwnPage>> read(Question question);
+
+    Parts parts_;
+    world::World& world_ = parts_.world;
+    std::optional<wire::Digest> key_;
+    std::map<base::GroupId, Followed> followed_;
+};
+
+// Returns the voters of a partition in all regions.
+std::vector<Notary::Replica> voters_of(const directory::State& state, base::GroupId home);
+
+}  // namespace distkv::audit

@@ -1,0 +1,130 @@
+#include "audit/routes.h"
+
+#include <algorithm>
+
+#include "admin/routes/handlers.h"
+#include "audit/anchor.h"
+#include "audit/trace.h"
+#include "base/format.h"
+#include "consistency/need.h"
+#include "http/caller.h"
+#include "model/hidden.h"
+#include "wire/base64.h"
+
+namespace distkv::audit {
+
+using admin::Call;
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kPartitionsOfAPage = 32;
+constexpr time::Duration kClocksMayDiffer = std::chrono::seconds(1);
+
+struct RouteParts : admin::Parts {
+    Notary& notary;
+};
+
+// A trace shows what a feed would, so it needs the same rights.
+Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& request, Call& call) {
+    if (request.keys.empty() || request.keys.size() > kTracedKeysMax || request.limit == 0 ||
+        request.limit > kTracedWritesMax || (!request.cone.empty() && request.cone.size() != 2)) {
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
+                        kTracedKeysMax, kTracedWritesMax));
+    }
+    const base::ByteView words[] = {"feed"};
+    http::HttpCaller& caller = *call.turn.caller;
+    if (caller.check_command(request.keyspace, words) ||
+        std::ranges::any_of(request.keys, [&](const std::string& key) {
+            return model::is_hidden(key) || !caller.may_see(request.keyspace, key);
+        })) {
+        co_return call.fail(http::Problem::kForbidden,
+                            "a trace needs +feed, and the right to read each of its keys");
+    }
+    CO_TRY(admin::check_ready(parts, call));
+    const auto keyspace = CO_TRY(admin::find_keyspace(parts.state(), request.keyspace));
+    co_return co_await trace(parts, parts.notary, keyspace, request);
+}
+
+// A journal has all keys, and a hash lets one test a guess of their values.
+Result<model::KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto request, Call& call) {
+    TRY(call.authorize(request.fields(), access::KeyUse::kRead));
+    TRY(admin::check_ready(parts, call));
+    const model::KeyspaceId id = TRY(admin::find_keyspace(parts.state(), request.keyspace));
+    if (parts.state().find(id)->is_active) {
+        TRY(Result<void>(consistency::needs_primary("the audit")));
+    }
+    return id;
+}
+
+Task<Result<StatementPage>> list_statements(const RouteParts& parts, ListStatements request,
+                                            Call& call) {
+    const model::KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
+    const directory::State& state = parts.state();
+    const time::Hlc now = parts.service.cluster().now();
+    StatementPage page{identity_of(state.cluster().id, id), state.find(id)->is_audited};
+    std::set<model::SlotId> behind;
+    const auto add = [&](Notary::Replica replica) -> Task<void> {
+        const Result<Statement> statement = co_await parts.notary.statement_of(replica);
+        if (const Result<Chain> chain = statement.value_or(Statement()).open()) {
+            page.statements.push_back(*statement);
+            if (chain->until().ahead_by(kClocksMayDiffer) >= now) {
+                behind.erase(chain->slots.from);
+            }
+        }
+    };
+    world::Scope asking(parts.world.scheduler());
+    for (const base::GroupId home : state.branches_in(id)) {
+        const model::SlotId slot = state.find(home)->slots.from;
+        if (behind.size() == kPartitionsOfAPage) {
+            page.next = slot;
+            break;
+        }
+        if (slot.value >= request.slot) {
+            behind.insert(slot);
+            for (const Notary::Replica replica : voters_of(state, home)) {
+                page.copies.push_back({slot, replica.node});
+                asking.spawn("statement", add(replica));
+            }
+        }
+    }
+    co_await asking.join();
+    page.is_current = behind.empty();
+    co_return page;
+}
+
+Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy request, Call& call) {
+    const model::KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
+    CO_TRY(CO_TRY(parts.service.cluster().journal_of(id)).is_kept);
+    const auto home = request.copy.slot.value < model::kSlots
+                          ? parts.state().branch_of(id, request.copy.slot)
+                          : std::nullopt;
+    const auto voters = home ? voters_of(parts.state(), *home) : std::vector<Notary::Replica>();
+    const auto replica = std::ranges::find(voters, request.copy.node, &Notary::Replica::node);
+    if (replica == voters.end()) {
+        co_return base::fail(Errc::kInvalid, "that node has no replica of that slot");
+    }
+    JournalCopy copy{wire::to_base64(
+        encode(CO_TRY(co_await parts.notary.page_of(*replica, {request.after}, std::nullopt))))};
+    for (const model::Losses::Loss& loss : parts.service.cluster().losses().all) {
+        if (loss.keyspace == request.keyspace && !loss.only_quorum) {
+            copy.losses.push_back({loss.revision, loss.kept_until.word});
+        }
+    }
+    co_return copy;
+}
+
+}  // namespace
+
+std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary) {
+    const RouteParts all{parts, notary};
+    return {admin::route(kTraceKeys, all, answer_trace),
+            admin::route(kListStatements, all, list_statements),
+            admin::route(kReadJournalCopy, all, read_journal_copy)};
+}
+
+}  // namespace distkv::audit

@@ -1,0 +1,297 @@
+#include "audit/verify.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "audit/notary.h"
+#include "base/digits.h"
+#include "base/format.h"
+#include "base/glob.h"
+#include "base/log.h"
+#include "commands/copies/shown.h"
+#include "model/hidden.h"
+#include "wire/base64.h"
+
+namespace distkv::audit {
+
+using base::Errc;
+using base::Result;
+using time::Hlc;
+using world::Task;
+
+namespace {
+
+constexpr std::ptrdiff_t kFindingsOfAKindMax = 100;
+
+void add_finding(Verified& verified, Finding finding) {
+    verified.verdict = std::max(verified.verdict, finding.kind);
+    if (std::ranges::count(verified.findings, finding.kind, &Finding::kind) < kFindingsOfAKindMax &&
+        std::ranges::count(verified.findings, finding) == 0) {
+        verified.findings.push_back(std::move(finding));
+    }
+}
+
+void add_note(Verified& verified, std::string note) {
+    if (std::ranges::count(verified.notes, note) == 0) {
+        verified.notes.push_back(std::move(note));
+    }
+}
+
+std::string slots_text(const Chain& chain) {
+    return fmt::format("slots {} to {}", chain.slots.from, chain.slots.until.value - 1);
+}
+
+void check_change(const model::Change& change, const Bound& bound, Verified& verified) {
+    const auto find = [&](Verdict kind, const std::string& what) {
+        add_finding(verified, {kind, fmt::format("at {}, client {} wrote {} {}",
+                                                 to_string(change.at), base::quoted(change.client),
+                                                 base::quoted(change.key), what)});
+    };
+    if (change.cause >= change.at) {
+        find(Verdict::kBeforeCause, "before its cause at " + to_string(change.cause));
+    }
+    if (!bound.never_below || model::is_hidden(change.key) ||
+        !base::matches(bound.match, change.key)) {
+        return;
+    }
+    const auto check = [&](const base::Bytes& value, const std::string& where) {
+        if (const auto number = base::to_number<double>(value);
+            number && *number < *bound.never_below) {
+            find(Verdict::kOversold, fmt::format("and left {}{}", *number, where));
+        }
+    };
+    check(change.value.value_or(""), "");
+    for (const commands::ShownElement& element : commands::shown_elements(change)) {
+        if (element.values.size() == 1) {
+            check(element.values.front(), " in " + base::quoted(element.name));
+        }
+    }
+}
+
+// Walks through the journal of one replica, beside all chains of its partition.
+class CopyCheck {
+public:
+    CopyCheck(const Client& client, Copy copy, const std::vector<Chain>& chains, Verified& verified)
+        : client_(client), copy_(copy), verified_(verified) {
+        for (const Chain& chain : chains) {
+            readings_.push_back({chain, chain.links.front()});
+            after_ = std::min(after_, chain.links.front().at);
+            end_ = std::max(end_, chain.until());
+        }
+    }
+
+    // Returns the number of changes.
+    Task<Result<std::uint64_t>> run(const Bound& bound) {
+        std::uint64_t changes = 0;
+        while (after_ < end_) {
+            client_.progress(copy_.slot.value);
+            const ReadCopy request{client_.keyspace, copy_, after_.word};
+            const JournalCopy answer = CO_TRY(co_await client_.ask(kReadJournalCopy, request));
+            const auto page = CO_TRY(decode_own_page(wire::from_base64(answer.page).value_or("")));
+            if (page.until <= after_) {
+                co_return base::fail(Errc::kCorrupt, "its pages do not go on");
+            }
+            losses_ = answer.losses;
+            if (page.is_gap) {
+                judge_gap(page.until);
+            }
+            for (const model::Change& change : page.changes) {
+                add(change);
+                check_change(change, bound, verified_);
+            }
+            changes += page.changes.size();
+            after_ = page.until;
+            pass(after_);
+        }
+        co_return changes;
+    }
+
+private:
+    struct Reading {
+        const Chain& chain;
+        Link link;  // What this copy makes of the segment that ends at links[next].
+        std::size_t next = 1;
+    };
+
+    // Most chains agree, and then one hash serves all.
+    void add(const model::Change& change) {
+        pass({change.at.word - 1});
+        const base::Bytes bytes = base::to_bytes(change, base::ByType{});
+        std::optional<Link> before;
+        Link after;
+        for (Reading& one : readings_) {
+            if (change.at > one.chain.links.front().at && change.at <= one.chain.until()) {
+                one.link.at = {};
+                if (one.link != before) {
+                    before = after = one.link;
+                    after.add(bytes);
+                }
+                one.link = after;
+            }
+        }
+    }
+
+    void pass(Hlc stamp) {
+        for (Reading& one : readings_) {
+            const std::vector<Link>& links = one.chain.links;
+            for (; one.next < links.size() && links[one.next].at <= stamp; ++one.next) {
+                if (one.link.hash != links[one.next].hash) {
+                    judge_segment(one, links[one.next - 1], links[one.next]);
+                }
+                one.link = links[one.next];
+            }
+        }
+    }
+
+    void judge_segment(const Reading& one, const Link& from, const Link& to) {
+        if (from.at < one.chain.horizon(now()) && from.changes != to.changes) {
+            return;
+        }
+        for (const Loss& loss : losses_) {
+            if (loss.revision > one.chain.checked && Hlc{loss.kept_until} < to.at) {
+                add_finding(verified_,
+                            {Verdict::kLost,
+                             fmt::format("a failover has lost signed changes of {} after {}",
+                                         slots_text(one.chain), to_string(Hlc{loss.kept_until}))});
+                return;
+            }
+        }
+        report(from.at, to.at,
+               fmt::format("differs from what node {} has signed; changes signed: {}, found: {}",
+                           one.chain.node, to.changes - from.changes,
+                           one.link.changes - from.changes));
+    }
+
+    void judge_gap(Hlc until) {
+        if (std::ranges::any_of(readings_, [&](const Reading& one) {
+                return until > std::max(one.chain.links.front().at, one.chain.horizon(now()));
+            })) {
+            report(after_, until, "lacks entries, or cannot read them");
+        }
+    }
+
+    // Each chain that covers the place would report it again.
+    void report(Hlc from, Hlc until, const std::string& what) {
+        if (std::ranges::any_of(reported_, [&](const std::pair<Hlc, Hlc>& known) {
+                return known.first < until && from < known.second;
+            })) {
+            return;
+        }
+        reported_.resize(std::min(reported_.size(), kLinksMax));
+        reported_.emplace_back(from, until);
+        add_finding(verified_, {Verdict::kTampered,
+                                fmt::format("on node {}, the journal of {} from {} to {} {}",
+                                            copy_.node, slots_text(readings_.front().chain),
+                                            to_string(from), to_string(until), what)});
+    }
+
+    [[nodiscard]] Hlc now() const { return Hlc::at(client_.world.wall_now()); }
+
+    const Client& client_;
+    const Copy copy_;
+    Verified& verified_;
+    std::vector<Reading> readings_;
+    Hlc after_ = time::kHlcMax;
+    Hlc end_;
+    std::vector<Loss> losses_;
+    std::vector<std::pair<Hlc, Hlc>> reported_;
+};
+
+using Chains = std::map<model::SlotId, std::vector<Chain>>;
+
+Result<Chains> chains_in(const Anchor& anchor, const std::string& identity, Hlc now,
+                         Verified& verified) {
+    const auto refuse = [](const std::string& why) {
+        return base::fail(Errc::kInvalid, "the anchor " + why);
+    };
+    Chains chains;
+    for (const Statement& statement : anchor.statements) {
+        const Result<Chain> chain = statement.open();
+        if (!chain) {
+            return refuse("is damaged: " + chain.error().detail);
+        }
+        if (identity_of(chain->cluster, chain->keyspace) != identity) {
+            return refuse("is of another cluster or keyspace, or of one that was dropped");
+        }
+        chains[chain->slots.from].push_back(*chain);
+    }
+    model::SlotId covered;
+    Hlc until = time::kHlcMax;
+    for (const auto& [slot, its] : chains) {
+        const Chain& longest = *std::ranges::max_element(its, {}, &Chain::until);
+        if (longest.until() < longest.horizon(now)) {
+            return refuse("is older than all that the journal keeps; use a later one");
+        }
+        covered = slot == covered ? longest.slots.until : covered;
+        until = std::min(until, longest.until());
+    }
+    if (covered.value != model::kSlots) {
+        return refuse(fmt::format("is damaged: it has no statement on slot {}", covered));
+    }
+    verified.anchored_until = to_string(until);
+    return chains;
+}
+
+// What nodes have signed since the anchor counts too, but only by the anchor's keys.
+void add_later(const std::vector<Statement>& later, const Anchor& anchor, Chains& chains,
+               Verified& verified) {
+    for (const Statement& statement : later) {
+        const auto known = std::ranges::find(anchor.statements, statement.node, &Statement::node);
+        const Result<Chain> chain = statement.open();
+        if (known == anchor.statements.end()) {
+            add_note(verified, fmt::format("Node {} is not in the anchor, so what it signs does "
+                                           "not count.",
+                                           statement.node));
+        } else if (!chain || known->key != statement.key || !chains.contains(chain->slots.from)) {
+            add_finding(verified, {Verdict::kTampered,
+                                   fmt::format("node {} no longer signs with the key in the anchor",
+                                               statement.node)});
+        } else {
+            chains[chain->slots.from].push_back(*chain);
+        }
+    }
+}
+
+}  // namespace
+
+Task<Result<Verified>> verify(const Client& client, const Anchor& anchor, Bound bound) {
+    Client quiet = client;
+    quiet.progress = [&client](std::uint64_t) { client.progress(0); };
+    const StatementPage present = CO_TRY(co_await all_statements(quiet, false));
+    Verified verified;
+    Chains chains =
+        CO_TRY(chains_in(anchor, present.identity, Hlc::at(client.world.wall_now()), verified));
+    add_later(present.statements, anchor, chains, verified);
+    if (!present.is_audited) {
+        add_note(verified, "The keyspace has audit=off now.");
+    }
+    for (const auto& [slot, its] : chains) {
+        std::optional<std::uint64_t> most;
+        const auto check = [&](Copy copy, const std::vector<Chain>& signed_ones) -> Task<void> {
+            CopyCheck one(client, copy, signed_ones, verified);
+            if (const Result<std::uint64_t> changes = co_await one.run(bound)) {
+                most = std::max(most.value_or(0), *changes);
+                ++verified.copies;
+            } else {
+                add_note(verified, fmt::format("Not all copies on node {} were read: {}.",
+                                               copy.node, changes.error().detail));
+            }
+        };
+        world::Scope checks(client.world.scheduler());
+        for (const Copy copy : present.copies) {
+            if (copy.slot == slot) {
+                checks.spawn("verify", check(copy, its));
+            }
+        }
+        co_await checks.join();
+        verified.changes += most.value_or(0);
+        if (!most) {
+            add_finding(verified, {Verdict::kUnread, fmt::format("no copy of {} could be read",
+                                                                 slots_text(its.front()))});
+        }
+    }
+    co_return verified;
+}
+
+}  // namespace distkv::audit

@@ -1,0 +1,47 @@
+// Compares each replica's journal with what all nodes have signed. It runs in the program, and
+// takes keys and hashes from an anchor: whoever owns the nodes can sign a new history.
+#pragma once
+
+#include "audit/anchor.h"
+
+namespace distkv::audit {
+
+// From the least grave on.
+enum class Verdict : std::uint8_t { kIntact, kLost, kUnread, kOversold, kBeforeCause, kTampered };
+inline admin::Choices choices_of(Verdict /*any*/) {
+    static constexpr std::string_view kNames[] = {"intact",   "lost",         "unread",
+                                                  "oversold", "before-cause", "tampered"};
+    return kNames;
+}
+
+struct Finding {
+    Verdict kind = Verdict::kIntact;
+    std::string text;
+    Fields fields() { return {{"kind", kind}, {"text", text}}; }
+    bool operator==(const Finding&) const = default;
+};
+
+struct Verified {
+    Verdict verdict = Verdict::kIntact;  // The gravest finding.
+    std::string anchored_until;
+    std::uint64_t changes = 0;
+    std::uint64_t copies = 0;       // That were read to their end.
+    std::vector<Finding> findings;  // The first hundred of each kind.
+    std::vector<std::string> notes;
+    Fields fields() {
+        return {{"verdict", verdict},   {"anchored_until", anchored_until},
+                {"changes", changes},   {"copies", copies},
+                {"findings", findings}, {"notes", notes}};
+    }
+};
+
+// No number in a key that matches may be below the bound.
+struct Bound {
+    std::optional<double> never_below;
+    std::string match = "*";
+};
+
+// An error means that the anchor cannot be used, or that the node does not answer.
+world::Task<base::Result<Verified>> verify(const Client& client, const Anchor& anchor, Bound bound);
+
+}  // namespace distkv::audit
