@@ -75,6 +75,7 @@ DEEP_STEPS=(
     "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
+    "delivery      | waits | messages take effect once while the home dies     | release"
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_faults | waits | an import follows Redis while regions die         | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
@@ -393,6 +394,7 @@ step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py; }
 step_queues() { timeout 300 tests/system/queues.py; }
+step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
 
 step_buyers() { timeout 180 tests/system/buyers.py; }

@@ -190,6 +190,24 @@ TEST_F(Backups, AFlushHidesAllThatCameBeforeInItsSlots) {
     EXPECT_EQ(restored(std::nullopt), "e");
 }
 
+// Both begin and end in the same second. The place fails the test if a file is written twice.
+TEST_F(Backups, TwoRunnersOrOneThatDiesTearNoBackup) {
+    const Manifest base = run(base_at(10), 20, {scanned("a")});
+    Writer slow(archive_, base, second(29).physical(), ++runs_);
+    Change large = written("b", 25);
+    large.value = Bytes(std::size_t{5} << 20, 'v');
+    const std::size_t before = files_.size();
+    ASSERT_TRUE(slow.add(large));
+    ASSERT_GT(files_.size(), before);
+    EXPECT_EQ(restored({}), "a") << "a run that dies here leaves the backup as it was";
+
+    run(base, 30, {large});
+    slow.manifest().until = second(30);
+    ASSERT_TRUE(slow.finish());
+    EXPECT_EQ(restored({}), "ab");
+    EXPECT_TRUE(is_sound());
+}
+
 TEST_F(Backups, OnlyKeptMomentsAreRestored) {
     run(base_at(10), 20, {scanned("a"), written("b", 21)});
     run(base_at(30, ""), 30, {scanned("c")});

@@ -78,7 +78,7 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
         TRY(standbys_.check_permission(id, replica));
     }
     Basis basis{consistency::need_of(query.context), way};
-    TRY(admit(id, replica, query.epoch, basis));
+    TRY(admit(id, replica, MUTANT(feed_ignores_the_epoch) ? 0 : query.epoch, basis));
     page.newest = record.seen.newest();
     page.until = std::max(basis.fresh.safe,
                           MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : time::Hlc{});

@@ -172,6 +172,35 @@ TEST(Copies, ALargeCollectionThatChangesComesInPieces) {
     });
 }
 
+// The copy is read before any node resumes the saga, which has made the first of its two steps.
+TEST(Copies, ARunningSagaEndsOnceItsNewKeyspaceIsOpen) {
+    with_a_copier(ThreeNodes(1, 150s), "", "", [](Talk& talk, Copier& copier) -> Task<void> {
+        std::vector<commands::SagaStep> steps;
+        for (const base::ByteView key : {"a", "b"}) {
+            const base::ByteView words[] = {"incr", key};
+            steps.push_back({commands::call_of(words, commands::flag::kWrite, commands::kOneKey,
+                                               wire::RespVersion::k2),
+                             {}});
+        }
+        resp::RespService& service = talk.planet.running(1)->service;
+        model::Context context{.keyspace = service.cluster().find_keyspace("from").value().id,
+                               .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
+        const auto begun = co_await service.sagas().send(
+            context, commands::saga_move::begin("s", "digest", "default", std::move(steps)));
+        EXPECT_TRUE(co_await service.sagas().send(
+            context, commands::saga_move::advance("s", begun.value().saga)));
+        while (!co_await copier.copy_page()) {
+        }
+        co_await copier.set_access("readonly");
+        co_await talk.world.sleep_for(10s);
+        EXPECT_EQ(co_await talk.say(1, "MGET a b"), R"(["1", (nil)])");
+        co_await copier.set_access("readwrite");
+        co_await talk.world.sleep_for(5s);
+        EXPECT_EQ(co_await talk.say(1, "MGET a b"), R"(["1", "1"])");
+        EXPECT_SAYS(co_await talk.say(1, "SAGA LIST"), R"("name", "s", "state", "done")");
+    });
+}
+
 TEST(Fills, NoKeyExpiresBeforeTheKeyspaceIsOpen) {
     with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
         co_await copier.set_access("readonly");

@@ -1,6 +1,7 @@
 // Event streams (decision 47) and delivery on whole nodes, story by story.
 #include <gtest/gtest.h>
 
+#include "scenario/failover/split_brain_test.h"
 #include "scenario/nodes/talk_test.h"
 #include "workloads/support/application.h"
 
@@ -111,6 +112,39 @@ TEST(EventStreams, AKeyspaceThatBecomesActiveRefusesThemAndKeepsThem) {
         }
         EXPECT_SAYS(co_await talk.say(0, "EAPPEND s 0 b t 1"), "at version 1, not 0");
     });
+}
+
+// The new home gives the version of a lost event to another one.
+void lose_an_event(directory::OrphanRule rule) {
+    SplitBrain shop(directory::Acknowledge::kAsync, rule);
+    const auto expect = [&shop](time::Duration when, std::uint64_t node, std::string line,
+                                std::string answer) {
+        shop.act(when, node, [=, &shop](Shopper here) -> Task<void> {
+            Talk talk(shop, here.node.world);
+            EXPECT_SAYS(co_await talk.say(node - 1, "SELECT shop, " + line), answer.c_str());
+        });
+    };
+    expect(SplitBrain::kBefore, SplitBrain::kOldHome, "EAPPEND s 0 a opened 0", "1");
+    expect(SplitBrain::kSplit, SplitBrain::kOldHome, "EAPPEND s 1 b paid 5", "2");
+    expect(SplitBrain::kTakenOver, SplitBrain::kNewHome, "EAPPEND s 1 c closed 0", "2");
+    shop.act(SplitBrain::kSettled, SplitBrain::kThird, [&](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "state"}), "s open") << std::to_underlying(rule);
+        Talk talk(shop, clerk.node.world);
+        const std::string events = co_await talk.say(2, "SELECT shop, EREAD s 1");
+        EXPECT_TRUE(events.contains("closed") && !events.contains("paid")) << events;
+    });
+    shop.play();
+}
+
+TEST(EventStreams, ALostEventIsAnOrphanThatNoSagaCompensates) {
+    lose_an_event(directory::OrphanRule::kSaga);
+}
+
+TEST(EventStreamsLong, ALostEventWaitsForReviewUnderTheOtherRules) {
+    using enum directory::OrphanRule;
+    for (const auto rule : {kReview, kNewest, kFirstWrite, kSum, kMinimum, kUnion}) {
+        lose_an_event(rule);
+    }
 }
 
 // Sends the commands until the last is answered. Returns that answer.

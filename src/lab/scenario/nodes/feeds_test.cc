@@ -1,6 +1,7 @@
 // What a feed shows (decision 43), story by story.
 #include <gtest/gtest.h>
 
+#include "base/mutant.h"
 #include "scenario/nodes/talk_test.h"
 #include "workloads/support/application.h"
 
@@ -251,10 +252,10 @@ TEST(Feeds, AReplicaGetsTheJournalWithItsSnapshot) {
     });
 }
 
-Task<void> fail_over(Talk& talk) {
+Task<void> fail_over(Talk& talk, std::uint64_t through = 2) {
     admin::HttpQuestion question{.method = "POST",
                                  .target = "/v1/regions/us-east/failover?forced=true"};
-    const auto answer = co_await ask_http(talk.world, 2, std::move(question), 10s);
+    const auto answer = co_await ask_http(talk.world, through, std::move(question), 10s);
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
     co_await talk.world.sleep_for(15s);
 }
@@ -292,6 +293,57 @@ TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
     };
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }
+
+// Node 4 has no data. It is cut off from the directory's leader during a failover with loss, but
+// still reaches a branch. Returns what a consumer beyond the loss gets there meanwhile.
+std::string read_at_a_node_that_misses_a_failover() {
+    constexpr std::uint64_t kUnaware = 4;
+    ThreeNodes planet(1, 300s, first_regions(kUnaware), true);
+    planet.keep_data_out_of(first_regions(kUnaware).back());
+    for (std::uint64_t other = kUnaware + 1; other <= 2 * kUnaware; ++other) {
+        planet.at(5s, [other](ThreeNodes& its) { its.planet().node({other}).kill(); });
+    }
+    std::string meanwhile;
+    planet.act(25s, kUnaware, [&](node::Running& running) -> Task<void> {
+        Talk talk(planet, running.world);
+        FeedReader feed{.world = talk.world, .node = 1};
+        co_await set_journal(talk.world, "1h");
+        EXPECT_EQ(co_await feed.read(), "");
+        planet.cut({1}, {2});
+        planet.cut({1}, {3});
+        co_await talk.say(0, "SET a lost");
+        EXPECT_EQ(co_await feed.read(), "set a=lost; ");
+        planet.at(0s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        co_await talk.world.sleep_for(10s);
+
+        const std::uint64_t leader =
+            planet.running(2)->host.find(directory::kDirectoryGroup)->is_leader() ? 2 : 3;
+        const std::uint64_t branch = leader == 2 ? 3 : 2;
+        planet.cut({kUnaware}, {leader});
+        co_await fail_over(talk, branch);
+        EXPECT_EQ(co_await talk.say(branch - 1, "SET a new"), "OK");
+        co_await talk.world.sleep_for(1s);
+        feed.node = kUnaware;
+        meanwhile = co_await FeedReader(feed).read();
+
+        planet.mend({kUnaware}, {leader});
+        co_await talk.world.sleep_for(5s);
+        EXPECT_SAYS(co_await feed.read(), "LOST a failover may have lost changes after");
+    });
+    planet.play();
+    return meanwhile;
+}
+
+TEST(Feeds, PauseAtANewEpochUntilTheirNodeKnowsOfTheLoss) {
+    EXPECT_SAYS(read_at_a_node_that_misses_a_failover(), "TRYAGAIN");
+}
+
+#if DISTKV_MUTANTS
+TEST(PlantedBugs, AFeedThatReadsOnAtANewEpochIsNoticed) {
+    const base::PlantedBug bug("feed_ignores_the_epoch");
+    EXPECT_EQ(read_at_a_node_that_misses_a_failover(), "set a=new; ");
+}
+#endif
 
 TEST(Feeds, ANewRegionGetsTheJournalWithItsCopy) {
     const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
