@@ -1,6 +1,7 @@
 #include "service/feed.h"
 
 #include <algorithm>
+#include <queue>
 #include <utility>
 
 #include "base/check.h"
@@ -26,8 +27,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kFeedLooksEvery = 50ms;
-constexpr std::size_t kUsualEntryBytes = 192;
-constexpr std::size_t kFirstPageBytesMin = 1024;
+// A page costs as much as twenty changes, so the first should rather be too large.
+constexpr std::size_t kUsualEntryBytes = 256;
+constexpr std::size_t kFeedPageBytesMin = 1024;
 constexpr std::size_t kFeedBatchBytesMax = std::size_t{2} << 20;  // One more step may follow.
 constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes that one call looks at.
 constexpr std::size_t kWorkOfAPage = 16;
@@ -239,21 +241,31 @@ bool Feed::merge_round(Batch& batch, bool is_new_round) {
 
 void Feed::merge(Batch& batch) {
     const Hlc least = std::ranges::min_element(sources_, {}, &Source::until)->until;
-    const auto first_place = [](const Source& one) {
-        return one.waiting.empty() ? FeedCursor::Place{time::kHlcMax} : one.waiting.front().first;
+    using Head = std::pair<FeedCursor::Place, std::size_t>;
+    std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
+    const auto offer = [&](std::size_t i) {
+        if (!sources_[i].waiting.empty() && sources_[i].waiting.front().first.at <= least) {
+            heads.emplace(sources_[i].waiting.front().first, i);
+        }
     };
+    for (std::size_t i = 0; i < sources_.size(); ++i) {
+        offer(i);
+    }
     for (; !batch.is_full(); ++batch.work) {
-        Source& source = *std::ranges::min_element(sources_, {}, first_place);
-        if (source.waiting.empty() || first_place(source).at > least) {
+        if (heads.empty()) {
             cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(least));
             return;
         }
+        const std::size_t first = heads.top().second;
+        Source& source = sources_[first];
         auto& [place, change] = source.waiting.front();
         cursor_.next = {place.at, place.slot, place.number + 1};
         if (change.is_flush() || shows(change.key)) {
             batch.add(std::move(change), cursor_);
         }
         source.waiting.pop_front();
+        heads.pop();
+        offer(first);
     }
 }
 
@@ -263,7 +275,7 @@ Task<Result<void>> Feed::fill(Batch& batch) {
     const Source* const last = &*std::ranges::min_element(sources_, {}, &Source::until);
     CHECK(last->waiting.empty());
     const std::size_t first_bytes =
-        std::max(kFirstPageBytesMin, batch.count * kUsualEntryBytes / sources_.size());
+        std::max(kFeedPageBytesMin, batch.count * kUsualEntryBytes / sources_.size());
     std::vector<Source*> asked;
     std::vector<JournalQuery> queries;
     for (Source& source : sources_) {
@@ -272,6 +284,10 @@ Task<Result<void>> Feed::fill(Batch& batch) {
                                                          model::kJournalPageBytesMax);
             asked.push_back(&source);
             queries.push_back(query_for(source));
+            // The consumer may leave with this batch, so pages shrink as it fills.
+            queries.back().bytes_max =
+                std::max(kFeedPageBytesMin,
+                         source.bytes_max - (source.bytes_max * batch.items.size() / batch.count));
             queries.back().insists = &source == last;
         }
     }
