@@ -47,10 +47,14 @@ constexpr std::size_t kBesideWordBytes = 32;
 // The steps that wait to be sent to one partition.
 struct Lane {
     model::SlotRange slots;
-    Bytes name = {};  // The least number whose slot is there.
-    Fill fill = {};
-    std::size_t bytes = 0;
+    Bytes name = {};               // The least number whose slot is there.
+    std::vector<Fill> parts = {};  // One for each request.
+    std::size_t bytes = 0;         // Of the last part.
 };
+
+Fill part_after(const Fill& part) {
+    return {part.run, part.until, part.until};
+}
 
 Lane& lane_of(std::vector<Lane>& lanes, base::ByteView key) {
     return *std::ranges::upper_bound(lanes, model::slot_of(key), {},
@@ -74,15 +78,37 @@ Result<std::vector<Lane>> lanes_of(Cluster& cluster, model::KeyspaceId keyspace)
     return lanes;
 }
 
-Task<Result<void>> send_lane(Cluster& cluster, model::Context context, Lane& lane) {
+Task<Result<void>> send_part(Cluster& cluster, model::Context context, base::ByteView name,
+                             const Fill& part) {
     std::vector<model::Op> ops;
-    ops.push_back(CO_TRY(commands::fill_partition(lane.name, lane.fill)));
+    ops.push_back(CO_TRY(commands::fill_partition(name, part)));
     const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
-    if (const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer)) {
-        co_return std::unexpected(*error);
+    const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
+    co_return error != nullptr ? std::unexpected(*error) : Result<void>();
+}
+
+// A part does not wait for the answer to the one before, so the leader works while its disks sync.
+// One that overtakes another finds a gap and does nothing. It is sent again in its turn.
+Task<Result<void>> send_lane(world::World& world, Cluster& cluster, model::Context context,
+                             Lane& lane) {
+    std::vector<Result<void>> sent(lane.parts.size());
+    const auto send = [&](std::size_t i) -> Task<void> {
+        context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
+        sent[i] = co_await send_part(cluster, context, lane.name, lane.parts[i]);
+    };
+    world::Scope calls(world.scheduler());
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+        calls.spawn("fill_part", send(i));
+        co_await world.yield();
     }
-    lane.fill.from = lane.fill.until;
-    lane.fill.steps.clear();
+    co_await calls.join();
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+        if (i > 0 && !sent[i]) {
+            co_await send(i);
+        }
+        CO_TRY(sent[i]);
+    }
+    lane.parts = {part_after(lane.parts.back())};
     lane.bytes = 0;
     co_return Result<void>();
 }
@@ -90,15 +116,14 @@ Task<Result<void>> send_lane(Cluster& cluster, model::Context context, Lane& lan
 // Sends each lane that has something to say, side by side.
 Task<Result<void>> send_lanes(world::World& world, Cluster& cluster, model::Context context,
                               std::vector<Lane>& lanes) {
-    context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
     Result<void> outcome;
     const auto send = [&](Lane& lane) -> Task<void> {
-        const Result<void> sent = co_await send_lane(cluster, context, lane);
+        const Result<void> sent = co_await send_lane(world, cluster, context, lane);
         outcome = outcome ? sent : outcome;
     };
     world::Scope calls(world.scheduler());
     for (Lane& lane : lanes) {
-        if (lane.fill.from < lane.fill.until) {
+        if (lane.parts.front().from < lane.parts.back().until) {
             calls.spawn("fill", send(lane));
         }
     }
@@ -173,9 +198,8 @@ Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name
     const std::uint64_t now = cluster.now().word;
     const model::Change note{
         .key = key_of_note(name), .type = kTypeOfNote, .is_whole = true, .value = std::move(text)};
-    Lane lane{.name = "{" + name + "}",
-              .fill = {.run = 1, .until = now, .steps = {{now, commands::write_piece(note)}}}};
-    co_return co_await send_lane(cluster, std::move(context), lane);
+    const Fill part{.run = 1, .until = now, .steps = {{now, commands::write_piece(note)}}};
+    co_return co_await send_part(cluster, std::move(context), "{" + name + "}", part);
 }
 
 // A step with keys of several partitions is a transaction. It runs alone, so that it has its place
@@ -184,7 +208,7 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
     context.passes_closed = true;
     std::vector<Lane> lanes = CO_TRY(lanes_of(cluster, context.keyspace));
     for (Lane& lane : lanes) {
-        lane.fill = {batch.run, batch.from, batch.from};
+        lane.parts = {{batch.run, batch.from, batch.from}};
     }
     for (Fill::Step& step : batch.steps) {
         const std::vector<base::ByteView> keys = CO_TRY(commands::keys_of(step));
@@ -196,18 +220,21 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
         for (const Bytes& word : step.words) {
             bytes += kBesideWordBytes + word.size();
         }
-        if (spans || (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax)) {
+        if (spans) {
             CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+        } else if (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax) {
+            lane.parts.push_back(part_after(lane.parts.back()));
+            lane.bytes = 0;
         }
         lane.bytes += bytes;
-        lane.fill.until = step.position;
-        lane.fill.steps.push_back(std::move(step));
+        lane.parts.back().until = step.position;
+        lane.parts.back().steps.push_back(std::move(step));
         if (spans) {
             CO_TRY(co_await send_lanes(world, cluster, context, lanes));
         }
     }
     for (Lane& lane : lanes) {
-        lane.fill.until = batch.until;
+        lane.parts.back().until = batch.until;
     }
     co_return co_await send_lanes(world, cluster, context, lanes);
 }

@@ -3,6 +3,7 @@
 
 #include "admin/copies_client.h"
 #include "commands/copies/pieces.h"
+#include "memory_engine/memory_engine.h"
 #include "scenario/nodes/talk_test.h"
 
 namespace distkv::scenario::test {
@@ -236,6 +237,31 @@ TEST(Fills, ClientsAndFillsExcludeEachOther) {
         const admin::CopiesClient late = copier.of("to");
         EXPECT_SAYS((co_await late.empty()).error().detail, "access=closed");
         EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "1");
+    });
+}
+
+// Each large step needs a request of its own. Those that wait for the disk are overtaken.
+TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
+    ThreeNodes planet(1, 150s);
+    planet.configure = [](node::AssemblyOptions& options) {
+        using Opened = Task<base::Result<std::unique_ptr<storage::Engine>>>;
+        options.open_engine = [](world::World& world) -> Opened {
+            co_return CO_TRY(
+                co_await memory_engine::MemoryEngine::open(world, {.would_block_ppm = 500'000}));
+        };
+    };
+    with_a_copier(std::move(planet), "", "", [](Talk& talk, Copier& copier) -> Task<void> {
+        Fill batch{1, 0, 0};
+        for (const std::string number : {"1", "2", "3", "4", "5", "6", "7", "8"}) {
+            batch.steps.push_back(
+                {++batch.until, {"SET", "{a}" + number, std::string(70'000, 'v')}});
+            batch.steps.push_back({++batch.until, {"RPUSH", "a", number}});
+        }
+        batch.steps.at(11).words = {"INCR", "a"};  // In the sixth request.
+        EXPECT_SAYS(co_await copier.fill(batch), "INCR of 'a' has failed");
+        co_await copier.set_access("readonly");
+        EXPECT_EQ(co_await talk.say(1, "LRANGE a 0 -1"), R"(["1", "2", "3", "4", "5"])");
+        EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "6");
     });
 }
 
