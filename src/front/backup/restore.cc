@@ -10,6 +10,7 @@
 #include "base/format.h"
 #include "commands/copies/pieces.h"
 #include "service/feed.h"
+#include "world/scope.h"
 
 namespace distkv::backup {
 
@@ -24,6 +25,7 @@ namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 constexpr std::size_t kBatchStepsMax = 8192;
+constexpr std::uint64_t kStepsAtOnce = 256;  // Then the batch that is being sent has a turn.
 constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after the last step.
 
 using Names = std::vector<std::string_view>;
@@ -193,13 +195,22 @@ private:
         co_return Result<void>();
     }
 
+    // It reads the next batch while the cluster takes one.
     Task<Result<void>> fill() {
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         commands::Fill batch{.run = plan_.run(), .from = cursor.position};
         const std::string what = name_ + ": files restored";
         Reader reader(plan_.folder, plan_.manifest, plan_.moment);
         std::size_t bytes = 0;
+        Result<void> sent;
+        const auto send = [&](commands::Fill full) -> Task<void> {
+            sent = co_await copies_.fill(full);
+        };
+        world::Scope sending(calls_.world().scheduler());
         for (std::uint64_t number = 1; batch.from < kFilled; ++number) {
+            if (number % kStepsAtOnce == 0) {
+                co_await calls_.world().yield();
+            }
             const std::optional<model::Change> change = CO_TRY(reader.next());
             if (change && number > batch.from && plan_.applies(*change, number)) {
                 batch.steps.push_back({number, commands::write_piece(*change)});
@@ -207,13 +218,15 @@ private:
             }
             if (!change || bytes >= kBatchBytes || batch.steps.size() == kBatchStepsMax) {
                 batch.until = change ? number : kFilled;
-                CO_TRY(co_await copies_.fill(batch));
-                batch = {.run = batch.run, .from = batch.until};
+                co_await sending.join();
+                CO_TRY(sent);
+                sending.spawn("fill", send(std::exchange(batch, {batch.run, batch.until})));
                 bytes = 0;
                 teller_.progress(what, reader.files_begun(), plan_.manifest.files.size());
             }
         }
-        co_return Result<void>();
+        co_await sending.join();
+        co_return sent;
     }
 
     Calls& calls_;

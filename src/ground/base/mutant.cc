@@ -154,7 +154,7 @@
     X(journal_passes_the_safe_time, "a page of the journal ends at the closed time")               \
     X(journal_shows_the_finish, "a feed shows each part of a transaction at its finish")           \
     X(feed_hides_losses, "a feed goes on beyond a failover with loss, and says nothing")           \
-    X(feed_ignores_the_epoch, "a page comes from a home that the asking node has not heard of") \
+    X(feed_ignores_the_epoch, "a page comes from a home that the asking node has not heard of")    \
     X(listener_ignores_intents, "a cache passes for fresh while a transaction is unfinished")      \
     X(coordinator_mixes_moments, "each partition of a snapshot keeps its own moment")              \
     X(resp_tracks_stale_reads, "a tracked read may be older than the changes that were heard")     \
