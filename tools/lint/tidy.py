@@ -278,12 +278,12 @@ def check_mutants(root, folders, files):
     for file in files:
         (tests if "test" in file.roles else product).append(file.text)
     extra = root / "tests/mutants.txt"
-    named = "\n".join(tests) + (extra.read_text() if extra.exists() else "")
-    product = "\n".join(product)
+    named = set(re.findall(r"\w+", "\n".join(tests) + (extra.read_text() if extra.exists() else "")))
+    planted = set(re.findall(r"\bMUTANT\(\s*(\w+)\s*\)", "\n".join(product)))
     for name in names:
-        if not re.search(rf"\bMUTANT\(\s*{name}\s*\)", product):
+        if name not in planted:
             yield f"{mutant_list}:1: {name} is planted nowhere: use MUTANT({name}) or drop it"
-        if not re.search(rf"\b{name}\b", named):
+        if name not in named:
             yield f"{mutant_list}:1: no test names {name}: show that a checker catches it"
     for file in files:
         for hit in re.finditer(r"\bMUTANT\((\w+)\)", file.code):
