@@ -4,6 +4,7 @@
 A step starts when the steps that it needs have passed and its lane has room:
 
     cores   computes on all cores: one at a time, at the lowest priority
+    quick   computes on one core, for seconds: one at a time, beside the others
     waits   runs real processes, which mostly wait: several at a time, each in a network namespace
             of its own so that their ports do not clash; one at a time where there are no namespaces
     fetch   needs the machine's network
@@ -60,8 +61,9 @@ def own_network():
 class Run:
     def __init__(self, steps):
         self.steps = steps
-        self.prefix = {"cores": ["nice", "-n", "19"], "waits": own_network(), "fetch": []}
-        self.room = {"cores": 1, "waits": WAITS_AT_ONCE if self.prefix["waits"] else 1, "fetch": 1}
+        self.prefix = {"cores": ["nice", "-n", "19"], "quick": [], "waits": own_network(), "fetch": []}
+        self.room = {"cores": 1, "quick": 1, "waits": WAITS_AT_ONCE if self.prefix["waits"] else 1,
+                     "fetch": 1}
         self.totals = [0, 0, 0]
         self.began = self.spoke = time.monotonic()
 

@@ -16,9 +16,9 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 # name | lane (see tools/run_steps.py) | what it is, for people | steps it cannot do without
 # Within a lane, steps start in this order: the long ones of real processes come first.
 STEPS=(
-    "rules         | cores | house rules                                       |"
-    "layout        | cores | clang-format                                      |"
-    "python        | cores | flake8                                            |"
+    "rules         | quick | house rules                                       |"
+    "layout        | quick | clang-format                                      |"
+    "python        | quick | flake8                                            |"
     "npm           | fetch | Redis clients from npm                            |"
     "release       | cores | build the program                                 |"
     "tests         | cores | build the unit tests                              | release"
@@ -117,9 +117,12 @@ step_planted() { build release distkv_planted; }
 
 # The suites that simulate for minutes, or that look for planted bugs.
 DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
+# These take minutes too. They are in no Long suite, because the sanitizers must see them.
+DEEP_SUITES+=:LogSim.HoldsWhatItAcknowledgedThroughEveryFault:VersionsOnRocks.MatchTheModel
+DEEP_SUITES+=:RocksConformance.CrashesGoBackToAFlushedPrefix:RocksConformance.TheLargestValues
 OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test$'
 run_unit_tests() {
-    [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
+    [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES DISTKV_COMPARE_LINES=1000
     run_ctest release "$@"
 }
 step_unit_tests() { run_unit_tests -E "$OS_TESTS"; }
@@ -392,13 +395,17 @@ step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --n
 step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
-step_applications() { timeout 600 tests/system/applications.py; }
+step_applications() { timeout 600 tests/system/applications.py ${DEEP:+all}; }
 step_queues() { timeout 300 tests/system/queues.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
 
 step_buyers() { timeout 180 tests/system/buyers.py; }
-step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
+step_same_as_redis() {
+    local lines=150
+    [[ -z ${DEEP:-} ]] || lines=600
+    timeout 600 tests/system/same_as_redis.py "$lines"
+}
 
 step_redis() {
     timeout 300 tests/system/try_page.sh docs/guide/redis.md

@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """Tests BullMQ, Redlock, rate-limit-redis and connect-redis on three real nodes, and kills a node.
 
-    npm ci --prefix tests/clients && tests/system/applications.py
+    npm ci --prefix tests/clients && tests/system/applications.py [all]
+
+The node leads and is asked. With `all`, it also kills one that only leads, and one that is only asked.
 """
 import contextlib
 import subprocess
+import sys
 
 from real_nodes import ROOT, expect, leader_of, settle, start_nodes
 
@@ -30,6 +33,7 @@ def kill_one(nodes, victim_leads, victim_is_asked):
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
         three = start_nodes(running, 3)
-        kill_one(three, victim_leads=True, victim_is_asked=False)
-        kill_one(three, victim_leads=False, victim_is_asked=True)
+        if sys.argv[1:] == ["all"]:
+            kill_one(three, victim_leads=True, victim_is_asked=False)
+            kill_one(three, victim_leads=False, victim_is_asked=True)
         kill_one(three, victim_leads=True, victim_is_asked=True)
