@@ -214,7 +214,7 @@ TEST(Feeds, BadWordsAreRefusedByName) {
         foreign[3] = foreign[3] == '1' ? '2' : '1';  // In the id of the cluster.
         EXPECT_SAYS(co_await talk.say(0, "FEED FROM yesterday"), "begins now, with a snapshot");
         EXPECT_SAYS(co_await talk.say(0, "FEED FROM " + foreign), "another keyspace");
-        EXPECT_SAYS(co_await talk.say(0, "FEED FROM now COUNT 0"), "from 1 to 1000");
+        EXPECT_SAYS(co_await talk.say(0, "FEED FROM now COUNT 0"), "from 1 to 5000");
         EXPECT_SAYS(co_await talk.say(0, "FEED FROM now SLOTS 5 4"), "from 5 to 16383");
         EXPECT_SAYS(co_await talk.say(0, "FEED FROM now MATCH"), "use FEED FROM");
     });
@@ -257,7 +257,6 @@ Task<void> fail_over(Talk& talk, std::uint64_t through = 2) {
                                  .target = "/v1/regions/us-east/failover?forced=true"};
     const auto answer = co_await ask_http(talk.world, through, std::move(question), 10s);
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
-    co_await talk.world.sleep_for(15s);
 }
 
 // The keyspace is async. Node 1 is its home.
@@ -278,6 +277,7 @@ TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
         talk.planet.at(0s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
         co_await talk.world.sleep_for(5s);
         co_await fail_over(talk);
+        co_await talk.world.sleep_for(15s);
         co_await talk.say(1, "SET a new");
 
         const std::string told = co_await feed.read();
@@ -295,7 +295,7 @@ TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
 }
 
 // Node 4 has no data. It is cut off from the directory's leader during a failover with loss, but
-// still reaches a branch. Returns what a consumer beyond the loss gets there meanwhile.
+// still reaches a branch. Returns what a consumer beyond the loss gets there.
 std::string read_at_a_node_that_misses_a_failover() {
     constexpr std::uint64_t kUnaware = 4;
     ThreeNodes planet(1, 300s, first_regions(kUnaware), true);
@@ -303,7 +303,7 @@ std::string read_at_a_node_that_misses_a_failover() {
     for (std::uint64_t other = kUnaware + 1; other <= 2 * kUnaware; ++other) {
         planet.at(5s, [other](ThreeNodes& its) { its.planet().node({other}).kill(); });
     }
-    std::string meanwhile;
+    std::string got;
     planet.act(25s, kUnaware, [&](node::Running& running) -> Task<void> {
         Talk talk(planet, running.world);
         FeedReader feed{.world = talk.world, .node = 1};
@@ -322,20 +322,17 @@ std::string read_at_a_node_that_misses_a_failover() {
         planet.cut({kUnaware}, {leader});
         co_await fail_over(talk, branch);
         EXPECT_EQ(co_await talk.say(branch - 1, "SET a new"), "OK");
-        co_await talk.world.sleep_for(1s);
+        EXPECT_TRUE(running.coordinator.losses().all.empty()) << "the node has heard too early";
+        planet.at(2s, [leader](ThreeNodes& its) { its.mend({kUnaware}, {leader}); });
         feed.node = kUnaware;
-        meanwhile = co_await FeedReader(feed).read();
-
-        planet.mend({kUnaware}, {leader});
-        co_await talk.world.sleep_for(5s);
-        EXPECT_SAYS(co_await feed.read(), "LOST a failover may have lost changes after");
+        got = co_await feed.read();
     });
     planet.play();
-    return meanwhile;
+    return got;
 }
 
 TEST(Feeds, PauseAtANewEpochUntilTheirNodeKnowsOfTheLoss) {
-    EXPECT_SAYS(read_at_a_node_that_misses_a_failover(), "TRYAGAIN");
+    EXPECT_SAYS(read_at_a_node_that_misses_a_failover(), "LOST a failover may have lost changes");
 }
 
 #if DISTKV_MUTANTS
