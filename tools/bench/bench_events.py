@@ -55,8 +55,8 @@ class One(Benchmarked):
         with socket.create_connection(("127.0.0.1", self.port)) as link:
             left = KEYS
             while left > 0:
-                link.sendall(f"FEED FROM {cursor} COUNT 1000 BLOCK 1000\r\nPING\r\n".encode())
-                reply = b""
+                link.sendall(f"FEED FROM {cursor} COUNT 5000 BLOCK 1000\r\nPING\r\n".encode())
+                reply = bytearray()
                 while not reply.endswith(b"+PONG\r\n"):
                     reply += link.recv(1 << 20) or sys.exit("the node has closed a connection")
                 head = re.search(rb"cursor\r\n.*\n(\w+)\r\n(?s:.*?)changes\r\n\*(\d+)", reply[:400])

@@ -17,7 +17,7 @@
 namespace distkv::service {
 
 inline constexpr std::size_t kFeedCountUsual = 100;
-inline constexpr std::size_t kFeedCountMax = 1000;
+inline constexpr std::size_t kFeedCountMax = 5000;  // Each call asks all partitions anew.
 inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
 inline constexpr base::ByteView kSnapshotEvent = "snapshot";
 // For one call to a partition. It is longer than a failover without loss.
