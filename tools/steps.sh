@@ -43,6 +43,7 @@ STEPS=(
     "moving        | waits | docs/guide/moving.md, to the letter               | release"
     "backup        | waits | docs/operate/backup.md, to the letter             | release"
     "events        | waits | docs/guide/events.md, to the letter               | release"
+    "views         | waits | docs/guide/views.md, to the letter                | release"
     "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
     "operations    | waits | docs/operate/operations.md, to the letter         | release"
     "redis         | waits | docs/guide/redis.md, to the letter                | release"
@@ -432,6 +433,10 @@ step_users() {
 step_coordination() {
     timeout 240 tests/system/try_page.sh docs/guide/{idempotency,locks,reservations,ids,sagas}.md
     echo "5 0 0" >"$COUNTS"
+}
+
+step_views() {
+    timeout 180 tests/system/try_page.sh docs/guide/views.md
 }
 
 step_events() {

@@ -53,8 +53,8 @@ public:
               add_region_verbs, add_failover_verbs,    add_orphans_verbs, add_conflicts_verbs,
               add_backup_verbs, add_restore_verb,      add_feed_verb,     add_hot_verb,
               add_txn_verbs,    add_idempotency_verbs, add_lock_verbs,    add_reservation_verbs,
-              add_id_verbs,     add_saga_verbs,        add_stream_verbs,  add_migrate_verbs,
-              add_audit_verbs}) {
+              add_id_verbs,     add_saga_verbs,        add_stream_verbs,  add_view_verbs,
+              add_index_verbs,  add_migrate_verbs,     add_audit_verbs}) {
             add(admin_verbs_);
         }
         sim_verbs_.add_to(app_, actions_);

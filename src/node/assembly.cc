@@ -26,6 +26,7 @@
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
 #include "node/recovery/routes.h"
+#include "node/views/routes.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -213,6 +214,7 @@ private:
                                        options.admission, options.tls}),
                           std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
+        std::ranges::move(view_routes(running), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());

@@ -7,7 +7,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "admin/tls_facts.h"
@@ -107,6 +109,8 @@ struct Running {
     RoomWatch& room;
     peer::Calls& calls;
     std::function<void(std::size_t)> set_connections_max;  // Per listener for clients.
+    // The views that this node runs, with their marks; nullopt while one is being built.
+    std::map<model::KeyspaceId, std::optional<time::Hlc>> view_marks = {};
 };
 using Companion = std::function<world::Task<void>(Running&)>;
 

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/status/held_keys.h"
+#include "directory/views.h"
 #include "node/clients/saga_resumer.h"
 #include "orphans/list.h"
 #include "service/last_backup.h"
@@ -136,12 +137,27 @@ void write_keyspaces(const Running& node, MetricsText& text) {
     }
 }
 
+void write_views(const Running& node, MetricsText& text) {
+    text.family("distkv_view_lag_seconds", Kind::kGauge,
+                "How far the views and indexes that this node runs are behind; +Inf: not built.");
+    const auto now = static_cast<double>(node.served.now().micros());
+    for (const auto& [id, mark] : node.view_marks) {
+        const directory::Keyspace* const keyspace = node.directory.state().find(id);
+        if (keyspace != nullptr && !keyspace->name.starts_with(directory::kViewPrefix)) {
+            text.sample({{"view", keyspace->name}},
+                        mark ? std::max(0.0, now - static_cast<double>(mark->micros())) / 1e6
+                             : std::numeric_limits<double>::infinity());
+        }
+    }
+}
+
 void write_backups(const Running& node, MetricsText& text) {
     text.family("distkv_backup_age_seconds", Kind::kGauge,
                 "How old the newest backup of a keyspace is; +Inf: it has none.");
     const double now = time::to_seconds(node.world.wall_now().time_since_epoch());
     for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive && !orphans::listed_by(keyspace)) {
+        if (keyspace.state == directory::KeyspaceState::kActive && !orphans::listed_by(keyspace) &&
+            keyspace.view.empty()) {
             const std::int64_t last = service::last_backup(node.served.settings(), id);
             text.sample({{"keyspace", keyspace.name}},
                         last == 0 ? std::numeric_limits<double>::infinity()
@@ -407,6 +423,7 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_store(node, text);
     write_keyspaces(node, text);
     write_backups(node, text);
+    write_views(node, text);
     write_sagas(node, text);
     write_transactions(node, text);
     write_locks(node, text);

@@ -129,6 +129,21 @@ def imports():
         redis.servers.end()
 
 
+def indexes():
+    """The time ends when the index has the last write."""
+    with One("journal=1h", flags=DISTINCT) as node, One(flags=DISTINCT) as other:
+        node.ask("index", "create", "terms", "--field", "term")
+        client = Client(node.port)
+
+        def write_and_wait():
+            node.run(KEYS, ("HSET", "key:" + NUMBER, "term", NUMBER))
+            client.ask(["HSET", "last", "term", "-1"])
+            while "last" not in str(client.ask(["INDEX", "terms", "-1", "-1"])):
+                pass
+
+        return node.timed(write_and_wait), other.run(KEYS, ("ZADD", "terms", NUMBER, "key:" + NUMBER))
+
+
 def compare(table, what, target, words, yardstick):
     """Each side has a new node, so that neither pays for the compactions of the other."""
     if table.options.only not in what:
@@ -150,7 +165,8 @@ def main():
                                   ("a feed's delay, 100 ms", 1, feed_delays),
                                   ("SET during a base, without", 0.7, writes_during_a_base),
                                   ("a restore, SET", 2, restores),
-                                  ("an import of an RDB, SET", 0.8, imports)):
+                                  ("an import of an RDB, SET", 0.8, imports),
+                                  ("HSET until it is indexed, ZADD", 0.5, indexes)):
         if table.options.only in what:
             table.add(what, target, *zip(*(measure() for _ in range(table.options.repeat))))
     # An id is as long as a UUID, and as random. Fewer numbers would repeat, and append nothing.

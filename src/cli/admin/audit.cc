@@ -59,7 +59,7 @@ void print_trace(const audit::Trace& trace, const Output& output) {
                                                         : one.causes.empty() ? "other"
                                                                              : ", other");
         const Cell mark = one.is_before_its_cause
-                              ? Cell("BEFORE ITS CAUSE at " + shown(one.other_cause), Tone::kBad)
+                              ? Cell("BEFORE ITS CAUSE", Tone::kBad)
                               : Cell(one.is_concurrent ? "concurrent" : "", Tone::kWarn);
         for (const audit::TracedChange& change : one.changes) {
             table.row({shown(one.number), shown(one.time), shown(one.home), shown(one.client),

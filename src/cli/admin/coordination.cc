@@ -1,4 +1,4 @@
-// `distkv idempotency|lock|reservation|id|saga|stream ...`: each verb sends a call of
+// `distkv idempotency|lock|reservation|id|saga|stream|index ...`: each verb sends a call of
 // node/clients/coordination_calls.h, and takes its arguments from there.
 #include <algorithm>
 #include <map>
@@ -242,12 +242,14 @@ void print_answer(const CallVerb& verb, const Json& answer, const Output& output
         output.out << fmt::format(fmt::runtime(verb.sentence),
                                   members.empty() ? "" : shown(members.front().second))
                    << "\n";
-    } else if (!members.empty() && members.front().second.items() != nullptr) {
-        print_items(*members.front().second.items(), output);
     } else {
         for (const auto& [name, value] : members) {
-            const auto [title, text] = member_text(name, value);
-            output.out << title << ": " << text << "\n";
+            if (value.items() != nullptr) {
+                print_items(*value.items(), output);
+            } else if (name != "truncated") {
+                const auto [title, text] = member_text(name, value);
+                output.out << title << ": " << text << "\n";
+            }
         }
     }
 }
@@ -487,6 +489,13 @@ void add_stream_verbs(AdminVerbs& verbs) {
           "The state is JSON. Its version is that of the last event in it.",
           "acct:1 balance --moment -10m"}});
     add_stream_archive_verbs(verbs);
+}
+
+void add_index_query_verb(AdminVerbs& verbs) {
+    add_call_verb(verbs, verbs.more_options<CallOptions>(),
+                  {"query", "queryIndex", "Show the keys whose term lies in a range",
+                   "Numbers come before texts. --keyspace names the source of the index.",
+                   "by_age --keyspace shop --min 18 --max 65"});
 }
 
 }  // namespace distkv::cli

@@ -116,6 +116,9 @@ void add_id_verbs(AdminVerbs& verbs);
 void add_saga_verbs(AdminVerbs& verbs);
 void add_stream_verbs(AdminVerbs& verbs);
 void add_stream_archive_verbs(AdminVerbs& verbs);
+void add_view_verbs(AdminVerbs& verbs);
+void add_index_verbs(AdminVerbs& verbs);
+void add_index_query_verb(AdminVerbs& verbs);  // To the family that add_index_verbs() begins.
 
 admin::Calls calls_by(const AdminClient& client);
 

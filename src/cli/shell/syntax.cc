@@ -110,6 +110,8 @@ constexpr Syntax kSyntaxes[] = {
     {"epack", "key version [FORCE]"},
     {"earchive", "key version name [FORCE]"},
     {"erecall", "key pack"},
+    {"index", "name min max [COUNT n] [CURSOR cursor]"},
+    {"view|wait", "name"},
     {"estate", "key reducer [AT moment]"},
     {"xrange", "key start end [COUNT count]"},
     {"xrevrange", "key end start [COUNT count]"},

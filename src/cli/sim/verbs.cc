@@ -90,7 +90,8 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
              "Consumers follow the changes of the keyspace through any node, and replay them; one "
              "restores a copy");
     add_flag(app, "--event-streams", cluster_.event_streams,
-             "Clients race to append events, repeat what has an unknown outcome, and fold them");
+             "Clients race to append events, repeat what has an unknown outcome, and fold them; "
+             "with --feeds, a view and an index follow theirs");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");

@@ -45,6 +45,7 @@ public:
           loss_(loss),
           keyspace_(keyspace),
           is_list_(listed_by(*parts.directory.state().find(keyspace)).has_value()),
+          is_view_(!parts.directory.state().find(keyspace)->view.empty()),
           search_(parts.store.find(branch)->now(), loss.cutoff,
                   parts.directory.state().find(keyspace)->failovers) {}
 
@@ -96,6 +97,9 @@ private:
         std::vector<Orphan> found = search_.take();
         // Unacknowledged writes to a list are repeated by their writers.
         std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
+        if (is_view_) {
+            found.clear();  // It gets them again from its source.
+        }
         // A successor has no home to ask. resolve_list() later removes writes that clients retry.
         // It also removes what owners finish again. A home judges that only after the finish, for
         // which it may need this branch as its standby.
@@ -130,6 +134,7 @@ private:
     Loss loss_;
     model::KeyspaceId keyspace_;
     bool is_list_;
+    bool is_view_;
     Search search_;
     std::uint64_t count_ = 0;
 };

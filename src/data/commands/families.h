@@ -9,6 +9,7 @@ std::span<const Command> plan_commands();
 std::span<const Command> guard_commands();
 std::span<const Command> copy_commands();
 std::span<const Command> fill_commands();
+std::span<const Command> view_commands();
 std::span<const Command> lock_commands();
 std::span<const Command> hash_commands();
 std::span<const Command> set_commands();

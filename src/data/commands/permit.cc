@@ -104,10 +104,11 @@ std::optional<Denial> check_keys(const Grant& grant, const CommandFacts& command
             return Denial{Reason::kKey, std::string(key)};
         }
     }
+    const bool reads_any =
+        name == "index" || (name.starts_with("sort") && sorts_by_other_keys(words));
     const bool lacks_all = name.starts_with("flush")
                                ? !grant.allows_all_keys(KeyUse::kWrite)
-                               : name.starts_with("sort") && sorts_by_other_keys(words) &&
-                                     !grant.allows_all_keys(KeyUse::kRead);
+                               : reads_any && !grant.allows_all_keys(KeyUse::kRead);
     return lacks_all ? std::optional(Denial{Reason::kKey, "*"}) : std::nullopt;
 }
 

@@ -26,6 +26,7 @@ std::vector<Command> rows_of_all_families() {
     add(guard_commands());
     add(copy_commands());
     add(fill_commands());
+    add(view_commands());
     add(lock_commands());
     add(hash_commands());
     add(set_commands());

@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/format.h"
-#include "base/limits.h"
 #include "lua/state.h"
 
 namespace distkv::lua {
@@ -19,6 +18,7 @@ using base::Result;
 namespace {
 
 constexpr std::uint64_t kSliceWork = kWorkMax / 20;
+constexpr std::size_t kTargetBytesMax = 1024;
 constexpr int kStateDepthMax = 32;
 constexpr std::size_t kFailureBytesMax = 512;
 
@@ -193,10 +193,10 @@ void take_targets(lua_State* lua, Run& run) {
     Targets targets;
     const auto take = [&] {
         const bool fits = lua_type(lua, -1) == LUA_TSTRING && targets.size() < kTargetsMax &&
-                          lua_objlen(lua, -1) <= base::limits::kKeyBytesMax;
+                          lua_objlen(lua, -1) <= kTargetBytesMax;
         if (!fits) {
-            run.failure = fmt::format("return a key as a string, a list of up to {} keys, or nil",
-                                      kTargetsMax);
+            run.failure = fmt::format("return nil, or up to {} keys: strings of at most {} bytes",
+                                      kTargetsMax, kTargetBytesMax);
         } else {
             targets.emplace_back(text_at(lua, -1));
         }

@@ -91,7 +91,8 @@ Task<void> Notary::run() {
         co_await remove_old_files();
         follow_directory();  // It may have changed meanwhile.
         const auto is_late = [](const auto& lag) { return lag.second > kAlarmAfter; };
-        parts_.probes.set_condition(control::Condition{9}, std::ranges::any_of(lags(), is_late));
+        parts_.probes.set_condition(control::Condition::kUnsigned,
+                                    std::ranges::any_of(lags(), is_late));
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + (followed_.empty() ? kSaveEvery : kFollowEvery),
             until_woken([this] { return parts_.copy.changed(); })));

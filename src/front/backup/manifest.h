@@ -29,7 +29,7 @@ struct Manifest {
     // The keys were read at different moments, the last of them at `from`, which is also `until`.
     bool is_blurred = false;
     std::string cursor = {};                 // Where the next run goes on. Empty: it cannot.
-    std::vector<std::string> settings = {};  // "history=24h"
+    std::vector<std::string> settings = {};  // "history=24h". Of the cluster: its views.
     std::vector<File> files = {};
     std::uint64_t base_bytes = 0;  // Both as they are before packing.
     std::uint64_t journal_bytes = 0;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <deque>
 
-#include "admin/api/keyspaces.h"
 #include "admin/api/regions.h"
+#include "admin/api/views.h"
 #include "backup/plan.h"
 #include "backup/upkeep.h"
 #include "base/format.h"
@@ -275,6 +275,15 @@ Task<Result<void>> add_shared(Calls& calls, base::Bytes shared, const Teller& te
     co_return Result<void>();
 }
 
+// A view that the cluster refuses does not cost the keys.
+Task<Result<void>> add_view(Calls& calls, std::string definition, const Teller& teller) {
+    const auto view = CO_TRY(admin::from_json<admin::ViewDefinition>(definition));
+    const Result<admin::Changed> made = co_await calls.ask(admin::kCreateView, view);
+    teller.note(fmt::format("View {} is {}.", view.name,
+                            made ? "being built" : "not created: " + made.error().detail));
+    co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive,
@@ -301,6 +310,9 @@ Task<Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive
     std::vector<Restored> all;
     for (KeyspaceRestore& one : each) {
         all.push_back(CO_TRY(co_await one.run()));
+    }
+    for (std::size_t i = 0; is_cluster && i < whole.settings.size(); ++i) {
+        CO_TRY(co_await add_view(calls, whole.settings[i], teller));
     }
     co_return all;
 }

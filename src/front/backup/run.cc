@@ -1,8 +1,9 @@
 #include "backup/run.h"
 
 #include <algorithm>
+#include <set>
 
-#include "admin/api/keyspaces.h"
+#include "admin/api/views.h"
 #include "audit/anchor.h"
 #include "base/format.h"
 #include "model/hidden.h"
@@ -247,10 +248,16 @@ Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& ar
     admin::HttpQuestion question{.target = std::string(admin::kReadSharedSettings.path)};
     Manifest manifest{.shared = CO_TRY(co_await calls.send(std::move(question))).body};
     const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    std::set<std::string> views;  // A restore builds them again.
+    for (const admin::ViewInfo& view : CO_TRY(co_await calls.ask(admin::kListViews, {})).views) {
+        views.insert(view.definition.name);
+        manifest.settings.push_back(admin::to_json(view.definition).line());
+    }
     std::vector<Saved> all;
     std::string failed;
     for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
-        if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.")) {
+        if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.") ||
+            keyspace.name.starts_with("_view.") || views.contains(keyspace.name)) {
             continue;
         }
         options.keyspace = keyspace.name;

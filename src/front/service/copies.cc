@@ -47,7 +47,7 @@ constexpr std::size_t kBesideWordBytes = 32;
 // The steps that wait to be sent to one partition.
 struct Lane {
     model::SlotRange slots;
-    Bytes name = {};               // The least number whose slot is there.
+    Bytes name;
     std::vector<Fill> parts = {};  // One for each request.
     std::size_t bytes = 0;         // Of the last part.
 };
@@ -56,26 +56,9 @@ Fill part_after(const Fill& part) {
     return {part.run, part.until, part.until};
 }
 
-Lane& lane_of(std::vector<Lane>& lanes, base::ByteView key) {
+auto& lane_of(auto& lanes, base::ByteView key) {
     return *std::ranges::upper_bound(lanes, model::slot_of(key), {},
-                                     [](const Lane& lane) { return lane.slots.until; });
-}
-
-Result<std::vector<Lane>> lanes_of(Cluster& cluster, model::KeyspaceId keyspace) {
-    std::vector<Lane> lanes;
-    for (const model::SlotRange slots : cluster.partitions(keyspace)) {
-        lanes.push_back({slots});
-    }
-    if (lanes.empty()) {
-        return base::fail(base::Errc::kNotFound, "the keyspace has been dropped");
-    }
-    for (std::size_t number = 0, named = 0; named < lanes.size(); ++number) {
-        if (Lane& lane = lane_of(lanes, std::to_string(number)); lane.name.empty()) {
-            lane.name = std::to_string(number);
-            ++named;
-        }
-    }
-    return lanes;
+                                     [](const auto& lane) { return lane.slots.until; });
 }
 
 Task<Result<void>> send_part(Cluster& cluster, model::Context context, base::ByteView name,
@@ -202,13 +185,30 @@ Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name
     co_return co_await send_part(cluster, std::move(context), "{" + name + "}", part);
 }
 
+Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::KeyspaceId keyspace) {
+    std::vector<NamedPartition> all;
+    for (const model::SlotRange slots : cluster.partitions(keyspace)) {
+        all.push_back({slots});
+    }
+    if (all.empty()) {
+        return base::fail(base::Errc::kNotFound, "the keyspace has been dropped");
+    }
+    for (std::size_t number = 0, named = 0; named < all.size(); ++number) {
+        if (NamedPartition& one = lane_of(all, std::to_string(number)); one.name.empty()) {
+            one.name = std::to_string(number);
+            ++named;
+        }
+    }
+    return all;
+}
+
 // A step with keys of several partitions is a transaction. It runs alone, so that it has its place
 // in each of them.
 Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
-    std::vector<Lane> lanes = CO_TRY(lanes_of(cluster, context.keyspace));
-    for (Lane& lane : lanes) {
-        lane.parts = {{batch.run, batch.from, batch.from}};
+    std::vector<Lane> lanes;
+    for (auto& [slots, name] : CO_TRY(named_partitions(cluster, context.keyspace))) {
+        lanes.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
     }
     for (Fill::Step& step : batch.steps) {
         const std::vector<base::ByteView> keys = CO_TRY(commands::keys_of(step));
@@ -242,7 +242,7 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
 Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context) {
     context.passes_closed = true;
     std::vector<model::Op> ops;
-    for (const Lane& lane : CO_TRY(lanes_of(cluster, context.keyspace))) {
+    for (const NamedPartition& lane : CO_TRY(named_partitions(cluster, context.keyspace))) {
         ops.push_back(commands::read_fill_cursor(lane.name));
     }
     commands::FillCursor all{.position = UINT64_MAX};

@@ -55,6 +55,14 @@ base::Bytes key_of_note(base::ByteView name);
 world::Task<base::Result<void>> put_note(Cluster& cluster, model::Context context, base::Bytes name,
                                          base::Bytes text);
 
+// Returns the slots of each partition, and its *name*: the least number whose slot is there.
+struct NamedPartition {
+    model::SlotRange slots;
+    base::Bytes name = {};
+};
+base::Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster,
+                                                           model::KeyspaceId keyspace);
+
 // Runs the steps, those of each key in their order. The keyspace must not have access=readwrite.
 // After any error a part may have happened, and the same batch may be sent again.
 world::Task<base::Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,

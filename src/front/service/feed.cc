@@ -34,6 +34,23 @@ constexpr std::size_t kFeedBatchBytesMax = std::size_t{2} << 20;  // One more st
 constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes that one call looks at.
 constexpr std::size_t kWorkOfAPage = 16;
 
+FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses,
+                    base::ByteView keyspace) {
+    FeedLoss all{.revision = cursor.checked};
+    for (const model::Losses::Loss& one : losses.all) {
+        if (one.revision <= cursor.checked || one.keyspace != keyspace ||
+            one.region != model::RegionId{}) {
+            continue;
+        }
+        all.revision = std::max(all.revision, one.revision);
+        all.spoils_scan = all.spoils_scan || one.kept_until < cursor.scanned_until;
+        if (!one.only_quorum) {  // The safe time passes no write that the standbys lack.
+            all.kept_until = std::min(all.kept_until, one.kept_until);
+        }
+    }
+    return all;
+}
+
 }  // namespace
 
 void fields(auto& f, base::Like<FeedCursor> auto& cursor) {
@@ -52,13 +69,30 @@ std::string FeedCursor::text() const {
     return base::hex(base::to_bytes(*this));
 }
 
-std::optional<FeedCursor> FeedCursor::parse(base::ByteView text) {
+std::optional<base::Bytes> from_hex(base::ByteView text) {
     base::Bytes bytes;
     for (std::size_t i = 0; i < text.size(); i += 2) {
         bytes += static_cast<char>(base::to_number<unsigned>(text.substr(i, 2), 16).value_or(0));
     }
-    const Result<FeedCursor> cursor = base::from_bytes<FeedCursor>(bytes);
-    return cursor && cursor->text() == text ? std::optional(*cursor) : std::nullopt;
+    return base::hex(bytes) == text ? std::optional(bytes) : std::nullopt;
+}
+
+std::optional<FeedCursor> FeedCursor::parse(base::ByteView text) {
+    const Result<FeedCursor> cursor = base::from_bytes<FeedCursor>(from_hex(text).value_or(""));
+    return cursor ? std::optional(*cursor) : std::nullopt;
+}
+
+void FeedCursor::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<FeedCursor> FeedCursor::decode(base::Decoder& in) {
+    return base::read_fields<FeedCursor>(in);
+}
+
+bool FeedCursor::is_lost(const model::Losses& losses, base::ByteView keyspace_name) const {
+    const FeedLoss loss = loss_after(*this, losses, keyspace_name);
+    return loss.spoils_scan || Place::after(loss.kept_until) < next;
 }
 
 void Feed::Batch::add(model::Change change, const FeedCursor& after) {
@@ -147,7 +181,7 @@ void Feed::rewind() {
 
 // A replica refuses a query if it and this node know different homes. So a page rests on no loss
 // that is not known here when it arrives.
-Result<Feed::Loss> Feed::unchecked_loss() {
+Result<FeedLoss> Feed::unchecked_loss() {
     const Journal journal = TRY(cluster_.journal_of(options_.context.keyspace));
     if (cursor_.has_journal || !options_.is_copy) {
         TRY(journal.is_kept);
@@ -159,22 +193,10 @@ Result<Feed::Loss> Feed::unchecked_loss() {
     if (journal.revision < cursor_.checked) {
         return base::fail(Errc::kRetry, "this node has not heard of the last failover yet");
     }
-    Loss all{.revision = cursor_.checked};
-    for (const model::Losses::Loss& one : cluster_.losses().all) {
-        if (one.revision <= cursor_.checked || one.keyspace != journal.name ||
-            one.region != model::RegionId{}) {
-            continue;
-        }
-        all.revision = std::max(all.revision, one.revision);
-        all.spoils_scan = all.spoils_scan || one.kept_until < cursor_.scanned_until;
-        if (!one.only_quorum) {  // The safe time passes no write that the standbys lack.
-            all.kept_until = std::min(all.kept_until, one.kept_until);
-        }
-    }
-    return all;
+    return loss_after(cursor_, cluster_.losses(), journal.name);
 }
 
-Result<void> Feed::take(Loss loss) {
+Result<void> Feed::take(FeedLoss loss) {
     const FeedCursor::Place kept = FeedCursor::Place::after(loss.kept_until);
     const bool has_passed = kept < cursor_.next && !MUTANT(feed_hides_losses);
     cursor_.checked = loss.revision;
@@ -202,7 +224,7 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
     const time::MonoTime due = world_.mono_now() + patience;
     Batch batch{count};
     for (bool is_new_round = true;;) {
-        const Result<Loss> loss = unchecked_loss();
+        const Result<FeedLoss> loss = unchecked_loss();
         if (!loss || loss->revision != cursor_.checked) {
             if (!batch.items.empty()) {
                 break;

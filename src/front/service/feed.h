@@ -28,7 +28,12 @@ struct FeedScan {
     model::ScanPlace place;
     base::Bytes key = {};  // If `piece` is not empty, the rest of this key comes first.
     base::Bytes piece = {};
+
+    bool operator==(const FeedScan&) const = default;
 };
+
+// Cursors are shown in base::hex(). Returns nullopt for any other text.
+std::optional<base::Bytes> from_hex(base::ByteView text);
 
 struct FeedCursor {
     // It names no partition, so it holds however the slots are divided.
@@ -58,8 +63,20 @@ struct FeedCursor {
         return scan || !has_journal || passed() < scanned_until ? std::nullopt
                                                                 : std::optional(passed());
     }
+    // Whether a feed that goes on from here would say LOST.
+    [[nodiscard]] bool is_lost(const model::Losses& losses, base::ByteView keyspace_name) const;
+
+    void encode(base::Encoder& out) const;
+    static base::Result<FeedCursor> decode(base::Decoder& in);
     [[nodiscard]] std::string text() const;
     static std::optional<FeedCursor> parse(base::ByteView text);
+};
+
+// What the failovers that a cursor was not checked against have lost, together.
+struct FeedLoss {
+    std::uint64_t revision = 0;
+    time::Hlc kept_until = time::kHlcMax;
+    bool spoils_scan = false;
 };
 
 // Returns the piece that commands::read_piece() has read, and gets its value if it lacks that.
@@ -113,15 +130,10 @@ private:
         void add(model::Change change, const FeedCursor& after);
         [[nodiscard]] bool is_full() const;
     };
-    struct Loss {
-        std::uint64_t revision = 0;
-        time::Hlc kept_until = time::kHlcMax;
-        bool spoils_scan = false;
-    };
 
     world::Task<base::Result<time::Hlc>> find_now();
-    base::Result<Loss> unchecked_loss();
-    base::Result<void> take(Loss loss);
+    base::Result<FeedLoss> unchecked_loss();
+    base::Result<void> take(FeedLoss loss);
     void begin_snapshot();
     void rewind();
     [[nodiscard]] bool shows(base::ByteView key) const;

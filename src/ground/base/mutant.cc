@@ -28,6 +28,9 @@
     X(snapshot_plays_from_its_end, "a feed skips the changes that were made during its scan")      \
     X(fill_ignores_the_cursor, "a repeated batch of an import is applied again")                   \
     X(events_forget_their_ids, "a repeated EAPPEND is taken for a new one")                        \
+    X(view_forgets_the_versions, "a view counts an event of its scan again in the journal")        \
+    X(view_waits_for_no_session,                                                                   \
+      "VIEW WAIT and INDEX answer before they have the session's write")                           \
     X(log_skips_sync, "the shared log acknowledges what was not synced")                           \
     X(log_takes_damage_for_tail, "the shared log cuts at the first damaged block")                 \
     X(history_ignores_real_time, "the linearizability checker forgets who returned before whom")   \

@@ -45,7 +45,8 @@ namespace distkv::workloads {
     X(leftovers, run.transactions)                   \
     X(feeds, run.feeds)                              \
     X(restores, run.feeds)                           \
-    X(event_streams, run.event_streams)
+    X(event_streams, run.event_streams)              \
+    X(views, run.feeds&& run.event_streams)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

@@ -3,6 +3,7 @@
 #include "control/directory_machine.h"
 #include "node/clients/saga_resumer.h"
 #include "node/orphan_parts.h"
+#include "node/views/runner.h"
 #include "orphans/worker.h"
 #include "partition/state/entry.h"
 
@@ -114,6 +115,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
     actors.spawn("transactions", driver.recover());
     actors.spawn("sagas", resume_sagas(running));
+    actors.spawn("views", run_views(running));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());

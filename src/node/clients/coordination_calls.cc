@@ -100,6 +100,12 @@ constexpr CoordinationCall kCoordinationCalls[] = {
      "ESTATE {key} {reducer} [AT {moment}]", "StreamState",
      "Folds an event stream with a reducer, up to now or to a moment."},
 
+    {"queryIndex", "GET", "/v1/indexes/{keyspace}/{name}",
+     "INDEX {name} {min=-} {max=+} [COUNT {count}] [CURSOR {cursor}]", "IndexPage",
+     "Returns the keys whose term in an index of that keyspace lies in a range."},
+    {"awaitView", "GET", "/v1/views/{keyspace}/{name}/position", "VIEW WAIT {name}", "ViewPosition",
+     "Waits until a view of that keyspace has all that the session has written or read."},
+
     {"getCounter", "GET", "/v1/counters/{keyspace}/{name}", "BCOUNTER RIGHTS {name}", "Counter",
      "Tells how many units an escrow counter has, and how many of them are in this region."},
     {"addToCounter", "POST", "/v1/counters/{keyspace}/{name}/add",
@@ -144,6 +150,10 @@ constexpr ByteView kCoordinationArguments = R"json({
 "reducer": {"type": "string", "description": "A function of FUNCTION LOAD"},
 "moment": {"type": "string", "description": "Only events up to this moment, such as -10m",
   "examples": ["-10m"]},
+"min": {"type": "string", "examples": ["18"],
+  "description": "The least term; (18 leaves 18 out. Without it, there is no bound"},
+"max": {"type": "string", "description": "The greatest term, in the same form", "examples": ["65"]},
+"cursor": {"type": "string", "description": "That of the page before", "examples": ["01"]},
 "events": {"type": "array", "minItems": 1, "maxItems": 1000, "description": "The events, in order",
   "items": {"title": "NewEvent", "type": "object", "required": ["id", "type", "data"],
     "properties": {
@@ -224,6 +234,20 @@ constexpr ByteView kCoordinationAnswers = R"json({
   "version": {"type": "integer", "format": "int64", "description": "Of the last folded event."},
   "state": {"anyOf": [{"type": "null"}, {"$ref": "#/components/schemas/Name"}],
     "description": "As a text of JSON, so that no parser rounds it. Null without events."}}},
+
+"IndexPage": {"title": "IndexPage", "type": "object",
+  "required": ["keys", "cursor", "mark", "lag_ms"], "properties": {
+  "keys": {"type": "array", "items": {"title": "IndexedKey", "type": "object",
+    "required": ["key", "term"], "properties": {
+    "key": {"$ref": "#/components/schemas/Name"},
+    "term": {"$ref": "#/components/schemas/Name"}}}},
+  "cursor": {"type": ["string", "null"], "description": "Null on the last page."},
+  "mark": {"type": "string", "description": "The index has all changes up to this stamp."},
+  "lag_ms": {"type": "integer", "format": "int64"}}},
+"ViewPosition": {"title": "ViewPosition", "type": "object", "required": ["mark", "lag_ms"],
+  "properties": {
+  "mark": {"type": "string", "description": "The view has all changes up to this stamp."},
+  "lag_ms": {"type": "integer", "format": "int64"}}},
 
 "Counter": {"title": "Counter", "type": "object", "required": ["value"], "properties": {
   "value": {"$ref": "#/components/schemas/Count"},

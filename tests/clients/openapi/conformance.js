@@ -253,6 +253,28 @@ async function streams() {
   assert.equal((await ask('getStreamState', {key, reducer: 'sum', moment: '-10m'})).state, null);
 }
 
+// It needs the library of streams().
+async function views() {
+  const keyspace = 'viewed';
+  await call('createKeyspace', {body: {name: keyspace, partitions: 1, journal: '1h'}});
+  await call('runCommands', {keyspace, body: {command: ['MSET', 'a', '1', 'b', '2']}});
+  await call('createView', {body: {name: 'sums', from: keyspace, function: 'sum', partitions: 1}});
+  await call('createView', {body: {name: 'terms', from: keyspace, partitions: 1}});
+  await call('createView', {body: {name: 'other', from: 'shared'}}, 400);  // It is active.
+  for (const name of ['sums', 'terms']) {
+    await until('it is built', async () =>
+      (await call('getView', {name})).body.state === 'following');
+  }
+  const {body} = await call('queryIndex', {keyspace, name: 'terms', min: '1', max: '2', count: 1});
+  assert.deepEqual(body.keys, [{key: 'a', term: '1'}]);
+  await call('queryIndex', {keyspace, name: 'terms', cursor: body.cursor});
+  await call('awaitView', {keyspace, name: 'sums'});
+  await call('rebuildView', {name: 'sums'});
+  await call('listViews');
+  for (const name of ['sums', 'terms']) await call('dropView', {name});
+  await call('dropKeyspace', {name: keyspace});
+}
+
 // Calls each GET, and again with the example of each of its parameters.
 async function reads() {
   const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
@@ -263,6 +285,7 @@ async function reads() {
     if (method !== 'GET') continue;
     if (/counters|siblings/.test(path)) continue; // They need an active keyspace: see conflicts().
     if (path.includes('streams')) continue; // They need an event stream: see streams().
+    if (/views|indexes/.test(path)) continue; // They need a view: see views().
     inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';
     const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
                                          .map((each) => [each.name, inPath[each.name]]));
@@ -360,8 +383,8 @@ async function disaster() {
 
 async function main() {
   await load();
-  for (const part of [keys, feeds, imports, commands, transactions, coordination, streams, users,
-                      reads, changes, conflicts, disaster]) {
+  for (const part of [keys, feeds, imports, commands, transactions, coordination, streams, views,
+                      users, reads, changes, conflicts, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

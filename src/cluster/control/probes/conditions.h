@@ -17,6 +17,7 @@ enum class Condition : std::uint8_t {
     kOutdated = 6,       // An active branch that it leads has lost committed entries.
     kRegionsDiffer = 7,  // It has compared regions that have the same writes.
     kFutureStamps = 8,   // An active branch that it leads refuses writes that are stamped ahead.
+    kUnsigned = 9,       // It is late in signing the journal of an audited keyspace.
 };
 
 class Conditions {
@@ -27,7 +28,8 @@ public:
     // Also counts conditions that this version does not know.
     [[nodiscard]] bool bar_leading() const {
         return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated) &
-                ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps)) != 0;
+                ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps) &
+                ~bit(Condition::kUnsigned)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

@@ -147,9 +147,8 @@ model::JournalPage JournalWalk::page() && {
     std::erase_if(page_.changes, [this](const model::Change& one) {
         return query_.key && !one.is_flush() && one.key != *query_.key;
     });
-    std::ranges::stable_sort(page_.changes, {}, [](const model::Change& one) {
-        return std::tie(one.at, one.slot, one.key);
-    });
+    std::ranges::sort(page_.changes, {},
+                      [](const model::Change& one) { return std::tie(one.at, one.slot, one.key); });
     return std::move(page_);
 }
 

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/copies/pieces.h"
+#include "commands/copies/view_part.h"
 #include "commands/families.h"
 #include "commands/gate.h"
 #include "commands/keys/whole_value.h"
@@ -148,7 +149,8 @@ Result<model::Op> fill_partition(ByteView name, const Fill& fill) {
 
 bool is_fill(const model::Op& op) {
     const auto* const call = std::get_if<model::Call>(&op.action);
-    return call != nullptr && !call->words.empty() && call->words.front() == kFillRow;
+    return call != nullptr && !call->words.empty() &&
+           (call->words.front() == kFillRow || call->words.front() == kAdvanceViewRow);
 }
 
 model::Op read_fill_cursor(ByteView name) {

@@ -43,7 +43,7 @@ base::Result<std::vector<base::ByteView>> keys_of(const Fill::Step& step);
 
 // `name` is any key of the partition, and names its cursor. The reply is an error, or means OK.
 base::Result<model::Op> fill_partition(base::ByteView name, const Fill& fill);
-bool is_fill(const model::Op& op);
+bool is_fill(const model::Op& op);  // The batch of a view counts too.
 
 model::Op read_fill_cursor(base::ByteView name);
 base::Result<FillCursor> fill_cursor_in(const model::OpReply& reply);

@@ -7,6 +7,7 @@
 #include "control/failover/succession.h"
 #include "control/reconcile/cluster_view.h"
 #include "directory/spread.h"
+#include "directory/views.h"
 #include "directory/weight.h"
 #include "placement/planner.h"
 
@@ -69,6 +70,23 @@ bool may_get_standbys(const directory::State& directory, const control::Probes& 
 }
 
 }  // namespace
+
+base::Result<void> check_keyspace_name(std::string_view name) {
+    using base::Errc;
+    if (!name.empty() && name.find_first_not_of("0123456789") == std::string::npos) {
+        return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
+    }
+    if (name == "." || name == "..") {
+        return fail(Errc::kInvalid, "name: HTTP clients remove '.' and '..' from a path");
+    }
+    for (const std::string_view prefix : {std::string_view("_orphans."), directory::kViewPrefix}) {
+        if (name.starts_with(prefix)) {
+            return fail(Errc::kInvalid,
+                        "name: the prefix '" + std::string(prefix) + "' is reserved");
+        }
+    }
+    return {};
+}
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,

@@ -21,6 +21,9 @@ struct NewKeyspace {
     directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.
 };
 
+// Refuses the names that the directory would take, but that a user must not give.
+base::Result<void> check_keyspace_name(std::string_view name);
+
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
                                                 const control::Probes& probes);

@@ -57,8 +57,9 @@ std::vector<std::string> words_for(const directory::State& state,
         words.push_back(fmt::format("{}={}", name, policy.text(name)));
     }
     // A restore sets them one by one, and the audit needs its journal.
-    std::ranges::stable_partition(words,
-                                  [](const std::string& word) { return word != "audit=on"; });
+    if (std::erase(words, "audit=on") > 0) {
+        words.emplace_back("audit=on");
+    }
     return words;
 }
 

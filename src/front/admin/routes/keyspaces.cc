@@ -180,15 +180,7 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
         draft.regions.clear();
         TRY(request.settings.apply_to(draft));
     }
-    if (!wanted.name.empty() && wanted.name.find_first_not_of("0123456789") == std::string::npos) {
-        return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
-    }
-    if (wanted.name == "." || wanted.name == "..") {
-        return fail(Errc::kInvalid, "name: HTTP clients remove '.' and '..' from a path");
-    }
-    if (wanted.name.starts_with("_orphans.")) {
-        return fail(Errc::kInvalid, "name: the prefix '_orphans.' is reserved");
-    }
+    TRY(check_keyspace_name(wanted.name));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
     if (is_database && wanted.partitions != 1) {
@@ -266,6 +258,10 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
     }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
+    if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
+        return fail(Errc::kInvalid,
+                    "access: a view is closed until it is built, and then read-only");
+    }
     if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
         draft.policy.protection.acknowledge =
             keyspace.is_active ? directory::Acknowledge::kSemiSync : directory::Acknowledge::kAsync;

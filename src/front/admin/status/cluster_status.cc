@@ -262,7 +262,7 @@ std::string alarms_of_regions(const ClusterStatus& status) {
         {kFutureStamps,
          "Writes of another region are stamped over a minute ahead, and wait to be merged on {}. "
          "Correct that region's clocks; if they were far ahead, run `distkv region drop`."},
-        {control::Condition{9},
+        {kUnsigned,
          "Writes of an audited keyspace have waited over two minutes to be signed on {}. If it is "
          "not just catching up, its log says why, under journal_not_signed."}};
     for (const auto& [alarm, text] : kAlarms) {

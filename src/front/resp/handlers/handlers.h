@@ -72,6 +72,10 @@ Task<void> estate(Turn& turn);
 // feed.cc
 Task<void> feed(Turn& turn);
 
+// views.cc
+Task<void> index(Turn& turn);
+Task<void> view_wait(Turn& turn);
+
 // functions.cc
 Task<void> function_load(Turn& turn);
 Task<void> function_delete(Turn& turn);

@@ -63,6 +63,19 @@ TEST(PlantedBugs, AnEventThatIsAppendedTwiceIsNoticed) {
         return run_cluster({.seed = seed, .calm = true, .event_streams = true, .length = 60s});
     });
 }
+
+ClusterReport keep_views(std::uint64_t seed) {
+    return run_cluster(
+        {.seed = seed, .calm = true, .feeds = true, .event_streams = true, .length = 60s});
+}
+
+TEST(PlantedBugs, AViewThatCountsTwiceIsNoticed) {
+    expect_caught("view_forgets_the_versions", "a view", 10, keep_views);
+}
+
+TEST(PlantedBugs, AViewThatLacksItsSessionsWriteIsNoticed) {
+    expect_caught("view_waits_for_no_session", "its session", 3, keep_views);
+}
 #endif
 
 }  // namespace

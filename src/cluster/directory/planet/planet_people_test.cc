@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "directory/branch.h"
-#include "directory/planet_test.h"
+#include "directory/planet/planet_test.h"
 
 namespace distkv::directory::test {
 

@@ -1,4 +1,4 @@
-#include "directory/planet_test.h"
+#include "directory/planet/planet_test.h"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "directory/branch.h"
 #include "directory/duty.h"
 #include "directory/next_change.h"
-#include "directory/planet_test.h"
+#include "directory/planet/planet_test.h"
 
 namespace distkv::directory::test {
 

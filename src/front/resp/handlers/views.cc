@@ -1,0 +1,153 @@
+// INDEX name min max [COUNT n] [CURSOR cursor], and VIEW WAIT name.
+#include "service/views.h"
+
+#include <algorithm>
+
+#include "base/digits.h"
+#include "base/format.h"
+#include "resp/answer.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using commands::EntryRange;
+using service::View;
+using service::ViewState;
+
+namespace {
+
+constexpr std::int64_t kIndexCountUsual = 100;
+constexpr std::int64_t kIndexCountMax = 1000;
+
+// Rights were checked in the selected keyspace, so they must not open another one's view.
+Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
+    const ByteView selected = turn.client.keyspace_name();
+    if (selected != view.source && selected != name) {
+        return refuse(fmt::format("ERR {} belongs to another keyspace; select its source first",
+                                  quoted(name)));
+    }
+    return {};
+}
+
+// Returns the least entry that a lower bound admits, or that an upper one does not.
+Bytes edge_of(ByteView bound, bool is_upper, const View& view) {
+    if (bound == "-" || bound == "+") {
+        return bound == "-" ? EntryRange().from : EntryRange().until;
+    }
+    const bool excludes = bound.starts_with('(');
+    bound.remove_prefix(excludes || bound.starts_with('[') ? 1 : 0);
+    Bytes edge = commands::sort_key_of_term(bound.substr(0, commands::kTermBytesMax), view.is_text);
+    if (excludes != is_upper) {
+        edge.erase(edge.find_last_not_of('\xff') + 1);
+        ++edge.back();
+    }
+    return edge;
+}
+
+// It has one entry more than the client wants, to tell whether another page follows.
+Result<EntryRange> range_asked(const Turn& turn, const View& view) {
+    const ByteView name = turn.words[1];
+    TRY(check_selected(turn, name, view));
+    if (!view.is_index()) {
+        return refuse(fmt::format("ERR {} is a view; SELECT it, and GET its keys", quoted(name)));
+    }
+    EntryRange range{edge_of(turn.words[2], false, view), edge_of(turn.words[3], true, view),
+                     kIndexCountUsual + 1};
+    for (auto rest = turn.words.subspan(4); !rest.empty(); rest = rest.subspan(2)) {
+        const ByteView word = rest.size() > 1 ? rest[1] : "";
+        const std::int64_t count = integer_in(word).value_or(0);
+        const std::optional<Bytes> cursor = service::from_hex(word);
+        if (says(rest[0], "COUNT") && count >= 1 && count <= kIndexCountMax) {
+            range.count = static_cast<std::uint64_t>(count) + 1;
+        } else if (says(rest[0], "CURSOR") && cursor && !cursor->empty()) {
+            range.from = std::max(range.from, *cursor);
+        } else {
+            return refuse(
+                fmt::format("ERR use INDEX name min max [COUNT n] [CURSOR cursor], with an n from "
+                            "1 to {} and the cursor of the page before",
+                            kIndexCountMax));
+        }
+    }
+    return range;
+}
+
+void say_position(Turn& turn, time::Hlc mark) {
+    const std::uint64_t now = turn.service.cluster().now().micros();
+    turn.out.bulk("mark");
+    turn.out.bulk(to_string(mark));
+    turn.out.bulk("lag_ms");
+    turn.out.integer(static_cast<std::int64_t>((now - std::min(now, mark.micros())) / 1000));
+}
+
+Task<Result<void>> say_index(Turn& turn) {
+    const model::Context context = CO_TRY(context_of(turn));
+    std::uint64_t count = 0;
+    const auto range_in = [&](const View& view) -> Result<EntryRange> {
+        EntryRange range = TRY(range_asked(turn, view));
+        count = range.count - 1;
+        return range;
+    };
+    const time::Hlc stamp = context.level == model::Level::kEventual ? time::Hlc{} : context.seen;
+    const ViewState state =
+        CO_TRY(co_await service::await_view(turn.service.world(), turn.service.cluster(), context,
+                                            Bytes(turn.words[1]), stamp, range_in));
+    turn.client.seen = std::max(turn.client.seen, state.newest());
+    std::vector<ByteView> entries;
+    for (const service::ViewPartition& each : state.partitions) {
+        entries.insert(entries.end(), each.stored.entries.begin(), each.stored.entries.end());
+    }
+    std::ranges::sort(entries);
+    const auto page = std::span(entries).first(std::min(count, entries.size()));
+    turn.out.map(4);
+    turn.out.bulk("keys");
+    turn.out.array(page.size());
+    for (const ByteView entry : page) {
+        const commands::IndexedKey found = commands::indexed_key_in(entry);
+        turn.out.map(2);
+        for (const ByteView word :
+             std::initializer_list<ByteView>{"key", found.key, "term", found.term}) {
+            turn.out.bulk(word);
+        }
+    }
+    turn.out.bulk("cursor");
+    entries.size() > count ? turn.out.bulk(base::hex(entries[count])) : turn.out.null();
+    say_position(turn, state.mark().value());
+    co_return Result<void>();
+}
+
+// The session takes in what it has read of the view, so later reads find a replica that has it.
+Task<Result<void>> say_view_wait(Turn& turn) {
+    const model::Context context = CO_TRY(context_of(turn));
+    const auto range_in = [&turn](const View& view) -> Result<EntryRange> {
+        TRY(check_selected(turn, turn.words[2], view));
+        return EntryRange();
+    };
+    const ViewState state =
+        CO_TRY(co_await service::await_view(turn.service.world(), turn.service.cluster(), context,
+                                            Bytes(turn.words[2]), context.seen, range_in));
+    turn.client.seen = std::max(turn.client.seen, state.at);
+    turn.out.map(2);
+    say_position(turn, state.mark().value());
+    co_return Result<void>();
+}
+
+}  // namespace
+
+Task<void> index(Turn& turn) {
+    if (const Result<void> said = co_await say_index(turn); !said) {
+        say_failure(turn, said.error(), false);
+    }
+}
+
+Task<void> view_wait(Turn& turn) {
+    if (const Result<void> said = co_await say_view_wait(turn); !said) {
+        say_failure(turn, said.error(), false);
+    }
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,139 @@
+#include "service/views.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/words.h"
+#include "service/copies.h"
+
+namespace distkv::service {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using time::Hlc;
+using world::Task;
+
+constexpr base::BytesUpTo kViewText{base::limits::kValueBytesMax};
+
+void fields(auto& f, base::Like<View> auto& view) {
+    f.version(1);
+    for (auto* const text :
+         {&view.source, &view.pattern, &view.reducer, &view.route, &view.sha, &view.code}) {
+        kViewText(f, *text);
+    }
+    f.maybe(view.field, "has a field", kViewText);
+    f(view.is_text, view.start);
+}
+
+void fields(auto& f, base::Like<ViewCursor> auto& cursor) {
+    f(cursor.feed, cursor.newest, cursor.is_frozen);
+    kViewText(f, cursor.trouble);
+}
+
+Bytes View::encode() const {
+    return base::to_bytes(*this);
+}
+
+Result<View> View::decode(ByteView bytes) {
+    return base::from_bytes<View>(bytes);
+}
+
+Bytes ViewCursor::encode() const {
+    return base::to_bytes(*this);
+}
+
+// A large change takes several requests, so `newest` may be ahead of the feed.
+bool ViewCursor::is_lost(const model::Losses& losses, const View& view) const {
+    FeedCursor furthest = feed;
+    furthest.next = std::max(feed.next, FeedCursor::Place::after(newest));
+    return furthest.is_lost(losses, view.source);
+}
+
+std::optional<Hlc> ViewState::mark() const {
+    std::optional<Hlc> least = time::kHlcMax;
+    for (const ViewPartition& each : partitions) {
+        least = std::min(least, each.cursor.feed.mark());
+    }
+    return least;
+}
+
+Hlc ViewState::newest() const {
+    Hlc last;
+    for (const ViewPartition& each : partitions) {
+        last = std::max(last, each.cursor.newest);
+    }
+    return last;
+}
+
+bool ViewState::is_lost(const model::Losses& losses, const View& view) const {
+    return std::ranges::any_of(
+        partitions, [&](const ViewPartition& each) { return each.cursor.is_lost(losses, view); });
+}
+
+Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, const View& view,
+                                  commands::EntryRange range) {
+    context.passes_closed = true;
+    context.session = nullptr;  // It belongs to the keyspace that the client has selected.
+    ViewState state;
+    std::vector<model::Op> ops;
+    for (auto& [slots, name] : CO_TRY(named_partitions(cluster, context.keyspace))) {
+        ops.push_back(commands::read_view_part(name, range));
+        state.partitions.push_back({slots, std::move(name), {}, {view.start}});
+    }
+    const auto read = co_await cluster.run_each(std::move(context), ops);
+    for (std::size_t i = 0; i < read.size(); ++i) {
+        if (!read[i]) {
+            co_return std::unexpected(read[i].error());
+        }
+        ViewPartition& partition = state.partitions[i];
+        partition.stored = CO_TRY(commands::view_part_in(read[i]->reply));
+        if (!partition.stored.cursor.empty()) {
+            partition.cursor = CO_TRY(base::from_bytes<ViewCursor>(partition.stored.cursor));
+        }
+        state.at = std::max(state.at, read[i]->at);
+    }
+    co_return state;
+}
+
+Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView name) {
+    Result<Keyspace> keyspace = cluster.find_keyspace(name);
+    if (keyspace ? !keyspace->is_view : keyspace.error().code == Errc::kNotFound) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("there is no view or index {}; `distkv view list` shows all",
+                                      commands::quoted(name)));
+    }
+    const model::KeyspaceId id = TRY(std::move(keyspace)).id;
+    return std::pair(id, TRY(View::decode(cluster.view_of(id))));
+}
+
+Task<Result<ViewState>> await_view(
+    world::World& world, Cluster& cluster, model::Context context, Bytes name, Hlc stamp,
+    std::function<Result<commands::EntryRange>(const View&)> range_in) {
+    constexpr time::Duration kLookEvery = std::chrono::milliseconds(15);
+    constexpr time::Duration kLastLookBeforeEnd = std::chrono::milliseconds(200);
+    for (;; co_await world.sleep_for(kLookEvery)) {
+        const auto found = CO_TRY(find_view(cluster, name));
+        const View& view = found.second;
+        context.keyspace = found.first;
+        commands::EntryRange range = CO_TRY(range_in(view));
+        ViewState state = CO_TRY(co_await read_view(cluster, context, view, std::move(range)));
+        const bool is_whole = state.mark() && !state.is_lost(cluster.losses(), view);
+        if (is_whole && (state.mark() >= stamp || MUTANT(view_waits_for_no_session))) {
+            co_return state;
+        }
+        if (context.budget.left(world.mono_now()) < kLastLookBeforeEnd) {
+            co_return base::fail(
+                Errc::kRetry,
+                fmt::format("'{}' {}; `distkv view list` says more", name,
+                            is_whole ? "has not reached this session's writes" : "is being built"));
+        }
+    }
+}
+
+}  // namespace distkv::service

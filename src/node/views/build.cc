@@ -1,0 +1,108 @@
+#include "node/views/build.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "admin/keyspaces/new_keyspace.h"
+#include "admin/status/safety.h"
+#include "base/format.h"
+#include "directory/views.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using model::KeyspaceId;
+using service::View;
+using world::Task;
+
+namespace {
+
+// Gives the view its start, and returns the id of its source.
+Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
+    const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
+    const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
+    if (journal.is_active) {
+        co_return consistency::needs_primary(view.is_index() ? "an index" : "a view");
+    }
+    if (source.is_view) {
+        co_return base::fail(Errc::kInvalid, "a view cannot be a source; name the source of that");
+    }
+    service::Feed feed(node.world, node.served, {.context = {.keyspace = journal.keyspace}});
+    CO_TRY(co_await feed.open("now"));
+    view.start = feed.cursor();
+    view.start.scan.emplace();
+    co_return journal.keyspace;
+}
+
+// The new keyspace lies where `like` does. It is closed until it is built.
+Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wanted,
+                                            const View& view, KeyspaceId like) {
+    const directory::State& state = node.directory.state();
+    const directory::Keyspace* const other = state.find(like);
+    if (other == nullptr || other->state != directory::KeyspaceState::kActive) {
+        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    wanted.replication = other->replication_factor;
+    if (!other->regions.empty()) {
+        wanted.home = admin::actual_home(state, like);
+    }
+    if (!other->spreads) {
+        wanted.regions = other->regions;
+        std::erase(wanted.regions, wanted.home);
+        wanted.regions.insert(wanted.regions.begin(), wanted.home);
+    }
+    auto create = TRY(admin::planned(std::move(wanted), node.clock, state, node.probes));
+    directory::Policy& policy = create.policy;
+    if (other->view.empty()) {
+        policy.level = other->level;
+        policy.level_is_named = other->level_is_named;
+        policy.protection = other->protection;
+        policy.protection.orphans = directory::OrphanRule::kReview;
+    } else {
+        policy = other->policy();
+    }
+    policy.access = model::Access::kClosed;
+    policy.view = view.encode();
+    if (policy.view.size() > directory::kViewBytesMax) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("a view and its library have at most {} bytes; give the "
+                                      "functions a library of their own",
+                                      directory::kViewBytesMax));
+    }
+    return create;
+}
+
+}  // namespace
+
+Task<Result<void>> create_view(Running& node, std::string name, View view, std::uint64_t partitions,
+                               time::Budget budget) {
+    const KeyspaceId source = CO_TRY(co_await find_start(node, view));
+    admin::NewKeyspace wanted{.name = std::move(name), .partitions = partitions};
+    auto create = CO_TRY(plan_view(node, std::move(wanted), view, source));
+    static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
+    co_return co_await node.directory.catch_up(budget);
+}
+
+Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<KeyspaceId> begun,
+                                View view, time::Budget budget) {
+    static_cast<void>(CO_TRY(co_await find_start(node, view)));
+    const directory::Keyspace* const keyspace = node.directory.state().find(old);
+    admin::NewKeyspace wanted{.name = directory::name_of_successor(old),
+                              .partitions = keyspace == nullptr ? 1 : keyspace->partitions};
+    auto create = CO_TRY(plan_view(node, std::move(wanted), view, old));
+    if (begun) {
+        directory::DropKeyspace drop{*begun};
+        static_cast<void>(CO_TRY(co_await node.directory.submit(drop, budget)));
+    }
+    static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
+    co_return co_await node.directory.catch_up(budget);
+}
+
+std::optional<KeyspaceId> successor_of(const directory::State& state, KeyspaceId view) {
+    const auto found = state.keyspace_named(directory::name_of_successor(view));
+    return found && state.find(*found)->state == directory::KeyspaceState::kActive ? found
+                                                                                   : std::nullopt;
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,371 @@
+#include "node/views/runner.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/format.h"
+#include "commands/words.h"
+#include "directory/views.h"
+#include "model/slot.h"
+#include "node/views/build.h"
+#include "node/views/steps.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using model::KeyspaceId;
+using service::Feed;
+using service::FeedCursor;
+using service::ViewCursor;
+using service::ViewPartition;
+using service::ViewState;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+// Marks move the cursors at least so often. A session that waits for a mark waits for that.
+constexpr time::Duration kViewMovesEvery = 250ms;
+constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
+constexpr time::Duration kViewStepTimeout = 5s;
+constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
+constexpr std::size_t kViewBatchChanges = 4096;
+constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
+constexpr std::size_t kViewRequestSteps = 500;
+
+// Orders cursors. The keys of one slot are scanned in an order that their places do not show.
+auto progress_of(const FeedCursor& cursor) {
+    return cursor.scan ? std::pair(cursor.scan->place.slot(), FeedCursor::Place())
+                       : std::pair(model::SlotId{model::kSlots}, cursor.next);
+}
+
+// Returns a cursor that no partition is behind.
+FeedCursor least_cursor(const ViewState& state) {
+    FeedCursor least = state.partitions.front().cursor.feed;
+    for (const ViewPartition& each : state.partitions) {
+        const FeedCursor& cursor = each.cursor.feed;
+        if (progress_of(cursor) < progress_of(least)) {
+            least = cursor;
+        } else if (progress_of(cursor) == progress_of(least) && cursor.scan != least.scan) {
+            least.scan = {model::ScanPlace::at(cursor.scan->place.slot())};
+        }
+    }
+    return least;
+}
+
+bool leads_view(const Running& node, KeyspaceId view) {
+    const auto first = node.directory.state().branch_of(view, {});
+    const multiraft::GroupView* const here = first ? node.host.find(*first) : nullptr;
+    return here != nullptr && here->is_leader() &&
+           node.directory.state().find(view)->state == directory::KeyspaceState::kActive;
+}
+
+class ViewRunner {
+public:
+    ViewRunner(Running& node, KeyspaceId id, service::View view)
+        : node_(node), id_(id), view_(std::move(view)) {}
+
+    // All that it knows is read again after any error.
+    Task<void> run() {
+        while (leads_view(node_, id_)) {
+            Task<Result<void>> work = is_wanted() ? follow() : drop();
+            const Result<void> ran = co_await std::move(work);
+            const bool may_last = !ran && ran.error().code != Errc::kRetry &&
+                                  ran.error().code != Errc::kUnknown &&
+                                  ran.error().code != Errc::kRedirect;
+            if (may_last) {
+                static_cast<void>(co_await note_trouble(ran.error().detail));
+            }
+            co_await node_.world.sleep_for(may_last ? kViewTriesAgainAfter : kViewMovesEvery);
+        }
+    }
+
+private:
+    // The steps for one partition, and the item that each comes from.
+    struct Lane {
+        ViewSteps steps;
+        std::vector<std::size_t> items;
+    };
+    struct Batch {
+        FeedCursor from;
+        std::vector<Feed::Item> items;
+        FeedCursor until;
+    };
+
+    [[nodiscard]] const directory::State& directory() const { return node_.directory.state(); }
+    [[nodiscard]] time::Budget budget() const {
+        return time::Budget::starting(node_.world.mono_now(), kViewStepTimeout);
+    }
+    [[nodiscard]] model::Context context_in(KeyspaceId keyspace) const {
+        return {.keyspace = keyspace,
+                .client = {.name = "view"},
+                .passes_closed = true,
+                .budget = budget()};
+    }
+
+    // Returns the view that this one is to replace.
+    [[nodiscard]] std::optional<KeyspaceId> predecessor() const {
+        for (const auto& [id, keyspace] : directory().contents().keyspaces) {
+            if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive &&
+                !keyspace.name.starts_with(directory::kViewPrefix) &&
+                successor_of(directory(), id) == id_) {
+                return id;
+            }
+        }
+        return std::nullopt;
+    }
+    [[nodiscard]] bool is_wanted() const {
+        return !directory().find(id_)->name.starts_with(directory::kViewPrefix) || predecessor();
+    }
+
+    Task<Result<void>> submit(directory::Command command) {
+        static_cast<void>(CO_TRY(co_await node_.directory.submit(std::move(command), budget())));
+        co_return co_await node_.directory.catch_up(budget());
+    }
+
+    Task<Result<void>> drop() {
+        co_await node_.world.sleep_for(kReplacedViewStays);
+        co_return co_await submit(directory::DropKeyspace{id_});
+    }
+
+    Task<Result<void>> follow() {
+        state_ = CO_TRY(co_await service::read_view(node_.served, context_in(id_), view_));
+        node_.view_marks[id_] = state_.mark();
+        if (std::ranges::any_of(state_.partitions,
+                                [](const auto& one) { return one.cursor.is_frozen; })) {
+            co_return co_await replace("it has stopped for a rebuild");
+        }
+        const auto shows = [this](base::ByteView key) {
+            return commands::matches(view_.pattern, key);
+        };
+        Feed feed(node_.world, node_.served,
+                  {.context = {.keyspace = view_.start.keyspace}, .shows = shows});
+        Result<void> read = co_await feed.open(least_cursor(state_).text());
+        while (read && leads_view(node_, id_) && is_wanted()) {
+            Batch batch{.from = feed.cursor()};
+            auto items = co_await feed.next(kViewBatchChanges, kViewMovesEvery);
+            if (!items) {
+                read = std::unexpected(std::move(items).error());
+                break;
+            }
+            batch.items = *std::move(items);
+            batch.until = feed.cursor();
+            if (state_.is_lost(node_.served.losses(), view_)) {
+                read = std::unexpected(model::lost_in_failover({}));
+                break;
+            }
+            if (std::ranges::any_of(batch.items, &model::Change::is_flush, &Feed::Item::change)) {
+                co_return co_await replace("its source was emptied");
+            }
+            CO_TRY(co_await apply(batch));
+            CO_TRY(co_await note_trouble({}));
+            node_.view_marks[id_] = state_.mark();
+            if (state_.mark() && batch.items.size() < kViewBatchChanges) {
+                static_cast<void>(co_await open());  // The next batch tries again.
+            }
+        }
+        const Errc code = read ? Errc::kRetry : read.error().code;
+        if (code == Errc::kSessionLost) {
+            co_return co_await replace("a failover may have lost changes that it has");
+        }
+        if (code == Errc::kInvalid || code == Errc::kNotFound) {
+            co_return co_await replace("it cannot read its source: " + read.error().detail);
+        }
+        co_return read;
+    }
+
+    // The view cannot go on, so it needs a successor. Returns why, as an error.
+    Task<Result<void>> replace(std::string why) {
+        if (const auto old = predecessor(); old || !successor_of(directory(), id_)) {
+            const auto begun = co_await rebuild_view(
+                node_, old.value_or(id_), old ? std::optional(id_) : std::nullopt, view_, budget());
+            why += begun ? "" : "; no rebuild can begin: " + begun.error().detail;
+        }
+        co_return base::fail(Errc::kInvalid, std::move(why));
+    }
+
+    // ---- Moving the partitions
+
+    Task<Result<void>> apply(const Batch& batch) {
+        std::vector<Lane> lanes(state_.partitions.size());
+        for (std::size_t i = 0; i < batch.items.size(); ++i) {
+            for (auto& step :
+                 CO_TRY(co_await steps_for(node_.world, lua_, view_, batch.items[i]))) {
+                add_to_lanes(std::move(step), i, batch.items[i].after, lanes);
+            }
+        }
+        Result<void> outcome;
+        const auto send_one = [&](std::size_t i) -> Task<void> {
+            const Result<void> sent = co_await send(state_.partitions[i], lanes[i], batch);
+            outcome = outcome ? sent : outcome;
+        };
+        world::Scope calls(node_.world.scheduler());
+        for (std::size_t i = 0; i < lanes.size(); ++i) {
+            calls.spawn("advance_view", send_one(i));
+        }
+        co_await calls.join();
+        co_return outcome;
+    }
+
+    // A partition that is past the item must not get it again, or an index would go back.
+    void add_to_lanes(commands::ViewBatch::Step step, std::size_t item, const FeedCursor& after,
+                      std::vector<Lane>& lanes) const {
+        const auto keys =
+            view_.is_index() ? std::vector{step.key} : std::exchange(step.targets, {});
+        std::map<std::size_t, std::vector<base::Bytes>> targets;
+        for (const base::Bytes& key : keys) {
+            const auto found =
+                std::ranges::upper_bound(state_.partitions, model::slot_of(key), {},
+                                         [](const ViewPartition& one) { return one.slots.until; });
+            const auto order = progress_of(found->cursor.feed) <=> progress_of(after);
+            if (after.scan ? order <= 0 : order < 0) {
+                targets[found - state_.partitions.begin()].push_back(key);
+            }
+        }
+        for (auto& [lane, its] : targets) {
+            lanes[lane].steps.push_back(step);
+            lanes[lane].steps.back().targets = view_.is_index() ? step.targets : std::move(its);
+            lanes[lane].items.push_back(item);
+        }
+    }
+
+    // A refused request is halved. So a view gets as far as the very event that fails, and a batch
+    // is not refused for the work or the bytes that its steps take together.
+    Task<Result<void>> send(ViewPartition& partition, const Lane& lane, const Batch& batch) {
+        std::size_t most = kViewRequestSteps;
+        for (std::size_t first = 0;;) {
+            std::size_t end = first;
+            for (std::size_t bytes = 0;
+                 end < std::min(first + most, lane.steps.size()) && bytes < kViewRequestBytes;
+                 ++end) {
+                bytes += lane.steps[end].bytes();
+            }
+            ViewCursor cursor = partition.cursor;
+            const FeedCursor& reached = end == lane.steps.size() ? batch.until
+                                        : lane.items[end] == 0
+                                            ? batch.from
+                                            : batch.items[lane.items[end] - 1].after;
+            if (progress_of(cursor.feed) <= progress_of(reached)) {
+                cursor.feed = reached;
+            }
+            cursor.feed.checked = batch.until.checked;
+            cursor.feed.scanned_until =
+                std::max(partition.cursor.feed.scanned_until, batch.until.scanned_until);
+            for (std::size_t i = first; i < end; ++i) {
+                cursor.newest = std::max(cursor.newest, batch.items[lane.items[i]].change.at);
+            }
+            const Result<void> moved =
+                co_await advance(id_, partition, std::move(cursor),
+                                 std::span(lane.steps).subspan(first, end - first));
+            if (moved ? end == lane.steps.size()
+                      : moved.error().code != Errc::kInvalid || end == first) {
+                co_return moved;
+            }
+            if (!moved && end == first + 1) {
+                co_return base::fail(
+                    Errc::kInvalid,
+                    fmt::format("stream {}: {}", commands::quoted(lane.steps[first].key),
+                                moved.error().detail));
+            }
+            most = moved ? most : (end - first) / 2;
+            first = moved ? end : first;
+        }
+    }
+
+    Task<Result<void>> advance(KeyspaceId keyspace, ViewPartition& partition, ViewCursor cursor,
+                               std::span<const commands::ViewBatch::Step> steps = {}) {
+        commands::ViewBatch batch{.from = partition.stored.cursor, .until = cursor.encode()};
+        if (!steps.empty()) {
+            batch = {std::move(batch.from),
+                     std::move(batch.until),
+                     view_.reducer,
+                     view_.sha,
+                     view_.code,
+                     view_.is_text,
+                     {steps.begin(), steps.end()}};
+        } else if (batch.from == batch.until) {
+            co_return Result<void>();
+        }
+        std::vector<model::Op> ops(1, commands::advance_view(partition.name, batch));
+        const model::Reply reply =
+            CO_TRY(co_await node_.served.run(context_in(keyspace), std::move(ops), {}));
+        if (!CO_TRY(commands::has_advanced(reply.answers.at(0)))) {
+            co_return base::fail(Errc::kRetry, "another runner has moved the view");
+        }
+        partition.stored.cursor = std::move(batch.until);
+        partition.cursor = std::move(cursor);
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> note_trouble(std::string trouble) {
+        if (state_.partitions.empty() || state_.partitions.front().cursor.trouble == trouble) {
+            co_return Result<void>();
+        }
+        ViewCursor cursor = state_.partitions.front().cursor;
+        cursor.trouble = std::move(trouble);
+        co_return co_await advance(id_, state_.partitions.front(), std::move(cursor));
+    }
+
+    // ---- Once it has caught up
+
+    // A successor stops the old view, and takes its name once it has passed it. So no reader goes
+    // back.
+    Task<Result<void>> open() {
+        if (const directory::Keyspace* const own = directory().find(id_);
+            own != nullptr && own->access == model::Access::kClosed) {
+            CO_TRY(co_await submit(directory::set_policy(id_, *own, &directory::Policy::access,
+                                                         model::Access::kReadOnly)));
+        }
+        const auto old = predecessor();
+        if (!old) {
+            co_return Result<void>();
+        }
+        const service::View its_view = CO_TRY(service::View::decode(node_.served.view_of(*old)));
+        ViewState its =
+            CO_TRY(co_await service::read_view(node_.served, context_in(*old), its_view));
+        time::Hlc reached = its.newest();
+        for (ViewPartition& partition : its.partitions) {
+            ViewCursor cursor = partition.cursor;
+            cursor.is_frozen = true;
+            reached = std::max(reached, cursor.feed.passed());
+            CO_TRY(co_await advance(*old, partition, std::move(cursor)));
+        }
+        if (state_.mark() >= reached) {
+            CO_TRY(co_await submit(directory::ReplaceView{*old, id_}));
+        }
+        co_return Result<void>();
+    }
+
+    Running& node_;
+    KeyspaceId id_;
+    service::View view_;
+    ViewState state_;  // As this runner has last read or written it.
+    lua::Interpreter lua_{[this] { return node_.world.mono_now(); }};
+};
+
+}  // namespace
+
+Task<void> run_views(Running& node) {
+    const auto run_one = [&node](KeyspaceId id, service::View view) -> Task<void> {
+        ViewRunner runner(node, id, std::move(view));
+        co_await runner.run();
+        node.view_marks.erase(id);
+    };
+    world::Scope runners(node.world.scheduler());
+    for (;; co_await node.world.sleep_for(2 * kViewMovesEvery)) {
+        for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
+            if (keyspace.view.empty() || node.view_marks.contains(id) || !leads_view(node, id)) {
+                continue;
+            }
+            if (Result<service::View> view = service::View::decode(keyspace.view)) {
+                node.view_marks[id] = std::nullopt;
+                runners.spawn("run_view", run_one(id, *std::move(view)));
+            }
+        }
+    }
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,19 @@
+// Turns the changes of a source into the steps of a view or an index.
+#pragma once
+
+#include <vector>
+
+#include "lua/interpreter.h"
+#include "service/views.h"
+
+namespace distkv::node {
+
+using ViewSteps = std::vector<commands::ViewBatch::Step>;
+
+// The change is no flush. Each event has all its targets, in whichever partitions. kInvalid says
+// why the view cannot go on.
+world::Task<base::Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
+                                               const service::View& view,
+                                               const service::Feed::Item& item);
+
+}  // namespace distkv::node
