@@ -449,8 +449,7 @@ void add_id_verbs(AdminVerbs& verbs) {
           "invoices", "{}"},
          {"list", "listSequences", "List the sequences", "The first number makes a sequence.", ""},
          {"show", "getSequence", "Show how far a sequence has come",
-          "Nodes have leased the numbers up to there, and may not have given out all.",
-          "invoices"}});
+          "Nodes have leased the numbers up to there. Some may be unused.", "invoices"}});
 }
 
 void add_saga_verbs(AdminVerbs& verbs) {

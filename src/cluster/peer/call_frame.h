@@ -41,8 +41,9 @@ enum class Service : std::uint8_t {
     kDifferences = 15,
     kComparisons = 16,
     kKept = 17,
+    kChains = 18,
 };
-inline constexpr std::size_t kServices = 18;
+inline constexpr std::size_t kServices = 19;
 
 struct Question {
     std::uint64_t number = 0;

@@ -78,7 +78,7 @@ std::vector<Notary::Replica> voters_of(const directory::State& state, GroupId ho
 }
 
 Notary::Notary(const Parts& parts) : parts_(parts) {
-    parts.calls.serve(peer::Service{0}, [this](world::Address, base::Bytes question, time::Budget) {
+    parts.calls.serve(peer::Service::kChains, [this](world::Address, base::Bytes question, time::Budget) {
         return serve(std::move(question));
     });
 }
@@ -279,7 +279,7 @@ Task<Result<base::Bytes>> Notary::ask(base::NodeId node, Question question) {
         co_return base::fail(Errc::kRetry, fmt::format("node {} is silent", node));
     }
     Result<base::Bytes> answer =
-        co_await parts_.calls.ask(world::data_address(node), peer::Service{0},
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kChains,
                                   base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin);
     co_return answer ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
 }
