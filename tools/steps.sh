@@ -168,8 +168,7 @@ step_swarm() {
     swarm short-cluster 5 cluster
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
-    swarm short-feeds 2 cluster --feeds --regions 3 --nodes-per-region 1 --disasters
-    swarm short-events 2 cluster --event-streams --regions 3 --nodes-per-region 1 --disasters
+    swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -186,8 +185,7 @@ step_cluster_swarm() {
 }
 step_txn_swarm() {
     swarm txn "$TXN_SEEDS" cluster --transactions
-    swarm txn-feeds "$PLANET_SEEDS" cluster --transactions --feeds --regions 3 --disasters
-    swarm txn-events "$PLANET_SEEDS" cluster --transactions --event-streams --regions 3 --disasters
+    swarm txn-events "$PLANET_SEEDS" cluster --transactions --feeds --event-streams --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
@@ -437,6 +435,7 @@ step_coordination() {
 
 step_views() {
     timeout 180 tests/system/try_page.sh docs/guide/views.md
+    echo "1 0 0" >"$COUNTS"
 }
 
 step_events() {

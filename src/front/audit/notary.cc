@@ -78,9 +78,10 @@ std::vector<Notary::Replica> voters_of(const directory::State& state, GroupId ho
 }
 
 Notary::Notary(const Parts& parts) : parts_(parts) {
-    parts.calls.serve(peer::Service::kChains, [this](world::Address, base::Bytes question, time::Budget) {
-        return serve(std::move(question));
-    });
+    parts.calls.serve(peer::Service::kChains,
+                      [this](world::Address, base::Bytes question, time::Budget) {
+                          return serve(std::move(question));
+                      });
 }
 
 // ---- Which replicas it follows
