@@ -89,7 +89,9 @@ TEST(Statement, OpensOnlyAsItWasSigned) {
 // Anchors outlive releases. This pins the chain, the encoding of a change, and the signature.
 TEST(Statement, KeepsItsBytes) {
     const Statement statement = Statement::of(chain_with({1s}), {1});
-    EXPECT_EQ(base::hex(wire::from_base64(statement.signature).value()), "PIN");
+    EXPECT_EQ(base::hex(wire::from_base64(statement.signature).value()),
+              "f0ba8bf2eb5b0f6e64f50f6515adb0bff2b383af7330429d320b27575d8ffa76"
+              "63b7a2b2cbf6f98be708f318551ca2cc0c3e7bc3c8bb1b93d7f957e0797e2e03");
 }
 
 }  // namespace

@@ -242,16 +242,17 @@ private:
         for (std::size_t i = 0; i < all.size(); ++i) {
             events.push_back({{i}, {all[i].first.at, base::NodeId{i}}, causes_of(all, i)});
         }
-        auto order = time::sort_by_causality(events);
-        if (!order) {  // An effect before its cause has closed a circle.
+        auto sorted = time::sort_by_causality(events);
+        if (!sorted) {  // An effect before its cause has closed a circle.
             for (time::TracedEvent& event : events) {
                 std::erase_if(event.parents, [&](time::EventId one) { return one > event.id; });
             }
-            order = time::sort_by_causality(events);
+            sorted = time::sort_by_causality(events);
         }
+        const std::vector<time::OrderedEvent> order = TRY(std::move(sorted));
         Trace trace{.notes = {notes_.begin(), notes_.end()}};
         std::vector<std::uint64_t> numbers(all.size());
-        for (const time::OrderedEvent& event : TRY(order)) {
+        for (const time::OrderedEvent& event : order) {
             const auto& [origin, effects] = all[event.index];
             numbers[event.index] = trace.writes.size() + 1;
             TracedWrite write{numbers[event.index],
@@ -276,8 +277,8 @@ private:
                 return base::fail(Errc::kInvalid,
                                   fmt::format("a cone needs two of the {} writes", all.size()));
             }
-            trace.cone = TRY(cone_of(all[(*order)[first - 1].index].first,
-                                     all[(*order)[second - 1].index].first));
+            trace.cone =
+                TRY(cone_of(all[order[first - 1].index].first, all[order[second - 1].index].first));
         }
         return trace;
     }

@@ -40,7 +40,7 @@ struct Auditing {
         for (const auto& [group, machine] : store.machines()) {
             const auto rows = storage::journal_rows(machine->rows_id(machine->now().state));
             const auto cursor = store.engine().cursor(rows, nullptr).value();
-            for (auto at = cursor->seek(rows.from); at == storage::Cursor::Place::kAtKey;
+            for (auto at = cursor->seek(rows.from); at.value() == storage::Cursor::Place::kAtKey;
                  at = cursor->next()) {
                 if (base::Bytes row(cursor->value()); row.contains(text)) {
                     change(row);
@@ -64,17 +64,14 @@ struct Auditing {
         "default"};
 };
 
-void audited(ThreeNodes&& planet, const std::function<Task<void>(Talk&, Auditing&)>& story,
-             bool others_write = false) {
+void audited(ThreeNodes&& planet, const std::function<Task<void>(Talk&, Auditing&)>& story) {
     planet.configure = [](node::AssemblyOptions& options) { options.keeps_users = true; };
     for (std::uint64_t node = 1; node <= kServers; ++node) {
         planet.act(15s, node, [node](node::Running& running) -> Task<void> {
             EXPECT_TRUE(
                 co_await running.world.disk().replace(audit::kKeyFile, fmt::format("{}", node)));
         });
-        if (!others_write) {
-            planet.at(5s, [node](ThreeNodes& its) { its.planet().node({kServers + node}).kill(); });
-        }
+        planet.at(5s, [node](ThreeNodes& its) { its.planet().node({kServers + node}).kill(); });
     }
     planet.act(20s, 2, [&](node::Running& running) -> Task<void> {
         Talk talk(planet, running.world);
@@ -199,7 +196,7 @@ TEST(Audit, ReportsWhatAFailoverHasLostAsLost) {
     audited(ThreeNodes(1, 300s, three_continents(), true), story);
 }
 
-TEST(AuditLong, NeitherLoadNorTrimmingNorARestartLooksLikeTampering) {
+TEST(AuditLong, NeitherTrimmingNorARestartLooksLikeTampering) {
     const auto story = [](Talk& talk, Auditing& audit) -> Task<void> {
         co_await audit.set("journal", "3m");
         const audit::Anchor first = co_await audit.anchor();
@@ -207,14 +204,17 @@ TEST(AuditLong, NeitherLoadNorTrimmingNorARestartLooksLikeTampering) {
             const audit::Anchor anchor = co_await audit.anchor();
             talk.planet.at(10s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
             talk.planet.at(15s, [](ThreeNodes& its) { its.planet().node({3}).start(); });
-            co_await talk.world.sleep_for(50s);
+            for (int second = 0; second < 50; ++second) {
+                co_await talk.say(0, "INCR a, MULTI, INCR b, INCR c, EXEC");
+                co_await talk.world.sleep_for(1s);
+            }
             EXPECT_SAYS(co_await audit.verify(anchor), R"("verdict":"intact")");
         }
         EXPECT_SAYS(co_await audit.verify(first), "older than all that the journal keeps");
         co_await audit.set("journal", "1h");
         EXPECT_SAYS(co_await audit.verify(co_await audit.anchor()), R"("verdict":"intact")");
     };
-    audited(ThreeNodes(1, 600s), story, true);
+    audited(ThreeNodes(1, 600s), story);
 }
 
 TEST(AuditLong, StatusTellsOfANodeThatCannotSign) {
