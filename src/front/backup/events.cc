@@ -69,6 +69,20 @@ Task<Result<Offer>> ask_for_pack(Calls& calls, const EventOptions& options, std:
                        : base::fail(Errc::kCorrupt, "the node's answer to EPACK is no pack");
 }
 
+// Returns false if the stream has moved on since the offer. The last request of a killed run may
+// arrive that late.
+Task<Result<bool>> move_pack(Calls& calls, const EventOptions& options, const Offer& offer,
+                             const char* command, std::vector<Bytes> more) {
+    const Result<Json> said = co_await ask_stream(calls, options, command, std::move(more));
+    if (!said && said.error().code == Errc::kInvalid) {
+        const Offer now = CO_TRY(co_await ask_for_pack(calls, options, 0));
+        if (now.archived.pack != offer.archived.pack) {
+            co_return false;
+        }
+    }
+    co_return said ? Result<bool>(true) : std::unexpected(said.error());
+}
+
 Result<Bytes> last_pack(const Archive& archive, const commands::Archived& archived) {
     Result<Bytes> pack = archive.read_pack(archived.pack);
     if (!pack) {
@@ -102,9 +116,10 @@ Task<Result<MovedEvents>> archive_events(Calls& calls, const Archive& archive, E
         const commands::EventPack pack = CO_TRY(commands::decode_pack(offer.pack));
         written = CO_TRY(archive.write_pack(offer.pack));
         std::vector<Bytes> words{std::to_string(pack.last), written};
-        CO_TRY(co_await ask_stream(calls, options, "EARCHIVE", std::move(words)));
-        moved.events += pack.events.size();
-        teller.progress("events archived", moved.events, moved.events + until - pack.last);
+        if (CO_TRY(co_await move_pack(calls, options, offer, "EARCHIVE", std::move(words)))) {
+            moved.events += pack.events.size();
+            teller.progress("events archived", moved.events, moved.events + until - pack.last);
+        }
     }
 }
 
@@ -119,8 +134,9 @@ Task<Result<MovedEvents>> recall_events(Calls& calls, const Archive& archive, Ev
         teller.progress("events recalled", moved.events,
                         moved.events + moved.archived + 1 - options.version);
         const Bytes pack = CO_TRY(last_pack(archive, offer.archived));
-        moved.events += CO_TRY(commands::decode_pack(pack)).events.size();
-        CO_TRY(co_await ask_stream(calls, options, "ERECALL", std::vector{pack}));
+        if (CO_TRY(co_await move_pack(calls, options, offer, "ERECALL", std::vector{pack}))) {
+            moved.events += CO_TRY(commands::decode_pack(pack)).events.size();
+        }
     }
 }
 
