@@ -240,28 +240,37 @@ TEST(Fills, ClientsAndFillsExcludeEachOther) {
     });
 }
 
-// Each large step needs a request of its own. Those that wait for the disk are overtaken.
+// The first request has more cold keys than one load brings, so the next one overtakes it.
 TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
     ThreeNodes planet(1, 150s);
     planet.configure = [](node::AssemblyOptions& options) {
+        options.tier_bytes = 8 << 20;
         using Opened = Task<base::Result<std::unique_ptr<storage::Engine>>>;
         options.open_engine = [](world::World& world) -> Opened {
             co_return CO_TRY(
-                co_await memory_engine::MemoryEngine::open(world, {.would_block_ppm = 500'000}));
+                co_await memory_engine::MemoryEngine::open(world, {.would_block_ppm = 1'000'000}));
         };
     };
     with_a_copier(std::move(planet), "", "", [](Talk& talk, Copier& copier) -> Task<void> {
+        const std::string large(70'000, 'v');
         Fill batch{1, 0, 0};
-        for (const std::string number : {"1", "2", "3", "4", "5", "6", "7", "8"}) {
-            batch.steps.push_back(
-                {++batch.until, {"SET", "{a}" + number, std::string(70'000, 'v')}});
-            batch.steps.push_back({++batch.until, {"RPUSH", "a", number}});
+        const auto add = [&batch](TxnWords words) {
+            batch.steps.push_back({++batch.until, std::move(words)});
+        };
+        for (const std::string key : {"a", "b", "c", "d"}) {  // The node that is asked leads one.
+            for (int i = 0; i < 300; ++i) {
+                add({"SET", fmt::format("{{{}}}{}", key, i), "1"});
+            }
+            add({"APPEND", key, large});
+            add({"APPEND", key, large});
         }
-        batch.steps.at(11).words = {"INCR", "a"};  // In the sixth request.
-        EXPECT_SAYS(co_await copier.fill(batch), "INCR of 'a' has failed");
+        add({"INCR", "d"});
+        add({"APPEND", "d", large});
+        EXPECT_SAYS(co_await copier.fill(batch), "INCR of 'd' has failed");
         co_await copier.set_access("readonly");
-        EXPECT_EQ(co_await talk.say(1, "LRANGE a 0 -1"), R"(["1", "2", "3", "4", "5"])");
-        EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "6");
+        for (const std::string key : {"a", "b", "c", "d"}) {
+            EXPECT_EQ(co_await talk.say(1, "STRLEN " + key), key == "d" ? "70000" : "140000");
+        }
     });
 }
 

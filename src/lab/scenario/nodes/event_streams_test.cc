@@ -114,9 +114,10 @@ TEST(EventStreams, AKeyspaceThatBecomesActiveRefusesThemAndKeepsThem) {
     });
 }
 
-// The new home gives the version of a lost event to another one.
-void lose_an_event(directory::OrphanRule rule) {
-    SplitBrain shop(directory::Acknowledge::kAsync, rule);
+// The new home gives the version of a lost event to another one. Only the rule `saga` would touch
+// a lost element; orphans/search_test.cc tries all rules.
+TEST(EventStreams, ALostEventIsAnOrphanThatWaitsForReview) {
+    SplitBrain shop(directory::Acknowledge::kAsync, directory::OrphanRule::kSaga);
     const auto expect = [&shop](time::Duration when, std::uint64_t node, std::string line,
                                 std::string answer) {
         shop.act(when, node, [=, &shop](Shopper here) -> Task<void> {
@@ -128,23 +129,12 @@ void lose_an_event(directory::OrphanRule rule) {
     expect(SplitBrain::kSplit, SplitBrain::kOldHome, "EAPPEND s 1 b paid 5", "2");
     expect(SplitBrain::kTakenOver, SplitBrain::kNewHome, "EAPPEND s 1 c closed 0", "2");
     shop.act(SplitBrain::kSettled, SplitBrain::kThird, [&](Shopper clerk) -> Task<void> {
-        EXPECT_EQ(co_await clerk.orphans({"key", "state"}), "s open") << std::to_underlying(rule);
+        EXPECT_EQ(co_await clerk.orphans({"key", "state"}), "s open");
         Talk talk(shop, clerk.node.world);
         const std::string events = co_await talk.say(2, "SELECT shop, EREAD s 1");
         EXPECT_TRUE(events.contains("closed") && !events.contains("paid")) << events;
     });
     shop.play();
-}
-
-TEST(EventStreams, ALostEventIsAnOrphanThatNoSagaCompensates) {
-    lose_an_event(directory::OrphanRule::kSaga);
-}
-
-TEST(EventStreamsLong, ALostEventWaitsForReviewUnderTheOtherRules) {
-    using enum directory::OrphanRule;
-    for (const auto rule : {kReview, kNewest, kFirstWrite, kSum, kMinimum, kUnion}) {
-        lose_an_event(rule);
-    }
 }
 
 // Sends the commands until the last is answered. Returns that answer.

@@ -294,8 +294,8 @@ TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }
 
-// Node 4 has no data. It is cut off from the directory's leader during a failover with loss, but
-// still reaches a branch. Returns what a consumer beyond the loss gets there.
+// Node 4 has no data. It loses the directory's leader just as that decides a failover with loss,
+// but still reaches a branch. Returns what a consumer beyond the loss gets there.
 std::string read_at_a_node_that_misses_a_failover() {
     constexpr std::uint64_t kUnaware = 4;
     ThreeNodes planet(1, 300s, first_regions(kUnaware), true);
@@ -319,9 +319,14 @@ std::string read_at_a_node_that_misses_a_failover() {
         const std::uint64_t leader =
             planet.running(2)->host.find(directory::kDirectoryGroup)->is_leader() ? 2 : 3;
         const std::uint64_t branch = leader == 2 ? 3 : 2;
-        planet.cut({kUnaware}, {leader});
+        planet.set_delay({kUnaware}, {leader}, 300ms);  // So the other branch is the nearest.
         co_await fail_over(talk, branch);
+        while (planet.running(leader)->coordinator.losses().all.empty()) {
+            co_await talk.world.sleep_for(10ms);
+        }
+        planet.cut({kUnaware}, {leader});
         EXPECT_EQ(co_await talk.say(branch - 1, "SET a new"), "OK");
+        co_await talk.world.sleep_for(1s);
         EXPECT_TRUE(running.coordinator.losses().all.empty()) << "the node has heard too early";
         planet.at(2s, [leader](ThreeNodes& its) { its.mend({kUnaware}, {leader}); });
         feed.node = kUnaware;
