@@ -101,11 +101,12 @@ Result<void> reduce_keys(Workspace& keys, ByteView name, const ViewBatch& batch)
     for (const ViewBatch::Step& step : batch.steps) {
         versions.want(step.key);
     }
-    std::map<ByteView, std::uint64_t> reached;
+    std::map<ByteView, std::uint64_t> reached;  // A batch may have an event of the scan again.
     std::map<ByteView, std::vector<lua::Event>> events;
     for (const ViewBatch::Step& step : batch.steps) {
         const auto had = base::to_number<std::uint64_t>(TRY(versions.get(step.key)).value_or(""));
-        if (step.version <= had.value_or(0) && !MUTANT(view_forgets_the_versions)) {
+        const std::uint64_t last = reached.contains(step.key) ? reached[step.key] : had.value_or(0);
+        if (step.version <= last && !MUTANT(view_forgets_the_versions)) {
             continue;
         }
         reached[step.key] = step.version;
