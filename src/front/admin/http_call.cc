@@ -73,7 +73,7 @@ Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, bas
             decoder.close();
             const auto last = decoder.next();
             if (!last) {
-                co_return std::unexpected(explain(begin, last.error()));
+                co_return std::unexpected(explain(begin, {Errc::kUnknown, last.error().detail}));
             }
             if (*last) {
                 co_return said_in(**last);
