@@ -173,7 +173,7 @@ Task<Result<void>> verify_journal(const AdminClient& client, const AuditOptions&
     if (verified.verdict == audit::Verdict::kLost) {
         co_return base::fail(Errc::kInvalid,
                              "nothing shows tampering, but signed changes are lost; compare with "
-                             "`distkv failover list`, and take a new anchor");
+                             "`distkv failover report`, and take a new anchor");
     }
     co_return verified.verdict == audit::Verdict::kIntact
         ? Result<void>()

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/api/audit.h"
+#include "admin/api/views.h"
 #include "base/format.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
@@ -215,8 +216,18 @@ Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
 }
 
+// Only its partitions know how a view stands. An unhealthy cluster would keep this waiting.
 Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
-    const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
+    ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
+    if (status.healthy) {
+        const auto list = co_await client.ask(admin::kListViews);
+        for (const admin::ViewInfo& view : list.value_or(admin::ViewList()).views) {
+            if (view.progress.state == admin::ViewStage::kStopped && !view.rebuild) {
+                status.verdict += fmt::format(" But view '{}' has stopped: see `distkv view list`.",
+                                              view.definition.name);
+            }
+        }
+    }
     co_return show(status, print_status, output);
 }
 

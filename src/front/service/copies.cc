@@ -61,9 +61,17 @@ auto& lane_of(auto& lanes, base::ByteView key) {
                                      [](const auto& lane) { return lane.slots.until; });
 }
 
+Result<void> check_no_view(Cluster& cluster, model::KeyspaceId keyspace) {
+    return cluster.view_of(keyspace).empty()
+               ? Result<void>()
+               : base::fail(base::Errc::kInvalid,
+                            "the keyspace is a view, which only its source fills; choose another");
+}
+
 Task<Result<void>> send_part(Cluster& cluster, model::Context context, base::ByteView name,
                              const Fill& part) {
     std::vector<model::Op> ops;
+    CO_TRY(check_no_view(cluster, context.keyspace));
     ops.push_back(CO_TRY(commands::fill_partition(name, part)));
     const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
     const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
@@ -241,6 +249,7 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
 
 Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context) {
     context.passes_closed = true;
+    CO_TRY(check_no_view(cluster, context.keyspace));
     std::vector<model::Op> ops;
     for (const NamedPartition& lane : CO_TRY(named_partitions(cluster, context.keyspace))) {
         ops.push_back(commands::read_fill_cursor(lane.name));

@@ -18,12 +18,18 @@ using world::Task;
 
 namespace {
 
-// Gives the view its start, and returns the id of its source.
+// Gives the view a new start, and returns the id of its source. Only a user, who must have the
+// rights, gives it another source.
 Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
     const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
     if (journal.is_active) {
         co_return consistency::needs_primary(view.is_index() ? "an index" : "a view");
+    }
+    if (view.start.keyspace != KeyspaceId{} && view.start.keyspace != journal.keyspace) {
+        co_return base::fail(Errc::kInvalid,
+                             "another keyspace has the name of its source; `distkv view rebuild` "
+                             "would follow that");
     }
     if (source.is_view) {
         co_return base::fail(Errc::kInvalid, "a view cannot be a source; name the source of that");

@@ -114,6 +114,7 @@ Task<Result<Changed>> answer_rebuild_view(Running& node, const KeyspaceRequest& 
     auto found = CO_TRY(view_asked_for(node, asked));
     CO_TRY(check_may_copy(call, found.second));
     CO_TRY(take_library(node, found.second));
+    found.second.start = {};
     CO_TRY(co_await rebuild_view(node, found.first,
                                  successor_of(node.directory.state(), found.first),
                                  std::move(found.second), budget));

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "admin/keyspaces/new_keyspace.h"
 #include "base/format.h"
 #include "commands/words.h"
 #include "directory/views.h"
@@ -32,6 +33,7 @@ constexpr time::Duration kViewMovesEvery = 250ms;
 constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
 constexpr time::Duration kViewStepTimeout = 5s;
 constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
+constexpr int kSuccessorSilencesMax = 3;            // Together they outlast a failover.
 constexpr std::size_t kViewBatchChanges = 4096;
 constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
 constexpr std::size_t kViewRequestSteps = 500;
@@ -177,14 +179,27 @@ private:
         co_return read;
     }
 
-    // The view cannot go on, so it needs a successor. Returns why, as an error.
+    // The view cannot go on, so it needs a successor. Returns why, as an error. A successor that
+    // cannot go on begins again, and so does one that has died with its region.
     Task<Result<void>> replace(std::string why) {
-        if (const auto old = predecessor(); old || !successor_of(directory(), id_)) {
-            const auto begun = co_await rebuild_view(
-                node_, old.value_or(id_), old ? std::optional(id_) : std::nullopt, view_, budget());
-            why += begun ? "" : "; no rebuild can begin: " + begun.error().detail;
+        const std::optional<KeyspaceId> old = predecessor();
+        const std::optional<KeyspaceId> begun = old ? id_ : successor_of(directory(), id_);
+        const service::View view = begun ? CO_TRY(definition_of(*begun)) : view_;
+        bool is_silent = false;
+        if (begun && !old) {
+            is_silent = !co_await service::read_view(node_.served, context_in(*begun), view);
+        }
+        silences_ = is_silent ? silences_ + 1 : 0;
+        if (old || !begun || silences_ >= kSuccessorSilencesMax) {
+            const auto made =
+                co_await rebuild_view(node_, old.value_or(id_), begun, view, budget());
+            why += made ? "" : "; no rebuild can begin: " + made.error().detail;
         }
         co_return base::fail(Errc::kInvalid, std::move(why));
+    }
+
+    [[nodiscard]] Result<service::View> definition_of(KeyspaceId view) const {
+        return service::View::decode(node_.served.view_of(view));
     }
 
     // ---- Moving the partitions
@@ -311,9 +326,15 @@ private:
 
     // ---- Once it has caught up
 
-    // A successor stops the old view, and takes its name once it has passed it. So no reader goes
-    // back.
+    // A view opens when it would survive the loss of its home. A successor then stops the old view,
+    // and takes its name once it has passed it. So no reader goes back.
     Task<Result<void>> open() {
+        if (const directory::Keyspace* const own = directory().find(id_);
+            own != nullptr && own->access == model::Access::kClosed) {
+            co_await admin::await_standbys(
+                node_.world, directory(), node_.probes, own->name,
+                time::Budget::starting(node_.world.mono_now(), 2 * kViewStepTimeout));
+        }
         if (const directory::Keyspace* const own = directory().find(id_);
             own != nullptr && own->access == model::Access::kClosed) {
             CO_TRY(co_await submit(directory::set_policy(id_, *own, &directory::Policy::access,
@@ -323,7 +344,7 @@ private:
         if (!old) {
             co_return Result<void>();
         }
-        const service::View its_view = CO_TRY(service::View::decode(node_.served.view_of(*old)));
+        const service::View its_view = CO_TRY(definition_of(*old));
         ViewState its =
             CO_TRY(co_await service::read_view(node_.served, context_in(*old), its_view));
         time::Hlc reached = its.newest();
@@ -342,7 +363,8 @@ private:
     Running& node_;
     KeyspaceId id_;
     service::View view_;
-    ViewState state_;  // As this runner has last read or written it.
+    ViewState state_;   // As this runner has last read or written it.
+    int silences_ = 0;  // Of its successor, in a row.
     lua::Interpreter lua_{[this] { return node_.world.mono_now(); }};
 };
 

@@ -70,8 +70,9 @@ world::Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& 
         return base::fail(Errc::kInvalid,
                           fmt::format("stream {}: {}", commands::quoted(change.key), what));
     };
-    // Until the feed has a mark, the scan may have come too late for those events.
-    if (!item.after.mark() && commands::archived_version_in(change) > 0) {
+    // The view lacks archived events if the scan may have come too late for them, or of a COPY.
+    const bool is_new = change.is_whole && change.event != "archive" && change.event != "recall";
+    if ((is_new || !item.after.mark()) && commands::archived_version_in(change) > 0) {
         co_return in_stream("its first events are archived; recall them, and rebuild the view");
     }
     ViewSteps steps = events_in(change);

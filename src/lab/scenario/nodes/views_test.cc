@@ -3,6 +3,7 @@
 
 #include "base/digits.h"
 #include "commands/copies/view_part.h"
+#include "commands/streams/archive.h"
 #include "scenario/nodes/talk_test.h"
 
 namespace distkv::scenario::test {
@@ -222,6 +223,52 @@ TEST(Views, AViewThatHasALostEventIsBuiltAgain) {
         EXPECT_EQ(co_await views.sum_of("all"), R"("6")") << co_await views.status();
     };
     with_views(ThreeNodes(1, 300s, three_continents(), true), story);
+}
+
+// The region of the successor dies at each step of a rebuild, in turn.
+TEST(ViewsLong, AnIndexGoesOnWhenItsRegionDiesDuringARebuild) {
+    for (time::Duration after = 0ms; after < 4s; after += 250ms) {
+        ThreeNodes planet(1, 300s, three_continents(), true);
+        planet.keep_defaults();
+        with_views(std::move(planet), [after](Talk& talk, ViewKeeper& views) -> Task<void> {
+            co_await views.create(R"("name":"all")");
+            co_await talk.world.sleep_for(10s);
+            EXPECT_SAYS(co_await views.call("POST", "/v1/views/all/rebuild"), "true");
+            talk.planet.at(after, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+            co_await talk.world.sleep_for(60s);
+            co_await talk.say(1, "SET a 1");
+            EXPECT_EQ(co_await views.index("all - + COUNT 1"), "a=1 ") << after / 1ms;
+        });
+    }
+}
+
+TEST(Views, AViewStopsAtEventsThatItCannotHaveAndAtAnotherSource) {
+    with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
+        const std::string shop = R"({"name":"shop","partitions":1,"journal":"1h"})";
+        co_await views.call("POST", "/v1/keyspaces", shop);
+        co_await views.call("POST", "/v1/views",
+                            R"({"name":"sums","from":"shop","function":"sum"})");
+        co_await talk.say(1, "SELECT shop, EAPPEND a 0 1 in 5 2 in 6, VIEW WAIT sums");
+        RespClient client(talk.world);
+        EXPECT_TRUE(co_await client.connect("node-2:6379", 1s));
+        const std::vector<TxnWords> pack{{"SELECT", "shop"}, {"EPACK", "a", "1", "FORCE"}};
+        const std::string name =
+            commands::name_of_pack((co_await client.ask_all(pack, 5s)).back()->items.at(9).text);
+        EXPECT_SAYS(co_await talk.say(1, "EARCHIVE a 1 " + name + " FORCE, VIEW WAIT sums"),
+                    "lag_ms");
+        co_await talk.say(1, "COPY a b, VIEW WAIT sums");
+        EXPECT_SAYS(co_await views.status(), "stream 'b': its first events are archived");
+        co_await views.call("POST", "/v1/views",
+                            R"({"name":"late","from":"shop","function":"sum"})");
+        co_await talk.world.sleep_for(5s);
+        EXPECT_SAYS(co_await views.call("GET", "/v1/views/late"), "its first events are archived");
+
+        co_await views.call("DELETE", "/v1/keyspaces/shop");
+        co_await views.call("POST", "/v1/keyspaces", shop);
+        co_await talk.world.sleep_for(10s);
+        EXPECT_SAYS(co_await views.status(), "another keyspace has the name of its source");
+        EXPECT_SAYS(co_await views.call("GET", "/v1/copies/sums/cursor"), "is a view");
+    });
 }
 
 TEST(Indexes, RangesFollowEachKindOfChange) {

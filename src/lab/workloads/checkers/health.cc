@@ -1,7 +1,7 @@
 // Checks what nodes say about their health:
 //
 //  - Status is not healthy for long while a client of that node cannot write, and is healthy once
-//    nothing is broken.
+//    nothing is broken. A restore may still be under way then.
 //  - A node whose disk hangs for good says so.
 #include "admin/routes/health_checks.h"
 #include "admin/status/cluster_status.h"
@@ -35,7 +35,8 @@ public:
             if (bed_.dead().contains(node) && admin::disk_trouble(running->probes).empty()) {
                 bed_.violate(
                     fmt::format("the disk of node {} hangs, but /health does not say so", node));
-            } else if (bed_.dead().empty() && !verdict.healthy) {
+            } else if (bed_.dead().empty() && !verdict.healthy &&
+                       !verdict.text.starts_with("Keyspace 'restored' takes no writes")) {
                 bed_.miss(fmt::format("node {} is not healthy: {}", node, verdict.text));
             }
         }

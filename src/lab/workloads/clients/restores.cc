@@ -130,6 +130,13 @@ private:
             is_compared_ = co_await compare(world);
             co_await pause(world, 1s);
         }
+        // Some compensations wait for this clock (sagas.cc), which stands still in the copy.
+        const std::vector<Words> select{{"SELECT", std::string(kRestoredKeyspace)}};
+        const std::vector<Words> wind{{"ZADD", "saga-clock", std::to_string(INT32_MAX - 1), "now"}};
+        for (bool is_wound = false; !is_wound && !is_settled(); co_await pause(world, 1s)) {
+            is_wound = co_await connect(client, world.rng().next(), select) &&
+                       (co_await ask(client, wind)).back();
+        }
     }
 
     Task<Result<void>> step_on(World& world) {
