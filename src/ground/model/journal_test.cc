@@ -14,8 +14,9 @@ TEST(JournalQuery, HasGoldenBytes) {
                              .slot = {5},
                              .after = {6},
                              .bytes_max = 7,
-                             .insists = true};
-    EXPECT_EQ(base::hex(encode(query)), "010203040506000000000000000701");
+                             .insists = true,
+                             .key = "k"};
+    EXPECT_EQ(base::hex(encode(query)), "01020304050600000000000000070101016b");
     EXPECT_EQ(decode_journal_query(encode(query)).value(), query);
 }
 
@@ -30,12 +31,15 @@ TEST(JournalPage, HasGoldenBytes) {
                         .value = "v",
                         .elements = {{"n", "w"}},
                         .expires_ms = 3,
-                        .flushed_until = {4}};
+                        .flushed_until = {4},
+                        .client_region = {5},
+                        .home = {6},
+                        .cause = {7}};
     const JournalPage page{.until = {5}, .has_more = true, .newest = {6}, .changes = {change}};
     EXPECT_EQ(base::hex(encode(page)),
               "010500000000000000010600000000000000"
               "01010000000000000002016b0165016374"
-              "0101017601016e010177010304");
+              "0101017601016e010177010304050607");
     EXPECT_EQ(decode_journal_page(encode(page)).value(), page);
 }
 

@@ -90,8 +90,9 @@ TEST(PartitionEntry, LabelsHaveGoldenBytes) {
     Entry entry = changes();
     std::get<Changes>(entry.what).outcomes[0].labels = {
         {"k", "e", crdt::Type::kMap, true, 9, {{"f", "1"}, {"g", std::nullopt}}}};
+    std::get<Changes>(entry.what).outcomes[0].cause = {7};
     EXPECT_EQ(encode(entry),
-              encode(changes()) + Bytes("\x40\0\0\1\1k\1e\12\1\1\11\2\1f\1\0011\1g\0", 21));
+              encode(changes()) + Bytes("\x40\0\0\1\1k\1e\12\1\1\11\2\1f\1\0011\1g\0\7", 22));
     EXPECT_EQ(decode_entry(encode(entry), {1}).value(), entry);
 }
 
