@@ -136,10 +136,19 @@ void add_shared_view_verbs(AdminVerbs& verbs, ViewOptions& options, Verb create)
                     "The source, which needs a journal (default: default)")
             .option({"--match", "PATTERN"}, view.match, "Only the keys that fit, as in SCAN")
             .option({"--partitions", "N"}, view.partitions, "A power of two (default 4)"));
-    verbs.add("list", "Show how far each has come, and its lag", options, list_views);
+    const std::string_view name = options.is_index ? "by_age" : "totals";
+    verbs.add("list", "Show how far each has come, and its lag", options, list_views)
+        .help(
+            "Each has all changes of its source up to its position. If one has stopped, the "
+            "reason follows the table.",
+            {"", "--json"});
     add_no_wait(add_name(
-        verbs.add("rebuild", "Build it anew, while the old one serves", options, rebuild_view)));
-    add_name(verbs.add("drop", "Drop it; its source stays as it is", options, drop_view));
+        verbs.add("rebuild", "Build it anew, while the old one serves", options, rebuild_view)
+            .help("A view gets its library as it is now. The new one takes the name once it is "
+                  "ahead. A rebuild that is under way ends.",
+                  {name})));
+    add_name(verbs.add("drop", "Drop it; its source stays as it is", options, drop_view)
+                 .help("It asks nothing, since you can create it again.", {name}));
 }
 
 }  // namespace
@@ -163,7 +172,11 @@ void add_view_verbs(AdminVerbs& verbs) {
                     "Takes the value of a key and an event, and returns the next value")
             .required()
             .option({"--route", "FUNCTION"}, options.definition.route,
-                    "Returns the keys for an event (default: the key of its stream)"));
+                    "Returns the keys for an event (default: the key of its stream)")
+            .help("It folds the events that the streams have, and then follows the journal. "
+                  "Clients read the view once it is built.",
+                  {"balances --from bank --match 'acct:*' --function balance",
+                   "totals --from bank --function total --route by_type"}));
 }
 
 void add_index_verbs(AdminVerbs& verbs) {
@@ -181,8 +194,9 @@ void add_index_verbs(AdminVerbs& verbs) {
         verbs.add("create", "Build an index, and keep it up to date", options, create_view)
             .option({"--field", "FIELD"}, options.definition.field,
                     "Index this field of hashes (default: the values of strings)")
-            .flag("--text", options.definition.text,
-                  "Sort numbers as texts, so that 007 is not 7"));
+            .flag("--text", options.definition.text, "Sort numbers as texts, so that 007 is not 7")
+            .help("It reads the keys that there are, and then follows the journal.",
+                  {"by_age --from shop --match 'user:*' --field age"}));
     add_index_query_verb(verbs);
 }
 

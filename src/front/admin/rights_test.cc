@@ -131,8 +131,10 @@ TEST(Rights, ACallOfCoordinationNeedsTheRightToItsCommandAndItsName) {
             }
             const std::string body(call.example);
             EXPECT_EQ((co_await ask_as(world, basic("reader:pw"), line, body)).status, 403) << line;
-            EXPECT_EQ((co_await ask_as(world, basic("other:pw"), line, body)).status,
-                      call.path.ends_with("{keyspace}") ? 200 : 403)
+            const int without_keys = call.name == "awaitView" ? 422 : 200;  // There is no view.
+            EXPECT_EQ(
+                (co_await ask_as(world, basic("other:pw"), line, body)).status,
+                call.path.ends_with("{keyspace}") || call.name == "awaitView" ? without_keys : 403)
                 << line;
         }
     });
@@ -153,7 +155,11 @@ TEST(Rights, AStrangersChunksEndAtTheLimitOfTheRoute) {
         EXPECT_TRUE(
             co_await stream->write("POST /v1/cluster/join HTTP/1.1\r\nHost: "
                                    "a\r\nTransfer-Encoding: chunked\r\n\r\nf00000\r\n"));
-        EXPECT_TRUE((co_await stream->read(1000)).value().starts_with("HTTP/1.1 413"));
+        std::string said;
+        for (std::string more = "?"; !more.empty() && !said.contains('\n'); said += more) {
+            more = (co_await stream->read(1000)).value();  // The answer may come in pieces.
+        }
+        EXPECT_TRUE(said.starts_with("HTTP/1.1 413")) << said;
     });
 }
 

@@ -27,7 +27,6 @@ struct RouteParts : admin::Parts {
     Notary& notary;
 };
 
-// A trace shows what a feed would, so it needs the same rights.
 Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& request, Call& call) {
     if (request.keys.empty() || request.keys.size() > kTracedKeysMax || request.limit == 0 ||
         request.limit > kTracedWritesMax || (!request.cone.empty() && request.cone.size() != 2)) {
@@ -36,14 +35,11 @@ Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& reque
             fmt::format("a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
                         kTracedKeysMax, kTracedWritesMax));
     }
-    const base::ByteView words[] = {"feed"};
-    http::HttpCaller& caller = *call.turn.caller;
-    if (caller.check_command(request.keyspace, words) ||
-        std::ranges::any_of(request.keys, [&](const std::string& key) {
-            return model::is_hidden(key) || !caller.may_see(request.keyspace, key);
+    if (std::ranges::any_of(request.keys, [&](const std::string& key) {
+            return model::is_hidden(key) || !call.turn.caller->may_see(request.keyspace, key);
         })) {
         co_return call.fail(http::Problem::kForbidden,
-                            "a trace needs +feed, and the right to read each of its keys");
+                            "a trace needs the right to read each of its keys");
     }
     CO_TRY(admin::check_ready(parts, call));
     const auto keyspace = CO_TRY(admin::find_keyspace(parts.state(), request.keyspace));
@@ -122,8 +118,13 @@ Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy re
 
 std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary) {
     const RouteParts all{parts, notary};
-    return {admin::route(kTraceKeys, all, answer_trace),
-            admin::route(kListStatements, all, list_statements),
+    http::HttpRoute trace = admin::route(kTraceKeys, all, answer_trace);
+    // A trace shows what a feed would, so it needs the same rights.
+    trace.refuse = [](const http::HttpTurn& turn) {
+        const base::ByteView words[] = {"feed"};
+        return turn.caller->check_command(turn.target.segments.at(2), words);
+    };
+    return {std::move(trace), admin::route(kListStatements, all, list_statements),
             admin::route(kReadJournalCopy, all, read_journal_copy)};
 }
 

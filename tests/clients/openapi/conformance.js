@@ -286,6 +286,7 @@ async function reads() {
     if (/counters|siblings/.test(path)) continue; // They need an active keyspace: see conflicts().
     if (path.includes('streams')) continue; // They need an event stream: see streams().
     if (/views|indexes/.test(path)) continue; // They need a view: see views().
+    if (name === 'readJournalCopy') continue; // It needs a replica: see feeds().
     inPath.name = path.includes('{keyspace}') ? 'order:1' : 'default';
     const given = Object.fromEntries(parameters.filter((each) => each.in === 'path')
                                          .map((each) => [each.name, inPath[each.name]]));
