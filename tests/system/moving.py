@@ -9,6 +9,7 @@ import contextlib
 import os
 import pathlib
 import random
+import re
 import signal
 import subprocess
 import sys
@@ -86,8 +87,13 @@ def stat(redis, name):
 
 
 def await_importer(redis, importer):
+    """Waits for the writes so far. Each WAIT would ask for the latest ones, and race with a load."""
+    def offset(pattern):
+        return max(map(int, re.findall(pattern, redis.ask(["INFO", "replication"]))), default=-1)
+
     redis.ask(["INCR", "marks"])
-    wait("the importer has all", lambda: importer.poll() or redis.ask(["WAIT", "1", "500"]) == ":1")
+    goal = offset(r"master_repl_offset:(\d+)")
+    wait("the importer has all", lambda: importer.poll() or offset(r"online,offset=(\d+)") >= goal)
     must(importer.poll() is None, importer.said())
 
 
