@@ -100,6 +100,14 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
     const auto is_view = [](const auto& each) {
         return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
     };
+    const auto is_succeeded = [&](const auto& each) {
+        return is_view(each) && !each.second.name.starts_with(kViewPrefix) &&
+               name_of_successor(each.first) == command.name;
+    };
+    if (command.name.starts_with(kViewPrefix) &&
+        std::ranges::none_of(contents_.keyspaces, is_succeeded)) {
+        return fail(Errc::kInvalid, "the view has just been rebuilt or dropped; ask again");
+    }
     if (!command.policy.view.empty() &&
         std::cmp_greater_equal(std::ranges::count_if(contents_.keyspaces, is_view), kViewsMax)) {
         return fail(Errc::kInvalid,
@@ -164,6 +172,13 @@ base::Result<Answer> State::run(const CreateKeyspace& command) {
         if (keyspace.created == command.created && keyspace.state == KeyspaceState::kActive &&
             keyspace.partitions == command.placement.size()) {
             return Answer{.keyspace = *there};
+        }
+        // A command of its own could come after the successor has become the view, and drop that.
+        if (keyspace.state == KeyspaceState::kActive && command.name.starts_with(kViewPrefix) &&
+            keyspace.created < command.created) {
+            TRY(check_new(command));
+            static_cast<void>(TRY(run(DropKeyspace{*there})));
+            return Answer{.changed = true, .keyspace = add_keyspace(command)};
         }
         if (keyspace.state == KeyspaceState::kActive) {
             return fail(Errc::kInvalid, "keyspace '" + command.name + "' already exists");

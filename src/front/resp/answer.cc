@@ -141,8 +141,13 @@ Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
         turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(service::kDefaultKeyspace));
     } else if (turn.client.keyspace->is_view) {
-        turn.client.keyspace =
-            TRY(turn.service.cluster().find_keyspace(turn.client.keyspace->name));
+        service::Cluster& cluster = turn.service.cluster();
+        service::Keyspace found = TRY(cluster.find_keyspace(turn.client.keyspace->name));
+        // The rebuilt view has passed the old one by now. A replica that lags may not have.
+        if (found.id != turn.client.keyspace->id) {
+            turn.client.seen = std::max(turn.client.seen, cluster.now());
+        }
+        turn.client.keyspace = std::move(found);
     }
     return turn.client.keyspace->id;
 }

@@ -97,9 +97,8 @@ Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<Key
     admin::NewKeyspace wanted{.name = directory::name_of_successor(old),
                               .partitions = keyspace == nullptr ? 1 : keyspace->partitions};
     auto create = CO_TRY(plan_view(node, std::move(wanted), view, old));
-    if (begun) {
-        directory::DropKeyspace drop{*begun};
-        static_cast<void>(CO_TRY(co_await node.directory.submit(drop, budget)));
+    if (successor_of(node.directory.state(), old) != begun) {
+        co_return base::fail(Errc::kInvalid, "another rebuild has just begun or ended; ask again");
     }
     static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
     co_return co_await node.directory.catch_up(budget);

@@ -32,8 +32,9 @@ namespace {
 constexpr time::Duration kViewMovesEvery = 250ms;
 constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
 constexpr time::Duration kViewStepTimeout = 5s;
-constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
-constexpr int kSuccessorSilencesMax = 3;            // Together they outlast a failover.
+constexpr time::Duration kReplacedViewStays = 10s;    // Reads that have found it still end.
+constexpr time::Duration kSuccessorSilenceMax = 20s;  // It outlasts a failover.
+constexpr time::Duration kRegionFollowsWithin = 1s;
 constexpr std::size_t kViewBatchChanges = 4096;
 constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
 constexpr std::size_t kViewRequestSteps = 500;
@@ -165,6 +166,7 @@ private:
             CO_TRY(co_await apply(batch));
             CO_TRY(co_await note_trouble({}));
             node_.view_marks[id_] = state_.mark();
+            static_cast<void>(co_await watch_successor());
             if (state_.mark() && batch.items.size() < kViewBatchChanges) {
                 static_cast<void>(co_await open());  // The next batch tries again.
             }
@@ -180,22 +182,35 @@ private:
     }
 
     // The view cannot go on, so it needs a successor. Returns why, as an error. A successor that
-    // cannot go on begins again, and so does one that has died with its region.
+    // cannot go on begins again.
     Task<Result<void>> replace(std::string why) {
         const std::optional<KeyspaceId> old = predecessor();
         const std::optional<KeyspaceId> begun = old ? id_ : successor_of(directory(), id_);
-        const service::View view = begun ? CO_TRY(definition_of(*begun)) : view_;
-        bool is_silent = false;
-        if (begun && !old) {
-            is_silent = !co_await service::read_view(node_.served, context_in(*begun), view);
-        }
-        silences_ = is_silent ? silences_ + 1 : 0;
-        if (old || !begun || silences_ >= kSuccessorSilencesMax) {
-            const auto made =
-                co_await rebuild_view(node_, old.value_or(id_), begun, view, budget());
-            why += made ? "" : "; no rebuild can begin: " + made.error().detail;
+        Task<Result<void>> making =
+            old || !begun ? rebuild_view(node_, old.value_or(id_), begun, view_, budget())
+                          : watch_successor();
+        if (const Result<void> made = co_await std::move(making); !made) {
+            why += "; no rebuild can begin: " + made.error().detail;
         }
         co_return base::fail(Errc::kInvalid, std::move(why));
+    }
+
+    // A successor that has died with its region may have had no standby yet. It begins again.
+    Task<Result<void>> watch_successor() {
+        const std::optional<KeyspaceId> begun = successor_of(directory(), id_);
+        const auto is_led = [this](base::GroupId home) {
+            return node_.probes.leader_of(home) != base::NodeId{};
+        };
+        const time::MonoTime now = node_.world.mono_now();
+        if (!begun || std::ranges::all_of(directory().branches_in(*begun), is_led)) {
+            successor_led_at_ = now;
+        }
+        if (now - successor_led_at_ < kSuccessorSilenceMax) {
+            co_return Result<void>();
+        }
+        successor_led_at_ = now;
+        service::View view = CO_TRY(definition_of(*begun));
+        co_return co_await rebuild_view(node_, id_, begun, std::move(view), budget());
     }
 
     [[nodiscard]] Result<service::View> definition_of(KeyspaceId view) const {
@@ -355,7 +370,23 @@ private:
             CO_TRY(co_await advance(*old, partition, std::move(cursor)));
         }
         if (state_.mark() >= reached) {
+            CO_TRY(co_await await_regions());
             CO_TRY(co_await submit(directory::ReplaceView{*old, id_}));
+        }
+        co_return Result<void>();
+    }
+
+    // Readers stay in their regions. One that is silent does not hold up the others for long.
+    Task<Result<void>> await_regions() {
+        model::Context context = context_in(id_);
+        context.seen = CO_TRY(co_await service::read_view(node_.served, context, view_)).at;
+        context.level = model::Level::kSession;
+        context.on_lag = model::OnLag::kWait;
+        const directory::Keyspace* const own = directory().find(id_);
+        for (const auto region : own != nullptr ? own->regions : std::vector<model::RegionId>()) {
+            context.client.region = region;
+            context.budget = time::Budget::starting(node_.world.mono_now(), kRegionFollowsWithin);
+            static_cast<void>(co_await service::read_view(node_.served, context, view_));
         }
         co_return Result<void>();
     }
@@ -363,8 +394,8 @@ private:
     Running& node_;
     KeyspaceId id_;
     service::View view_;
-    ViewState state_;   // As this runner has last read or written it.
-    int silences_ = 0;  // Of its successor, in a row.
+    ViewState state_;  // As this runner has last read or written it.
+    time::MonoTime successor_led_at_ = node_.world.mono_now();
     lua::Interpreter lua_{[this] { return node_.world.mono_now(); }};
 };
 

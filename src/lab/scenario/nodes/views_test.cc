@@ -238,8 +238,41 @@ TEST(ViewsLong, AnIndexGoesOnWhenItsRegionDiesDuringARebuild) {
             co_await talk.world.sleep_for(60s);
             co_await talk.say(1, "SET a 1");
             EXPECT_EQ(co_await views.index("all - + COUNT 1"), "a=1 ") << after / 1ms;
+            EXPECT_SAYS(co_await views.call("GET", "/v1/views/all"), R"("rebuild":null)")
+                << after / 1ms;
         });
     }
+}
+
+// One of them meets the moment at which the rebuild before it ends.
+TEST(Views, ARebuildNeverDropsTheViewItself) {
+    with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
+        co_await talk.say(1, "EAPPEND a 0 1 in 5");
+        co_await views.create_sums();
+        for (time::Duration pause = 300ms; pause < 1500ms; pause += 30ms) {
+            co_await views.call("POST", "/v1/views/sums/rebuild");
+            co_await talk.world.sleep_for(pause);
+            EXPECT_EQ(co_await views.sum_of("all"), R"("5")") << pause / 1ms;
+        }
+    });
+}
+
+TEST(Views, NoSessionInAFarRegionGoesBackAtARebuild) {
+    const auto story = [](Talk& talk, ViewKeeper& views) -> Task<void> {
+        co_await views.create_sums();
+        co_await talk.say(2, "CONSISTENCY session");
+        co_await views.call("POST", "/v1/views/sums/rebuild");
+        std::int64_t most = 0;
+        for (int n = 0; n < 60; ++n) {
+            co_await talk.say(0, fmt::format("EAPPEND a ANY {} in 1", n));
+            co_await talk.world.sleep_for(100ms);
+            const std::string text = co_await views.sum_of("all");
+            const std::int64_t sum = text.starts_with('"') ? std::stoll(text.substr(1)) : 0;
+            EXPECT_GE(sum, std::exchange(most, sum)) << text;
+        }
+        EXPECT_SAYS(co_await views.status(), R"("rebuild":null)");
+    };
+    with_views(ThreeNodes(1, 300s, three_continents(), true), story);
 }
 
 TEST(Views, AViewStopsAtEventsThatItCannotHaveAndAtAnotherSource) {
