@@ -380,7 +380,7 @@ private:
     Task<Result<void>> await_regions() {
         model::Context context = context_in(id_);
         context.seen = CO_TRY(co_await service::read_view(node_.served, context, view_)).at;
-        context.level = model::Level::kSession;
+        context.level = model::Level::kCausal;  // Snapshots must have passed it too.
         context.on_lag = model::OnLag::kWait;
         const directory::Keyspace* const own = directory().find(id_);
         for (const auto region : own != nullptr ? own->regions : std::vector<model::RegionId>()) {

@@ -24,10 +24,14 @@ namespace {
 constexpr std::int64_t kIndexCountUsual = 100;
 constexpr std::int64_t kIndexCountMax = 1000;
 
-// Rights were checked in the selected keyspace, so they must not open another one's view.
+// Rights were checked in the selected keyspace, so they must not open another one's view. It goes
+// by the id: a new keyspace may have the name of a source that was dropped.
 Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
-    const ByteView selected = turn.client.keyspace_name();
-    if (selected != view.source && selected != name) {
+    const auto selected = turn.service.cluster().journal_of(TRY(keyspace_of(turn)));
+    if (!selected && selected.error().code == base::Errc::kRetry) {
+        return std::unexpected(selected.error());
+    }
+    if (!selected || (selected->keyspace != view.start.keyspace && selected->name != name)) {
         return refuse(fmt::format("ERR {} belongs to another keyspace; select its source first",
                                   quoted(name)));
     }

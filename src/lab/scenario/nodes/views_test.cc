@@ -258,9 +258,10 @@ TEST(Views, ARebuildNeverDropsTheViewItself) {
 }
 
 TEST(Views, NoSessionInAFarRegionGoesBackAtARebuild) {
-    const auto story = [](Talk& talk, ViewKeeper& views) -> Task<void> {
+    std::string level;
+    const auto story = [&level](Talk& talk, ViewKeeper& views) -> Task<void> {
         co_await views.create_sums();
-        co_await talk.say(2, "CONSISTENCY session");
+        co_await talk.say(2, "CONSISTENCY " + level);
         co_await views.call("POST", "/v1/views/sums/rebuild");
         std::int64_t most = 0;
         for (int n = 0; n < 60; ++n) {
@@ -272,7 +273,10 @@ TEST(Views, NoSessionInAFarRegionGoesBackAtARebuild) {
         }
         EXPECT_SAYS(co_await views.status(), R"("rebuild":null)");
     };
-    with_views(ThreeNodes(1, 300s, three_continents(), true), story);
+    for (const char* const each : {"session", "causal"}) {
+        level = each;
+        with_views(ThreeNodes(1, 300s, three_continents(), true), story);
+    }
 }
 
 TEST(Views, AViewStopsAtEventsThatItCannotHaveAndAtAnotherSource) {
@@ -300,6 +304,7 @@ TEST(Views, AViewStopsAtEventsThatItCannotHaveAndAtAnotherSource) {
         co_await views.call("POST", "/v1/keyspaces", shop);
         co_await talk.world.sleep_for(10s);
         EXPECT_SAYS(co_await views.status(), "another keyspace has the name of its source");
+        EXPECT_SAYS(co_await talk.say(1, "SELECT shop, VIEW WAIT sums"), "another keyspace");
         EXPECT_SAYS(co_await views.call("GET", "/v1/copies/sums/cursor"), "is a view");
     });
 }
