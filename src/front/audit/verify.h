@@ -1,5 +1,5 @@
 // Compares each replica's journal with what all nodes have signed. It runs in the program, and
-// takes keys and hashes from an anchor: whoever owns the nodes can sign a new history.
+// takes keys and hashes from an anchor: root on the nodes can sign a new history.
 #pragma once
 
 #include "audit/anchor.h"

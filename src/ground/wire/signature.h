@@ -1,4 +1,4 @@
-// Ed25519 signatures. A private key is any 32 bytes that nobody can guess.
+// Ed25519 signatures. A private key is 32 bytes from a secure source of randomness.
 #pragma once
 
 #include "base/bytes.h"

@@ -309,7 +309,7 @@ private:
         }
     }
 
-    // A standby that takes over on an old disk loses writes, and nobody can tell which.
+    // A standby that takes over on an old disk loses writes, and the cluster cannot tell which.
     [[nodiscard]] bool is_excused() const override { return bed_.facts.disk_was_restored; }
 
     std::map<base::NodeId, Consumer> consumers_;
