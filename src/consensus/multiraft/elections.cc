@@ -19,6 +19,9 @@ void Elections::after_step(Group& group) {
         (!leads || group.elections.led_term != group.core.term())) {
         group.elections.led_term = 0;
         ++host_.counts.leaderships_lost;
+        // A damaged leader hands over so that another can send the snapshot. If it leads again, it
+        // stays until the next one is needed. Otherwise no leader would last for an audit.
+        group.damaged = false;
     }
     if (leads && group.elections.led_term == 0) {
         const time::MonoTime now = host_.world.mono_now();
