@@ -112,6 +112,7 @@ constexpr Syntax kSyntaxes[] = {
     {"erecall", "key pack"},
     {"index", "name min max [COUNT n] [CURSOR cursor]"},
     {"view|wait", "name"},
+    {"trace", "key [SINCE moment] [LIMIT n]"},
     {"estate", "key reducer [AT moment]"},
     {"xrange", "key start end [COUNT count]"},
     {"xrevrange", "key end start [COUNT count]"},

@@ -27,14 +27,14 @@ struct RouteParts : admin::Parts {
     Notary& notary;
 };
 
+Task<Result<wire::Json>> answer_command(RouteParts parts, service::TraceQuery query) {
+    TraceKeys request{.keys = {query.key}};
+    request.since = query.since.value_or(request.since);
+    request.limit = query.limit.value_or(request.limit);
+    co_return admin::to_json(CO_TRY(co_await trace(parts, parts.notary, query.keyspace, request)));
+}
+
 Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& request, Call& call) {
-    if (request.keys.empty() || request.keys.size() > kTracedKeysMax || request.limit == 0 ||
-        request.limit > kTracedWritesMax || (!request.cone.empty() && request.cone.size() != 2)) {
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format("a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
-                        kTracedKeysMax, kTracedWritesMax));
-    }
     if (std::ranges::any_of(request.keys, [&](const std::string& key) {
             return model::is_hidden(key) || !call.turn.caller->may_see(request.keyspace, key);
         })) {
@@ -118,10 +118,10 @@ Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy re
 
 std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary) {
     const RouteParts all{parts, notary};
+    parts.service.set_trace(std::bind_front(answer_command, all));
     http::HttpRoute trace = admin::route(kTraceKeys, all, answer_trace);
-    // A trace shows what a feed would, so it needs the same rights.
     trace.refuse = [](const http::HttpTurn& turn) {
-        const base::ByteView words[] = {"feed"};
+        const base::ByteView words[] = {"trace"};
         return turn.caller->check_command(turn.target.segments.at(2), words);
     };
     return {std::move(trace), admin::route(kListStatements, all, list_statements),

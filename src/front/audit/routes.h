@@ -6,7 +6,7 @@
 
 namespace distkv::audit {
 
-// The notary must outlive the routes.
+// Also lets the service answer TRACE. The notary must outlive the routes.
 std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary);
 
 }  // namespace distkv::audit

@@ -47,12 +47,24 @@ std::string value_text(const model::Change& change) {
     return for_people(text);
 }
 
+Result<void> check_bounds(const TraceKeys& request) {
+    if (request.keys.empty() || request.keys.size() > kTracedKeysMax || request.limit == 0 ||
+        request.limit > kTracedWritesMax || (!request.cone.empty() && request.cone.size() != 2)) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
+                        kTracedKeysMax, kTracedWritesMax));
+    }
+    return {};
+}
+
 class Tracer {
 public:
     Tracer(const admin::Parts& parts, Notary& notary, model::KeyspaceId id, TraceKeys request)
         : parts_(parts), notary_(notary), id_(id), request_(std::move(request)) {}
 
     Task<Result<Trace>> run() {
+        CO_TRY(check_bounds(request_));
         const service::Journal journal = CO_TRY(cluster_.journal_of(id_));
         const directory::Keyspace keyspace = *parts_.state().find(id_);
         if (keyspace.access == model::Access::kClosed) {

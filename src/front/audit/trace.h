@@ -7,7 +7,7 @@
 
 namespace distkv::audit {
 
-// The caller has checked the request's bounds, and the rights.
+// The caller has checked the rights.
 world::Task<base::Result<Trace>> trace(const admin::Parts& parts, Notary& notary,
                                        model::KeyspaceId keyspace, TraceKeys request);
 

@@ -330,6 +330,8 @@ constexpr Row kCommands[] = {
      "Unsubscribes from shard channels.", answer::unsubscribe},
     {"time", 1, kFast, kNoKeys, "server", "2.6.0",
      "Returns the current time.", answer::time},
+    {"trace", -2, kReadonly | kNoMulti, commands::kOneKey, "generic", "-",
+     "Tells who wrote a key, where, and in which causal order.", answer::trace},
     {"unsubscribe", -1, kNoMulti, kNoKeys, "pubsub", "2.0.0",
      "Unsubscribes from channels.", answer::unsubscribe},
     {"unwatch", 1, kFast, kNoKeys, "transactions", "2.2.0",

@@ -2,6 +2,13 @@
 
 namespace distkv::service {
 
+world::Task<base::Result<wire::Json>> Service::trace(TraceQuery query) {
+    if (!trace_) {
+        co_return base::fail(base::Errc::kInvalid, "this server keeps no journal");
+    }
+    co_return co_await trace_(std::move(query));
+}
+
 void Service::write_access_metrics(metrics::MetricsText& text) {
     using metrics::Kind;
     const auto one = [&text](base::ByteView name, Kind kind, base::ByteView help,

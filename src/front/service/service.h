@@ -11,6 +11,7 @@
 #include "service/counters.h"
 #include "service/logins.h"
 #include "time/budget.h"
+#include "wire/json.h"
 #include "world/world.h"
 
 namespace distkv::service {
@@ -23,6 +24,14 @@ struct ProcessFacts {
 };
 // Returns nullopt if there is no process to ask.
 using AskProcess = std::function<std::optional<ProcessFacts>()>;
+
+struct TraceQuery {
+    model::KeyspaceId keyspace;
+    base::Bytes key;
+    std::optional<std::string> since = {};
+    std::optional<std::uint64_t> limit = {};
+};
+using AskTrace = std::function<world::Task<base::Result<wire::Json>>(TraceQuery)>;
 
 class Service {
 public:
@@ -42,6 +51,10 @@ public:
     [[nodiscard]] std::optional<ProcessFacts> process() {
         return process_ ? process_() : std::nullopt;
     }
+
+    // Only a whole node traces keys (audit/routes.h). The caller has checked the rights.
+    void set_trace(AskTrace ask) { trace_ = std::move(ask); }
+    world::Task<base::Result<wire::Json>> trace(TraceQuery query);
 
     void write_access_metrics(metrics::MetricsText& text);
 
@@ -63,6 +76,7 @@ private:
     Counters counters_;
     HttpCounters http_counters_;
     AskProcess process_;
+    AskTrace trace_;
     std::optional<std::vector<std::string>> own_hosts_;
     AuditLog audit_{world_};
     Users users_{world_, cluster_};

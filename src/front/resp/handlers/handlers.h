@@ -72,6 +72,9 @@ Task<void> estate(Turn& turn);
 // feed.cc
 Task<void> feed(Turn& turn);
 
+// trace.cc
+Task<void> trace(Turn& turn);
+
 // views.cc
 Task<void> index(Turn& turn);
 Task<void> view_wait(Turn& turn);
