@@ -54,6 +54,14 @@ void Link::add(base::ByteView change) {
     ++changes;
 }
 
+base::Bytes Chain::encode() const {
+    return base::to_bytes(*this);
+}
+
+base::Result<Chain> Chain::decode(base::ByteView bytes) {
+    return base::from_bytes<Chain>(bytes, "a chain");
+}
+
 // The margin of a minute is for clocks that differ.
 Hlc Chain::horizon(Hlc now) const {
     return journal_ms >= now.micros() / 1000
@@ -101,7 +109,7 @@ void Chain::forget_old(Hlc now) {
 }
 
 Statement Statement::of(const Chain& chain, const wire::Digest& private_key) {
-    const base::Bytes text = base::to_bytes(chain);
+    const base::Bytes text = chain.encode();
     return {chain.node, wire::to_base64(wire::public_key_of(private_key)), wire::to_base64(text),
             wire::to_base64(wire::signature_of(text, private_key))};
 }
@@ -110,8 +118,7 @@ base::Result<Chain> Statement::open() const {
     const auto bytes = [](const std::string& text) { return wire::from_base64(text).value_or(""); };
     const base::Bytes text = bytes(chain);
     if (wire::is_signed(text, {bytes(key), bytes(signature)})) {
-        if (const Chain opened = TRY(base::from_bytes<Chain>(text, "a chain"));
-            opened.node == node) {
+        if (const Chain opened = TRY(Chain::decode(text)); opened.node == node) {
             return opened;
         }
     }

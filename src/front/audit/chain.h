@@ -35,6 +35,9 @@ struct Chain {
     std::uint64_t checked = 0;  // The directory's revision. It has nothing that was lost by then.
     std::vector<Link> links = {{}, {}};  // At least two. Only the last one moves.
 
+    [[nodiscard]] base::Bytes encode() const;
+    static base::Result<Chain> decode(base::ByteView bytes);
+
     [[nodiscard]] time::Hlc until() const { return links.back().at; }
     // What lies before this stamp may be trimmed from the journal.
     [[nodiscard]] time::Hlc horizon(time::Hlc now) const;
