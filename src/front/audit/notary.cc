@@ -5,6 +5,7 @@
 
 #include "base/fields.h"
 #include "base/format.h"
+#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::audit {
@@ -218,7 +219,7 @@ bool Notary::take_losses(Chain& chain) {
     bool has_lost = false;
     for (const model::Losses::Loss& loss : parts_.cluster.losses().all) {
         if (keyspace != nullptr && loss.keyspace == keyspace->name && !loss.only_quorum &&
-            loss.revision > chain.checked) {
+            loss.revision > chain.checked && !MUTANT(notary_ignores_losses)) {
             chain.take_back(loss.kept_until);
             has_lost = true;
         }

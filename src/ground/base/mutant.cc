@@ -31,6 +31,7 @@
     X(view_forgets_the_versions, "a view counts an event of its scan again in the journal")        \
     X(view_waits_for_no_session,                                                                   \
       "VIEW WAIT and INDEX answer before they have the session's write")                           \
+    X(notary_ignores_losses, "a chain keeps the changes that a failover has lost")                 \
     X(log_skips_sync, "the shared log acknowledges what was not synced")                           \
     X(log_takes_damage_for_tail, "the shared log cuts at the first damaged block")                 \
     X(history_ignores_real_time, "the linearizability checker forgets who returned before whom")   \

@@ -45,6 +45,7 @@ namespace distkv::workloads {
     X(leftovers, run.transactions)                   \
     X(feeds, run.feeds)                              \
     X(restores, run.feeds)                           \
+    X(anchors, run.feeds&& run.seed % 4 == 2)        \
     X(event_streams, run.event_streams)              \
     X(views, run.feeds&& run.event_streams)
 

@@ -58,6 +58,10 @@ TEST(PlantedBugs, AFeedThatHidesALossIsNoticed) {
     expect_caught("feed_hides_losses", "differs from the keyspace", 40, follow_through_losses);
 }
 
+TEST(PlantedBugs, AChainThatKeepsLostChangesIsNoticed) {
+    expect_caught("notary_ignores_losses", "accuses an honest cluster", 40, follow_through_losses);
+}
+
 TEST(PlantedBugs, AnEventThatIsAppendedTwiceIsNoticed) {
     expect_caught("events_forget_their_ids", "got another answer", 3, [](std::uint64_t seed) {
         return run_cluster({.seed = seed, .calm = true, .event_streams = true, .length = 60s});
