@@ -74,7 +74,10 @@ Task<bool> Transacting::stay_connected(world::World& world, RespClient& client, 
         co_return true;
     }
     std::vector<Words> greeting{Words{"CONSISTENCY", std::move(level)}};
-    co_return co_await connect(client, world.rng().next(), std::move(greeting));
+    std::uint64_t server = world.rng().next() % bed_.layout.endpoints.size();
+    // A removed node lets requests wait, and the last reads of a run have no time for that.
+    server += bed_.is_quiet() && base::NodeId{server + 1} == bed_.layout.leaver ? 1 : 0;
+    co_return co_await connect(client, server, std::move(greeting));
 }
 
 Task<base::Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
