@@ -1,6 +1,6 @@
 // Clients race to append to a few event streams, and fold them. After an unknown outcome a client
-// reads the version again, and appends the same events anew. At the end the streams are read. The
-// checks are:
+// reads the version again, and appends the same events anew. In every second run they also archive
+// old events and recall them. At the end the streams are recalled and read. The checks are:
 //
 //  - Versions have no gaps. No event is there twice, and none of an append that was refused.
 //  - Each acknowledged append is there, whole, and at a version that its client has expected.
@@ -12,7 +12,9 @@
 #include <optional>
 #include <set>
 
+#include "commands/streams/archive.h"
 #include "time/hlc.h"
+#include "workloads/support/replayed.h"
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
@@ -39,6 +41,9 @@ public:
     void start_on_client(world::Scope& tasks, World& world) override {
         tasks.spawn("event_appender", append_and_fold(world));
         tasks.spawn("event_reader", read_at_end(world));
+        if (run_.seed % 2 == 1) {
+            tasks.spawn("event_archiver", archive_and_recall(world));
+        }
     }
 
 private:
@@ -156,16 +161,66 @@ private:
         } else if (reply.error().detail.contains("there is no reducer")) {
             const std::vector<Words> load{{"FUNCTION", "LOAD", "REPLACE", kSevenths}};
             static_cast<void>(co_await ask(client, load));
-        } else if (outcome_of(reply) == Outcome::kAnswered) {
+        } else if (outcome_of(reply) == Outcome::kAnswered &&
+                   !reply.error().detail.starts_with("ARCHIVED")) {
             violate("ESTATE answered " + reply.error().detail);
         }
+    }
+
+    // Clients race in this too, so the stream refuses many of their moves.
+    Task<void> archive_and_recall(World& world) {
+        base::Rng& rng = world.rng();
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, 10s)) {
+            const std::size_t stream = rng.below(kEventStreams);
+            if (!co_await stay_connected(world, client, "strong")) {
+                continue;
+            }
+            if (is_healed() || rng.below(2) == 0) {
+                co_await recall(client, stream);
+            } else {
+                co_await archive(client, stream, rng.between(0, streams_[stream].acknowledged));
+            }
+        }
+    }
+
+    Task<void> archive(RespClient& client, std::size_t stream, std::int64_t until) {
+        std::vector<Words> request{{"EPACK", key_of(stream), std::to_string(until), "FORCE"}};
+        const RespValue offer = (co_await ask(client, request)).back().value_or(RespValue());
+        const std::string& bytes = member_of(offer, "pack").text;
+        if (const auto pack = commands::decode_pack(bytes)) {
+            const std::string name = commands::name_of_pack(bytes);
+            packs_[name] = bytes;
+            request[0] = {"EARCHIVE", key_of(stream), std::to_string(pack->last), name, "FORCE"};
+            count("packs archived", (co_await ask(client, request)).back() ? 1 : 0);
+        }
+    }
+
+    // Returns whether the stream has all its events.
+    Task<bool> recall(RespClient& client, std::size_t stream) {
+        const std::vector<Words> look{{"EPACK", key_of(stream), "0"}};
+        while (client.is_connected()) {
+            const auto offer = (co_await ask(client, look)).back();
+            if (!offer || member_of(*offer, "archived").integer == 0) {
+                co_return offer || offer.error().detail.starts_with("NOTFOUND");
+            }
+            const auto pack = packs_.find(member_of(*offer, "name").text);
+            if (pack == packs_.end()) {
+                violate("a stream has given its events to a pack that does not exist");
+                break;
+            }
+            const std::vector<Words> request{{"ERECALL", key_of(stream), pack->second}};
+            count("packs recalled", (co_await ask(client, request)).back() ? 1 : 0);
+        }
+        co_return false;
     }
 
     Task<void> read_at_end(World& world) {
         co_await until_settled(world);
         RespClient client(world);
         for (std::size_t i = 0; i < kEventStreams; ++i) {
-            if (streams_[i].at_end || !co_await stay_connected(world, client, "strong")) {
+            if (streams_[i].at_end || !co_await stay_connected(world, client, "strong") ||
+                !co_await recall(client, i)) {
                 continue;
             }
             const std::vector<Words> request{{"XRANGE", key_of(i), "-", "+"}};
@@ -255,6 +310,7 @@ private:
 
     std::vector<Append> appends_;
     std::array<Stream, kEventStreams> streams_;
+    std::map<std::string, std::string> packs_;  // By their names.
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 //
 //  - After VIEW WAIT, the view has the session's event. It has counted no event twice.
 //  - INDEX shows the session's last rank, and no other.
+//  - A reader of the view never goes back, not even at a rebuild.
 //  - At the end, both equal their source. That holds after a failover with loss too.
 #include "admin/api/views.h"
 
@@ -38,6 +39,7 @@ public:
         if (keeper_ == base::NodeId{} || keeper_ == world.node()) {
             keeper_ = world.node();
             tasks.spawn("view_keeper", keep(world));
+            tasks.spawn("view_reader", read_total(world));
         }
     }
 
@@ -96,6 +98,25 @@ private:
         }
         count("sessions that waited for an index", found[0] ? 1 : 0);
         count("sessions that waited for a view", found[1] && found[3] ? 1 : 0);
+    }
+
+    // Its session lasts as long as its connection.
+    Task<void> read_total(World& world) {
+        const std::vector<Words> greeting{{"CONSISTENCY", "session"}, {"SELECT", "tallies"}};
+        const std::vector<Words> read{{"GET", "all"}};
+        RespClient client(world);
+        for (std::int64_t seen = 0; !is_healed(); co_await pause(world, 400ms)) {
+            if (!client.is_connected()) {
+                seen = 0;
+                co_await connect(client, world.rng().next(), greeting);
+            } else if (const auto reply = (co_await ask(client, read)).back()) {
+                const std::int64_t total = reply->text.empty() ? 0 : std::stoll(&reply->text[1]);
+                if (total < std::exchange(seen, total)) {
+                    stale_.push_back(fmt::format("a reader of a view went back to {}", total));
+                }
+                count("totals of a view read");
+            }
+        }
     }
 
     std::map<std::string, std::string> ranks_in(const RespValue& page) {
