@@ -63,8 +63,8 @@ class One(Benchmarked):
                 cursor, left = (head or sys.exit(reply[:400]))[1].decode(), left - int(head[2])
 
 
-def journal_costs():
-    with One("journal=1h") as ours, One() as theirs:
+def journal_costs(*settings):
+    with One("journal=1h", *settings) as ours, One() as theirs:
         return [side.load(*SET, "--for", "3s") for side in (ours, theirs)]
 
 
@@ -161,6 +161,7 @@ def compare(table, what, target, words, yardstick):
 def main():
     table = Table(options(__doc__))
     for what, target, measure in (("SET with a journal, without", 0.75, journal_costs),
+                                  ("SET with the audit, without", 0.65, lambda: journal_costs("audit=on")),
                                   ("a feed catches up, SET", 2, feed_catches_up),
                                   ("a feed's delay, 100 ms", 1, feed_delays),
                                   ("SET during a base, without", 0.7, writes_during_a_base),
