@@ -182,6 +182,38 @@ def starts_over(scene):
     scene.is_equal("what was deleted or flushed is gone", redis, "again")
 
 
+def claims_only_what_is_equal(scene):
+    port, redis = scene.redis()
+    redis.ask("MSET a 1 b 2".split())
+    connect(port, "1").ask("SET other 1".split())
+    url = f"redis://127.0.0.1:{port}"
+    scene.distkv("keyspace create cache maxmemory=1mb maxmemory-policy=allkeys-lru")
+    has("a keyspace that evicts is refused", scene.distkv(f"import {url}/0 --into cache"), "may evict")
+    scene.distkv("keyspace drop cache --yes")
+
+    first = scene.begin(f"import {url}/0 --into twice --follow")
+    hear(first, "It has compared all keys")
+    has("a second import is refused", scene.distkv(f"import {url}/1 --into twice"), "another import runs")
+    first.send_signal(signal.SIGSTOP)
+    second = scene.begin(f"import {url}/1 --into twice --follow")
+    hear(second, "It has compared all keys")
+    second.kill()
+    first.send_signal(signal.SIGCONT)
+    has("one that was replaced does not finish", scene.distkv("import finish --into twice"), "has emptied it")
+
+    replica_port, replica = scene.redis("--replicaof", "127.0.0.1", port)
+    wait("the replica follows", lambda: "link_status:up" in replica.ask(["INFO", "replication"]))
+    importer = scene.begin(f"import redis://127.0.0.1:{replica_port}/0 --into twice --follow")
+    hear(importer, "It has compared all keys")
+    redis.ask("ACL SETUSER default -psync -sync".split())
+    redis.ask("CLIENT KILL TYPE replica".split())
+    wait("the replica is cut off", lambda: "link_status:down" in replica.ask(["INFO", "replication"]))
+    has("nor does one of a stale replica", scene.distkv("import finish --into twice"), "lost its master")
+    redis.ask("ACL SETUSER default +@all".split())
+    wait("the replica follows", lambda: "link_status:up" in replica.ask(["INFO", "replication"]))
+    has("it finishes", scene.distkv("import finish --into twice"), "equals its source")
+
+
 def uses_tls(scene):
     [tls_port] = free_ports(1)
     key, certificate = scene.folder / "key.pem", scene.folder / "certificate.pem"
@@ -302,5 +334,5 @@ if __name__ == "__main__":
             small, large = peak_of_import(staged, 200), peak_of_import(staged, 2000)
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:
-            for part in (copies_once, follows, starts_over, uses_tls, exports):
+            for part in (copies_once, follows, starts_over, claims_only_what_is_equal, uses_tls, exports):
                 part(staged)

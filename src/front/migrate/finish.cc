@@ -54,7 +54,8 @@ Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& re
             due = world.mono_now() + kImportIsGoneAfter;
             if (note.stage == Note::Stage::kIsReady) {
                 // It is refused if the keyspace has just been opened. The next beat repeats it.
-                static_cast<void>(co_await into.copies().put_note(kFinishNote, request));
+                const std::string text = fmt::format("{} {}", request, note.beat);
+                static_cast<void>(co_await into.copies().put_note(kFinishNote, text));
             }
             report.progress(note.stage == Note::Stage::kLoads ? "keys" : "compared keys", note.done,
                             std::max(note.done, note.total));

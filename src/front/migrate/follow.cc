@@ -26,6 +26,7 @@ constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;  // It then com
 // `finish` needs a source without writes for so long, and waits so long for that.
 constexpr time::Duration kQuietFor = 500ms;
 constexpr time::Duration kQuietWithin = 3s;
+constexpr time::Duration kFinishIsGoneAfter = 3s;
 
 // The two connections to the source. They are made anew together.
 struct Connections {
@@ -49,6 +50,7 @@ public:
 
 private:
     Task<void> beat();
+    void take_request(const Bytes& note);
     Task<Result<void>> connect_and_follow();
     Task<Result<void>> synchronize(Connections& to);
     Task<Result<std::size_t>> apply_some(Connections& to, time::Duration patience);
@@ -66,7 +68,9 @@ private:
     Comparison comparison_;
     bool has_connected_ = false;
     bool has_ended_ = false;
-    std::optional<Bytes> request_;  // The note of `finish`; unset until it has been read.
+    std::optional<Bytes> request_;  // Of `finish`; unset until its note has been read.
+    Bytes request_note_;
+    time::MonoTime requested_at_;  // When that note has last changed.
     std::optional<base::Error> fenced_;
     time::MonoTime written_at_;  // When the source's last write has arrived.
 };
@@ -104,11 +108,9 @@ Task<Result<Imported>> Follower::run() {
 Task<void> Follower::beat() {
     for (Stage noted = Stage::kLoads; !has_ended_;) {
         if (has_connected_) {
-            const auto request = co_await import_.into.note(kFinishNote);
-            if (request && !request_) {
-                note_.answered = request->value_or("");  // It was meant for an earlier run.
+            if (const auto request = co_await import_.into.note(kFinishNote)) {
+                take_request(request->value_or(note_.answered));
             }
-            request_ = request ? request->value_or(note_.answered) : request_;
             note_.beat = world_.rng().next();
             const Stage stage = note_.stage;
             const Result<void> written = co_await write_note(import_.into, note_);
@@ -123,6 +125,13 @@ Task<void> Follower::beat() {
             co_await world_.sleep_for(kBeatEvery / 10);
         }
     }
+}
+
+void Follower::take_request(const Bytes& note) {
+    const Bytes request = note.substr(0, note.find(' '));
+    note_.answered = request_ ? note_.answered : request;  // The first is for an earlier run.
+    request_ = request;
+    requested_at_ = std::exchange(request_note_, note) == note ? requested_at_ : world_.mono_now();
 }
 
 // Returns when the keyspace may be opened.
@@ -271,6 +280,15 @@ Task<Result<bool>> Follower::try_to_finish(Connections& to) {
     Result<void> ready = co_await import_.into.add_libraries(libraries);
     if (ready && !CO_TRY(co_await become_equal(to))) {
         ready = fail(Errc::kInvalid, "the source is still being written; stop its writers first");
+    }
+    if (ready && CO_TRY(co_await Source::open(world_, server_, 0)).facts().is_cut_off) {
+        ready = fail(Errc::kInvalid,
+                     "the source is a replica that has lost its master, so it may lack writes; "
+                     "if that is all right, send it REPLICAOF NO ONE");
+    }
+    CO_TRY(co_await load_.check_whole());
+    if (ready && world_.mono_now() > requested_at_ + kFinishIsGoneAfter) {
+        ready = fail(Errc::kInvalid, "`distkv import finish` gave no sign of life; run it again");
     }
     note_.answered = request;
     note_.problem = ready ? "" : ready.error().detail;

@@ -26,6 +26,7 @@ public:
     struct Settings {
         std::string access;  // As the setting has it.
         bool is_active = false;
+        bool evicts = false;
     };
     // Returns nullopt if there is no such keyspace.
     world::Task<base::Result<std::optional<Settings>>> settings() const;

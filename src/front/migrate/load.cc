@@ -16,11 +16,19 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
+constexpr time::Duration kLookForBeatsFor = std::chrono::milliseconds(400);
 
 std::unexpected<base::Error> not_empty(const Keyspace& into) {
     return fail(
         Errc::kInvalid,
         fmt::format("keyspace '{}' has keys; import into one that is empty or new", into.name()));
+}
+
+std::unexpected<base::Error> may_evict(const Keyspace& into) {
+    return fail(Errc::kInvalid,
+                fmt::format("keyspace '{0}' may evict what is imported; until the import has "
+                            "ended: distkv keyspace set {0} maxmemory-policy=noeviction",
+                            into.name()));
 }
 
 // Steps that each fit the limits of a request may exceed them together. No step runs twice.
@@ -73,19 +81,46 @@ Task<Result<void>> Load::inspect() {
         co_return fail(Errc::kInvalid,
                        "an import needs a keyspace with mode=primary; make it active afterwards");
     }
+    if (settings->evicts) {
+        co_return may_evict(into);
+    }
     const std::optional<Note> left = CO_TRY(co_await read_note(into));
     has_keyspace_ = settings->access == "closed" && left && left->stage != Note::Stage::kIsDone;
     if (!has_keyspace_) {
         co_return CO_TRY(co_await into.copies().is_empty()) ? Result<void>() : not_empty(into);
     }
-    const commands::FillCursor cursor = CO_TRY(co_await into.copies().fill_cursor());
-    const bool is_whole = left->cursor.position == 0 || (cursor.run == left->cursor.run &&
-                                                         cursor.position >= left->cursor.position);
+    CO_TRY(co_await check_ended(*left));
+    const bool is_whole = CO_TRY(co_await has_reached(left->cursor));
     if (note_.follows && left->database == note_.database && is_whole) {
         note_.cursor = left->cursor;
         note_.place = left->place;
     }
     co_return Result<void>();
+}
+
+// An import that follows changes its note several times a second.
+Task<Result<void>> Load::check_ended(Note left) const {
+    if (left.follows && left.stage != Note::Stage::kHasStopped) {
+        // The last note of a killed import may still arrive, so it takes two changes.
+        int changes = 0;
+        for (int look = 0; look < 2; ++look) {
+            co_await import_.into.world().sleep_for(kLookForBeatsFor);
+            const Note now = CO_TRY(co_await read_note(import_.into)).value_or(left);
+            changes += std::exchange(left.beat, now.beat) != now.beat ? 1 : 0;
+        }
+        if (changes == 2) {
+            co_return fail(Errc::kInvalid,
+                           fmt::format("another import runs into '{}'; stop it first, or choose "
+                                       "another keyspace",
+                                       import_.into.name()));
+        }
+    }
+    co_return Result<void>();
+}
+
+Task<Result<bool>> Load::has_reached(commands::FillCursor wanted) const {
+    const commands::FillCursor cursor = CO_TRY(co_await import_.into.copies().fill_cursor());
+    co_return (cursor.run == wanted.run || cursor.run == 0) && cursor.position >= wanted.position;
 }
 
 // A client may write between inspect() and the closing.
@@ -167,10 +202,22 @@ Task<Result<void>> Load::reach(Place place) {
     co_return Result<void>();
 }
 
+// A batch would notice that too, but none may follow.
+Task<Result<void>> Load::check_whole() {
+    if (!CO_TRY(co_await has_reached(note_.cursor))) {
+        co_return fail(Errc::kInvalid,
+                       "the keyspace lacks keys that it had: a failover has lost writes, or "
+                       "another import has emptied it");
+    }
+    const auto settings = CO_TRY(co_await import_.into.settings());
+    co_return settings && settings->evicts ? may_evict(import_.into) : Result<void>();
+}
+
 // The note comes first: afterwards none can be written, and no later import may take these keys
 // for leftovers.
 Task<Result<void>> Load::open_keyspace() {
     CO_TRY(co_await reach({}));
+    CO_TRY(co_await check_whole());
     note_.stage = Note::Stage::kIsDone;
     CO_TRY(co_await write_note(import_.into, note_));
     if (const Result<void> opened = co_await import_.into.set_access("readwrite"); !opened) {

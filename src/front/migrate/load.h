@@ -32,6 +32,8 @@ public:
     world::Task<base::Result<void>> add_all(RdbReader& reader);
     // Writes all that was added. The note then says that the keyspace has reached `place`.
     world::Task<base::Result<void>> reach(Place place);
+    // Fails if the keyspace may have lost some of what was written.
+    world::Task<base::Result<void>> check_whole();
     world::Task<base::Result<void>> open_keyspace();
     // Adds to an error what has become of the keyspace.
     [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
@@ -41,6 +43,8 @@ public:
     Imported& counts() { return counts_; }
 
 private:
+    world::Task<base::Result<void>> check_ended(Note left) const;
+    world::Task<base::Result<bool>> has_reached(commands::FillCursor wanted) const;
     world::Task<base::Result<void>> take_keyspace();
     world::Task<base::Result<void>> flush();
 

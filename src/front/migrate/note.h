@@ -7,7 +7,8 @@
 
 namespace distkv::migrate {
 
-// `finish` writes a random text into this note, and the import answers in its own.
+// `finish` writes a random request into this note, and the import answers in its own. A blank and
+// the import's last beat follow the request, so the note changes for as long as `finish` waits.
 inline constexpr const char* kFinishNote = "finish";
 
 // A place in the commands that a Redis sends to its replicas.

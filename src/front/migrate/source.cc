@@ -35,7 +35,8 @@ std::optional<std::uint64_t> number_after(ByteView text, ByteView name) {
 SourceFacts facts_in(ByteView info) {
     SourceFacts facts{
         .has_absolute_times = number_after(info, "redis_version:") >= kFirstWithAbsoluteTimes,
-        .is_shard = number_after(info, "cluster_enabled:") == 1U};
+        .is_shard = number_after(info, "cluster_enabled:") == 1U,
+        .is_cut_off = info.contains("master_link_status:down")};
     for (const auto part : std::views::split(info, '\n')) {
         const ByteView line(part);
         if (line.starts_with("db") && number_after(line, "db") && line.contains(":keys=")) {

@@ -12,6 +12,7 @@ namespace distkv::migrate {
 struct SourceFacts {
     bool has_absolute_times = false;  // Since Redis 7. Replicas get the moments of expiries.
     bool is_shard = false;            // Of a Redis Cluster.
+    bool is_cut_off = false;          // It is a replica, and has no link to its master.
     std::map<std::uint64_t, std::uint64_t> keys;  // By database.
 
     [[nodiscard]] std::uint64_t keys_in(std::uint64_t database) const {
