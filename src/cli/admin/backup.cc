@@ -1,5 +1,6 @@
 // `distkv backup ...` and `distkv restore`.
 #include <ostream>
+#include <sstream>
 
 #include "admin/keyspaces/history_text.h"
 #include "backup/events.h"
@@ -40,14 +41,15 @@ struct BackupOptions {
     bool is_forced = false;
 };
 
-Result<Archive> archive_at(const BackupOptions& options) {
+Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
     Archive archive;
     if (options.key_file) {
         archive.key = TRY(backup::parse_key(TRY(read_config_file(*options.key_file))));
     }
     if (options.place.starts_with(backup::kS3Scheme)) {
         archive.place = TRY(backup::s3_place(
-            options.place, [](const char* name) { return or_variable("", name); }));
+            options.place, [](const char* name) { return or_variable("", name); },
+            [&err](const std::string& sentence) { err << sentence << std::endl; }));
     } else if (options.place.empty() || options.place.contains("://")) {
         return base::fail(Errc::kInvalid, "a place is a directory, or s3://BUCKET/PREFIX");
     } else {
@@ -71,7 +73,8 @@ Result<void> check_backup_options(const BackupOptions& options) {
                               in_quotes(*name) + " is not a keyspace name; use a-z, 0-9 and '_-.'");
         }
     }
-    static_cast<void>(TRY(archive_at(options)));
+    std::ostringstream unused;
+    static_cast<void>(TRY(archive_at(options, unused)));
     static_cast<void>(TRY(oldest_kept(options, {})));
     return {};
 }
@@ -118,7 +121,7 @@ std::string pruned_text(std::uint64_t files) {
 
 Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& options,
                               const Output& output) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
@@ -152,7 +155,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
 
 Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOptions& options,
                                const Output& output) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     Table table({{"keyspace"}, {"from"}, {"until"}, {"size", Align::kRight}, {"restores"}});
     Json::Array items;
     for (const auto& folder : CO_TRY(backup::folders_of(archive, options.keyspace.value_or("")))) {
@@ -185,7 +188,7 @@ Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOption
 
 Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions& options,
                                  const Output& output) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     BackupTeller teller(client.world(), output);
     const auto [backups, files, changes, events] =
         CO_TRY(backup::verify(archive, options.keyspace.value_or(""), teller, options.is_deep));
@@ -201,7 +204,7 @@ Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions&
 
 Task<Result<void>> backup_prune(const AdminClient& client, const BackupOptions& options,
                                 const Output& output) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     BackupTeller teller(client.world(), output);
     const std::uint64_t pruned =
@@ -211,7 +214,7 @@ Task<Result<void>> backup_prune(const AdminClient& client, const BackupOptions& 
 
 Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions& options,
                                   const Output& output) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     backup::RestoreOptions wanted{options.keyspace.value_or(""), options.as.value_or("")};
     if (options.moment) {
         wanted.moment = CO_TRY(time::parse_past(*options.moment, client.world().wall_now()));
@@ -231,7 +234,7 @@ Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions
 
 Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& options,
                                const Output& output, bool recalls) {
-    const Archive archive = CO_TRY(archive_at(options));
+    const Archive archive = CO_TRY(archive_at(options, output.err));
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
     const backup::EventOptions wanted{options.keyspace.value_or("default"), options.stream,

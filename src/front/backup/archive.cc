@@ -198,9 +198,18 @@ Result<void> Writer::end_file() {
 // Another runner may have pruned files of this one meanwhile.
 Result<void> Writer::finish() {
     TRY(end_file());
-    TRY(TRY(Folder::open(*folder_.archive_, manifest_.keyspace)).check_has_files(manifest_));
-    return put(moments_in_name(manifest_) + run_ + std::string(Folder::kManifestEnd),
-               TRY(sealed_to_fit(encode(manifest_), folder_.archive_->key)));
+    const auto check_has_files = [this]() -> Result<void> {
+        return TRY(Folder::open(*folder_.archive_, manifest_.keyspace)).check_has_files(manifest_);
+    };
+    TRY(check_has_files());
+    const std::string name = moments_in_name(manifest_) + run_ + std::string(Folder::kManifestEnd);
+    TRY(put(name, TRY(sealed_to_fit(encode(manifest_), folder_.archive_->key))));
+    // Another run may have pruned the base while the manifest was on its way.
+    const Result<void> whole = check_has_files();
+    if (!whole && whole.error().code == Errc::kCorrupt) {
+        TRY(folder_.remove(name));
+    }
+    return whole;
 }
 
 Result<void> Writer::put(const std::string& name, Bytes sealed) const {

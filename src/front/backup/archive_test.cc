@@ -24,6 +24,7 @@ struct MemoryPlace final : Place {
 
     Result<void> put(const std::string& path, Bytes bytes) override {
         EXPECT_TRUE(files.emplace(path, std::move(bytes)).second) << path << " is written twice";
+        after_put(path);
         return {};
     }
     Result<Bytes> get(const std::string& path) override {
@@ -45,6 +46,7 @@ struct MemoryPlace final : Place {
     }
 
     Files& files;
+    std::function<void(const std::string& path)> after_put = [](const std::string&) {};
 };
 
 time::Hlc second(int number) {
@@ -147,6 +149,24 @@ TEST_F(Backups, SoundFilesInTheWrongPlaceAreFound) {
     EXPECT_FALSE(is_sound());
     EXPECT_EQ(restored(30), "-");
     EXPECT_EQ(restored(20), "a") << "it does not need that file";
+}
+
+TEST_F(Backups, TheLatestMomentMayBeOfAnOlderBase) {
+    const Manifest older = run(base_at(10), 20, {scanned("a")});
+    run(base_at(25), 26, {scanned("a")});
+    run(older, 30, {written("b", 28)});
+    EXPECT_EQ(restored(std::nullopt), "ab");
+}
+
+TEST_F(Backups, ARunFailsIfItsBaseIsPrunedWhileItEnds) {
+    Writer writer(archive_, run(base_at(10), 20, {scanned("a")}), second(29).physical(), 9);
+    writer.manifest().until = second(30);
+    dynamic_cast<MemoryPlace&>(*archive_.place).after_put = [this](const std::string&) {
+        files_.erase(file_ending("1.manifest"));
+        files_.erase(file_ending(".data"));
+    };
+    EXPECT_FALSE(writer.finish());
+    EXPECT_TRUE(files_.empty());
 }
 
 TEST(Seal, OnlyTheKeyOpensItAndFindsAForgery) {

@@ -36,7 +36,9 @@ std::unique_ptr<Place> directory_place(std::string path);
 
 inline constexpr std::string_view kS3Scheme = "s3://";
 // `url` is "s3://bucket/prefix". `variable` returns an AWS_* variable, or "" if it is not set.
+// `note` gets a sentence now and then while S3 does not answer, on another thread.
 base::Result<std::unique_ptr<Place>> s3_place(
-    std::string_view url, const std::function<std::string(const char*)>& variable);
+    std::string_view url, const std::function<std::string(const char*)>& variable,
+    std::function<void(const std::string&)> note);
 
 }  // namespace distkv::backup

@@ -14,6 +14,9 @@ Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
     std::erase_if(backups, [begun = time_in_name(wanted.physical())](const std::string& name) {
         return from_in(name) > begun;
     });
+    if (!moment) {  // An older base may reach further, if two runs have overlapped.
+        std::ranges::stable_sort(backups, {}, until_in);
+    }
     for (bool is_latest = true; !backups.empty(); backups.pop_back()) {
         Manifest manifest = TRY(folder.read(backups.back()));
         if (manifest.from > wanted) {

@@ -4,7 +4,9 @@
 #include "backup/s3_signature.h"
 #include "base/format.h"
 #include "os/node.h"
+#include "time/duration_text.h"
 #include "world/endpoint.h"
+#include "world/scope.h"
 
 namespace distkv::backup {
 
@@ -17,7 +19,8 @@ using base::Result;
 
 namespace {
 
-constexpr time::Duration kS3CallTimeout = std::chrono::minutes(2);
+constexpr time::Duration kS3CallTimeout = std::chrono::minutes(2);  // For all attempts.
+constexpr time::Duration kS3NoteEvery = std::chrono::seconds(10);
 constexpr int kS3AttemptsMax = 6;  // With pauses of 0.5, 1, 2, 4 and 8 seconds.
 constexpr std::size_t kS3PagesMax = 10'000;
 
@@ -28,6 +31,7 @@ struct S3Bucket {
     std::string name;
     std::string prefix;  // Empty, or ends in '/'.
     S3Login login;
+    std::function<void(const std::string&)> note;
 };
 
 bool has_only(ByteView text, ByteView signs) {
@@ -52,17 +56,27 @@ ByteView element_in(ByteView xml, ByteView name) {
     return texts.empty() ? ByteView() : texts.front();
 }
 
+world::Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
+    for (time::Duration waited = kS3NoteEvery;; waited += kS3NoteEvery) {
+        co_await world.sleep_for(kS3NoteEvery);
+        bucket.note(fmt::format("S3 at {} has not answered for {}. The call fails after {}.",
+                                bucket.host, time::to_text(waited), time::to_text(kS3CallTimeout)));
+    }
+}
+
 // Every request may be repeated.
-world::Task<Result<HttpCallResult>> ask_s3(world::World& world, const S3Login& login,
+world::Task<Result<HttpCallResult>> ask_s3(world::World& world, const S3Bucket& bucket,
                                            HttpQuestion& question) {
+    const time::Budget budget = time::Budget::starting(world.mono_now(), kS3CallTimeout);
+    world::Scope notes(world.scheduler());
+    notes.spawn("note_silence", note_silence(world, bucket));
     time::Duration pause = std::chrono::milliseconds(500);
     for (int attempt = 1;; ++attempt, pause *= 2) {
-        sign_for_s3(question, login, world.wall_now());
-        Result<HttpCallResult> said = co_await admin::http_call(
-            world, question, time::Budget::starting(world.mono_now(), kS3CallTimeout));
+        sign_for_s3(question, bucket.login, world.wall_now());
+        Result<HttpCallResult> said = co_await admin::http_call(world, question, budget);
         const bool may_pass =
             said ? said->status >= 500 || said->status == 429 : said.error().code != Errc::kInvalid;
-        if (!may_pass || attempt == kS3AttemptsMax) {
+        if (!may_pass || attempt == kS3AttemptsMax || budget.left(world.mono_now()) <= pause) {
             co_return said;
         }
         co_await world.sleep_for(pause);
@@ -134,7 +148,7 @@ private:
         const std::unique_ptr<os::Node> node = TRY(os::Node::make(std::move(options)));
         Result<HttpCallResult> said;
         node->start([&](world::World& world) -> world::Task<void> {
-            said = co_await ask_s3(world, bucket_.login, question);
+            said = co_await ask_s3(world, bucket_, question);
         });
         node->join();
         if (!said) {
@@ -174,7 +188,8 @@ Result<void> take_endpoint(ByteView url, S3Bucket& bucket) {
 }  // namespace
 
 Result<std::unique_ptr<Place>> s3_place(std::string_view url,
-                                        const std::function<std::string(const char*)>& variable) {
+                                        const std::function<std::string(const char*)>& variable,
+                                        std::function<void(const std::string&)> note) {
     const auto first_of = [&](std::initializer_list<const char*> names, std::string otherwise) {
         const auto* const set =
             std::ranges::find_if(names, [&](const char* name) { return !variable(name).empty(); });
@@ -193,7 +208,8 @@ Result<std::unique_ptr<Place>> s3_place(std::string_view url,
         .login = {.key_id = variable("AWS_ACCESS_KEY_ID"),
                   .secret = variable("AWS_SECRET_ACCESS_KEY"),
                   .token = variable("AWS_SESSION_TOKEN"),
-                  .region = first_of({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1")}};
+                  .region = first_of({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1")},
+        .note = std::move(note)};
     const S3Login& login = bucket.login;
     if (login.key_id.empty() || login.secret.empty()) {
         return base::fail(Errc::kInvalid, "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
