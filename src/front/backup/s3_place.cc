@@ -59,8 +59,9 @@ ByteView element_in(ByteView xml, ByteView name) {
 world::Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
     for (time::Duration waited = kS3NoteEvery;; waited += kS3NoteEvery) {
         co_await world.sleep_for(kS3NoteEvery);
-        bucket.note(fmt::format("S3 at {} has not answered for {}. The call fails after {}.",
-                                bucket.host, time::to_text(waited), time::to_text(kS3CallTimeout)));
+        bucket.note(fmt::format("S3 at {} has not answered for {} s. The call fails after {}.",
+                                bucket.host, waited / std::chrono::seconds(1),
+                                time::to_text(kS3CallTimeout)));
     }
 }
 

@@ -1,6 +1,6 @@
 // The default keyspace is audited. One client takes anchors under load and faults, and verifies
-// earlier ones, as `distkv audit` does. The run changes no journal, so `verify` must accuse no node.
-// It may report a loss only if a failover has had one.
+// earlier ones, as `distkv audit` does. The run changes no journal, so `verify` must accuse no
+// node. It may report a loss only if a failover has had one.
 #include "audit/notary.h"
 #include "audit/verify.h"
 #include "workloads/support/replayed.h"
