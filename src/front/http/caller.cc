@@ -136,6 +136,7 @@ std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::Resp
     static const commands::Table<commands::Command> kOfNodes(
         {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
          {"feed", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
+         {"trace", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
          {"fence", -3, commands::flag::kWrite, commands::kOneKey, "coordination", {}, {}, {}},
          {"idempotent",
           -2,
