@@ -118,7 +118,7 @@ base::Result<Chain> Statement::open() const {
     const auto bytes = [](const std::string& text) { return wire::from_base64(text).value_or(""); };
     const base::Bytes text = bytes(chain);
     if (wire::is_signed(text, {bytes(key), bytes(signature)})) {
-        if (const Chain opened = TRY(Chain::decode(text)); opened.node == node) {
+        if (Chain opened = TRY(Chain::decode(text)); opened.node == node) {
             return opened;
         }
     }

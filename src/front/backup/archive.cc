@@ -205,7 +205,7 @@ Result<void> Writer::finish() {
     const std::string name = moments_in_name(manifest_) + run_ + std::string(Folder::kManifestEnd);
     TRY(put(name, TRY(sealed_to_fit(encode(manifest_), folder_.archive_->key))));
     // Another run may have pruned the base while the manifest was on its way.
-    const Result<void> whole = check_has_files();
+    Result<void> whole = check_has_files();
     if (!whole && whole.error().code == Errc::kCorrupt) {
         TRY(folder_.remove(name));
     }

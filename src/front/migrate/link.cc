@@ -75,7 +75,7 @@ Task<Result<Words>> Link::reply() {
         const Bytes head = CO_TRY(co_await line());
         const auto size = base::to_number<std::uint32_t>(ByteView(head).substr(1));
         const std::uint64_t bytes =
-            sizeof head + head.size() + (head[0] == '$' ? size.value_or(0) : 0);
+            sizeof(Bytes) + head.size() + (head[0] == '$' ? size.value_or(0) : 0);
         if (bytes > room || !ByteView("*$+:").contains(head[0])) {
             co_return fail(Errc::kCorrupt, name_ + " answers too much, or is no Redis");
         }
@@ -92,7 +92,7 @@ Task<Result<Words>> Link::reply() {
 }
 
 Task<Result<Words>> Link::ask(Words command) {
-    CO_TRY(co_await send(std::vector(1, std::move(command))));
+    CO_TRY(co_await send(std::vector(1, command)));
     co_return co_await reply();
 }
 

@@ -160,7 +160,7 @@ void Load::rewind() {
 
 Task<Result<void>> Load::add(Words step) {
     for (const base::Bytes& word : step) {
-        batch_bytes_ += sizeof word + word.size();
+        batch_bytes_ += sizeof(base::Bytes) + word.size();
     }
     batch_.steps.push_back({++batch_.until, std::move(step)});
     co_return batch_bytes_ < kBatchBytes ? Result<void>() : co_await flush();

@@ -66,7 +66,7 @@ Result<void> run_fill_step(Workspace& keys, const Fill::Step& step) {
     Bytes reply;
     wire::RespWriter out(reply, wire::RespVersion::k2);
     Invocation call{.keys = keys, .words = words, .out = out};
-    const Result<void> ran = keys.run(row, call);
+    Result<void> ran = keys.run(row, call);
     if (ran ? !reply.starts_with('-') : ran.error().code != base::Errc::kInvalid) {
         return ran;
     }
