@@ -14,7 +14,8 @@ using namespace std::chrono_literals;
 namespace {
 
 // After this long, a branch whose leader is not known is presumed dead, and is not waited for.
-constexpr time::Duration kLeadersKnownAfter = 1s;
+// The first probes may take that long: their senders still wait for those that were lost.
+constexpr time::Duration kLeadersKnownAfter = 2s;
 // No branch is waited for any longer. A standby still has its say: a home needs its permission.
 constexpr time::Duration kCompareFor = 10s;
 
@@ -37,7 +38,10 @@ HistoryCheck::HistoryCheck(const Parts& parts) : parts_(parts) {
 }
 
 void HistoryCheck::tick() {
-    if (started_ && parts_.clock.asks()) {
+    // The silence of a branch means nothing while this node hears no other.
+    const bool is_deaf = started_ && agreed_.empty() &&
+                         parts_.leader_of(directory::kDirectoryGroup) == base::NodeId{};
+    if (is_deaf || (started_ && parts_.clock.asks())) {
         started_ = parts_.world.mono_now();
     } else if (started_ && parts_.world.mono_now() - *started_ > kCompareFor) {
         started_.reset();
