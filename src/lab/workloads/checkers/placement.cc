@@ -54,8 +54,9 @@ public:
             }
         }
         for (const auto& [group, branch] : state.contents().branches) {
-            if (bed_.is_lost(branch) ||
-                (!branch.is_home() && bed_.is_lost(*state.find(branch.follows)))) {
+            // A branch of a keyspace that is being dropped may outlive its home.
+            const directory::Branch* home = branch.is_home() ? &branch : state.find(branch.follows);
+            if (bed_.is_lost(branch) || (home != nullptr && bed_.is_lost(*home))) {
                 continue;
             }
             check_group(state, group, branch);

@@ -39,8 +39,9 @@ public:
         check_voters(leader);
         const directory::State& state = leader.directory.state();
         for (const auto& [group, branch] : state.contents().branches) {
-            if (bed_.may_spares_join() && !branch.is_home() && bed_.is_lost(branch) &&
-                !bed_.is_lost(*state.find(branch.follows))) {
+            const directory::Branch* home = branch.is_home() ? nullptr : state.find(branch.follows);
+            if (bed_.may_spares_join() && home != nullptr && bed_.is_lost(branch) &&
+                !bed_.is_lost(*home)) {
                 bed_.miss(fmt::format("group {} has lost its disks and is not rebuilt", group));
             }
         }
