@@ -54,9 +54,10 @@ public:
             }
         }
         for (const auto& [group, branch] : state.contents().branches) {
-            // A branch of a keyspace that is being dropped may outlive its home.
-            const directory::Branch* home = branch.is_home() ? &branch : state.find(branch.follows);
-            if (bed_.is_lost(branch) || (home != nullptr && bed_.is_lost(*home))) {
+            // The rebuild of a view may drop a keyspace in the last second of a run.
+            if (state.find(branch.keyspace)->state == directory::KeyspaceState::kDropping ||
+                bed_.is_lost(branch) ||
+                (!branch.is_home() && bed_.is_lost(*state.find(branch.follows)))) {
                 continue;
             }
             check_group(state, group, branch);
