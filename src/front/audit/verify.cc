@@ -163,9 +163,11 @@ private:
                            one.link.changes - from.changes));
     }
 
+    // Only a chain that overlaps the gap counts. A node may sign a blank one at first.
     void judge_gap(Hlc until) {
         if (std::ranges::any_of(readings_, [&](const Reading& one) {
-                return until > std::max(one.chain.links.front().at, one.chain.horizon(now()));
+                return after_ < one.chain.until() &&
+                       until > std::max(one.chain.links.front().at, one.chain.horizon(now()));
             })) {
             report(after_, until, "lacks entries, or cannot read them");
         }
