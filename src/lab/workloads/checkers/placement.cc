@@ -16,6 +16,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kAgeMax = 5s;  // Of a branch, when all is well.
+constexpr time::Duration kFoundedWithin = 5s;
 
 // Describes the replicas as the directory lists them.
 std::string replicas_of(const directory::Branch& branch) {
@@ -53,9 +54,12 @@ public:
                 bed_.miss(fmt::format("node {} is not active", node));
             }
         }
+        const time::Hlc now = time::Hlc::at(leader.world.wall_now());
         for (const auto& [group, branch] : state.contents().branches) {
-            // The rebuild of a view may drop a keyspace in the last second of a run.
-            if (state.find(branch.keyspace)->state == directory::KeyspaceState::kDropping ||
+            // The rebuild of a view may drop one keyspace and create another as the run ends.
+            const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+            if (keyspace.state == directory::KeyspaceState::kDropping ||
+                (!keyspace.view.empty() && keyspace.created.ahead_by(kFoundedWithin) > now) ||
                 bed_.is_lost(branch) ||
                 (!branch.is_home() && bed_.is_lost(*state.find(branch.follows)))) {
                 continue;
