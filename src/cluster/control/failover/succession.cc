@@ -63,6 +63,28 @@ time::Hlc closed_of(const directory::State& state, const directory::MoveHome& mo
     return closed;
 }
 
+// Returns the stamp up to which the successor agrees with the home that it replaces. One that has
+// never joined that home may hold writes that an earlier failover gave up. They come back, so
+// feeds, views and backups must go back to where that failover kept all.
+time::Hlc agrees_until(const directory::State& state, GroupId home, const Survivor& successor) {
+    const directory::Branch& home_branch = *state.find(home);
+    time::Hlc until = time::kHlcMax;
+    if (successor.closed > home_branch.after) {
+        return until;
+    }
+    for (const directory::Failover& earlier : state.find(home_branch.keyspace)->failovers) {
+        const time::Hlc kept = std::min(earlier.lossy > 0 ? earlier.kept_until : time::kHlcMax,
+                                        earlier.quorum_kept_until.value_or(time::kHlcMax));
+        // The home that it replaced has closed no later time; see `after` in successor_of().
+        if (kept < successor.tip.newest &&
+            successor.closed <= std::max(earlier.finished.ahead_by(time::SkewLimits{}.lease),
+                                         kept.ahead_by(kDirectoryPermission))) {
+            until = std::min(until, kept);
+        }
+    }
+    return until;
+}
+
 constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
     f.version(1);
     f.table(survivors, base::kUnbounded, "survivor", [](auto& f, auto& one) {
@@ -154,7 +176,9 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     CHECK(survivors.at(move.to).epoch == home_branch.epoch, "the successor refuses the old home");
     CHECK(std::ranges::all_of(fenced, [&](GroupId one) { return tip_of(one) <= tip_of(move.to); }),
           "no fenced branch is ahead of the successor");
-    move.kept_until = survivors.at(move.to).closed;
+    const Survivor& successor = survivors.at(move.to);
+    move.kept_until = move.lossy ? std::min(successor.closed, agrees_until(state, home, successor))
+                                 : successor.closed;
     std::ranges::copy_if(fenced, std::back_inserter(move.level), [&](GroupId branch) {
         return branch != move.to && tip_of(branch) == tip_of(move.to);
     });
@@ -192,7 +216,8 @@ void cut_together(const directory::State& state, const Survivors& survivors, tim
     time::Hlc stable = time::kHlcMax;
     time::Hlc firm;
     for (const directory::MoveHome& move : moves) {
-        stable = std::min(stable, closed_of(state, move, survivors));
+        stable = std::min({stable, closed_of(state, move, survivors),
+                           agrees_until(state, move.group, survivors.at(move.to))});
         firm = std::max(firm, survivors.at(move.to).firm);
     }
     const time::Hlc cut = failover->is_cut ? failover->kept_until : stable;

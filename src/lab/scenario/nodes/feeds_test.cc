@@ -155,6 +155,14 @@ TEST(Feeds, PatternsSlotsAndRightsLeaveChangesOut) {
     });
 }
 
+TEST(Feeds, ATraceNeedsItsOwnRight) {
+    with_a_feed([](Talk& talk, FeedReader&) -> Task<void> {
+        co_await talk.say(0, "SET a 1, ACL SETUSER eve on >pw ~* +@all -trace");
+        EXPECT_SAYS(co_await talk.say(0, "AUTH eve pw, TRACE a"), "NOPERM");
+        EXPECT_SAYS(co_await talk.say(0, "FEED FROM now"), "cursor");
+    });
+}
+
 TEST(Feeds, FlushdbIsAChangeAndLeavesTheEarlierOnes) {
     with_a_feed([](Talk& talk, FeedReader& feed) -> Task<void> {
         co_await talk.say(0, "SET a 1, FLUSHDB, SET a 2");
@@ -252,9 +260,9 @@ TEST(Feeds, AReplicaGetsTheJournalWithItsSnapshot) {
     });
 }
 
-Task<void> fail_over(Talk& talk, std::uint64_t through = 2) {
+Task<void> fail_over(Talk& talk, std::uint64_t through = 2, std::string from = "us-east") {
     admin::HttpQuestion question{.method = "POST",
-                                 .target = "/v1/regions/us-east/failover?forced=true"};
+                                 .target = "/v1/regions/" + from + "/failover?forced=true"};
     const auto answer = co_await ask_http(talk.world, through, std::move(question), 10s);
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
 }
@@ -290,6 +298,42 @@ TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
         EXPECT_SAYS(spoiled, "LOST a failover may have lost what the snapshot has shown");
         scanning.cursor = workloads::split(spoiled).back();
         EXPECT_EQ(co_await scanning.read_all("MATCH a"), "snapshot a=new; ");
+    };
+    with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
+}
+
+// The first home returns only after the second has died. What was lost with it comes back.
+TEST(Feeds, ACursorIsSentBackToWritesThatASecondFailoverRevives) {
+    const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
+        ThreeNodes& planet = talk.planet;
+        const Regions two{"us-east", "asia-pac"};
+        co_await ThreeNodes::set_regions(*planet.running(2), two);
+        co_await talk.world.sleep_for(10s);
+        co_await ThreeNodes::pause(*planet.running(2), "asia-pac");
+        co_await talk.world.sleep_for(1s);
+        EXPECT_SAYS(co_await talk.say(0, "SET a revived"), "OK");
+        co_await talk.world.sleep_for(2s);
+        for (int i = 0; i < 40; ++i) {  // Each partition comes further.
+            co_await talk.say(0, fmt::format("SET later{} 1", i));
+        }
+        planet.at(0s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        co_await talk.world.sleep_for(10s);
+        co_await fail_over(talk);
+        co_await talk.world.sleep_for(15s);
+        co_await talk.say(1, "SET b lost");
+        EXPECT_EQ(co_await feed.read_all(), "set b=lost; ");
+
+        planet.at(0s, [](ThreeNodes& its) {
+            its.planet().node({3}).crash();
+            its.planet().node({1}).start();
+        });
+        co_await talk.world.sleep_for(15s);
+        co_await fail_over(talk, 2, "asia-pac");
+        co_await talk.world.sleep_for(15s);
+        const std::string told = co_await feed.read();
+        EXPECT_SAYS(told, "LOST a failover may have lost changes after");
+        feed.cursor = workloads::split(told).back();
+        EXPECT_SAYS(co_await feed.read_all(), "set a=revived; ");
     };
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }
