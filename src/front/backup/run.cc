@@ -52,7 +52,7 @@ public:
         has_journal_ = std::ranges::count(settings_, kNoJournal) == 0;
         if (is_active_) {
             note("is active, so its backup is a full copy, and of no single moment.");
-            CO_TRY(co_await make_base());
+            static_cast<void>(CO_TRY(co_await make_base()));
         } else if (has_journal_) {
             CO_TRY(co_await go_on_from(std::move(last)));
         } else {
@@ -61,9 +61,9 @@ public:
                 "restore to any moment: distkv keyspace set " +
                 name + " journal=24h");
             CO_TRY(co_await calls_.set(name, std::string(kLentJournal)));
-            const Result<void> made = co_await make_base();
+            const Result<Manifest> made = co_await make_base();
             const Result<void> taken_back = co_await take_journal_back();
-            CO_TRY(made);
+            static_cast<void>(CO_TRY(made));
             CO_TRY(taken_back);
         }
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
@@ -129,10 +129,12 @@ private:
                 co_return Result<void>();
             }
         }
-        CO_TRY(co_await make_base());
-        const time::Hlc until = saved_.until;
-        CO_TRY(co_await extend(last));
-        saved_.until = until;
+        std::optional<Manifest> next = CO_TRY(co_await make_base());
+        if (last) {
+            CO_TRY(co_await extend(last));
+            // A restore takes the backup that reaches furthest, and the old one may be damaged.
+            CO_TRY(co_await extend(next));
+        }
         co_return Result<void>();
     }
 
@@ -155,13 +157,13 @@ private:
         co_return Result<void>();
     }
 
-    Task<Result<void>> make_base() {
+    Task<Result<Manifest>> make_base() {
         saved_.is_full = true;
         for (int attempt = 1;; ++attempt) {
             Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_active_};
-            const Result<Manifest> made = co_await copy(std::move(empty));
+            Result<Manifest> made = co_await copy(std::move(empty));
             if (made || made.error().code != Errc::kSessionLost || attempt == kBaseAttemptsMax) {
-                co_return made ? Result<void>() : std::unexpected(made.error());
+                co_return made;
             }
             note("is read again: a failover may have lost what was read.");
         }
