@@ -503,11 +503,17 @@ test_only() {
 }
 
 # Only a tree without changes can vouch for its commit.
+# The long steps of real processes keep all cores busy. Beside them the steps that compute would
+# starve until their timeouts, so those run first.
 test_deep() {
-    local tested
+    local tested step computing=() others=()
     tested=$(git rev-parse HEAD && git status --porcelain)
     rm -f build/deep-passed
-    run_steps "${STEPS[@]}" "${DEEP_STEPS[@]}"
+    for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
+        if [[ $step =~ \|\ (cores|quick)\ \| ]]; then computing+=("$step"); else others+=("$step"); fi
+    done
+    run_steps "${computing[@]}"
+    run_steps "${others[@]}"
     if [[ $tested == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
         echo "$tested" >build/deep-passed
     else
