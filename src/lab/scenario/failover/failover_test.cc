@@ -261,6 +261,13 @@ Task<void> probe(node::Running& running, std::string& row) {
     co_await cell(kStrong, model::OnPartition::kConsistent, model::Increment{1});
 }
 
+// The page tells the worst case: the partition is written just as the fault begins.
+Task<void> write_beside_the_probe(node::Running& running) {
+    static_cast<void>(co_await running.served.run(
+        {.keyspace = {1}, .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+        {{"{probe}beside", model::Increment{1}}}, {}));
+}
+
 std::string matrix_of(Acknowledge acknowledge) {
     const std::pair<std::string, void (*)(Protected&)> faults[] = {
         {"home dead", [](Protected& its) { its.planet().node({1}).crash(); }},
@@ -275,7 +282,13 @@ std::string matrix_of(Acknowledge acknowledge) {
     for (const auto& [name, strike] : faults) {
         std::map<std::uint64_t, std::string> rows;
         Protected planet(1, acknowledge, 28s);
-        planet.at(kStruckAt, [&](ThreeNodes&) { strike(planet); });
+        planet.spawn_at(kStruckAt - 2s, 1, write_beside_the_probe);
+        planet.at(kStruckAt, [&](ThreeNodes&) {
+            strike(planet);
+            if (planet.planet().node({1}).up()) {
+                planet.spawn(1, write_beside_the_probe(*planet.running(1)));
+            }
+        });
         planet.at(kStruckAt + 10s, [&](ThreeNodes&) {
             for (const std::uint64_t node : {1, 3}) {
                 if (planet.running(node) != nullptr) {
