@@ -17,7 +17,6 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kLooksEvery = 20ms;
-constexpr time::Duration kImportIsGoneAfter = 10s;
 
 std::unexpected<base::Error> none_follows(const Keyspace& into) {
     return fail(Errc::kInvalid, fmt::format("no import with --follow runs into '{}'", into.name()));

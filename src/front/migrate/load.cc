@@ -16,7 +16,7 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
-constexpr time::Duration kLookForBeatsFor = std::chrono::milliseconds(400);
+constexpr time::Duration kLookForBeatsEvery = std::chrono::milliseconds(100);
 
 std::unexpected<base::Error> not_empty(const Keyspace& into) {
     return fail(
@@ -100,19 +100,28 @@ Task<Result<void>> Load::inspect() {
 
 // An import that follows changes its note several times a second.
 Task<Result<void>> Load::check_ended(Note left) const {
-    if (left.follows && left.stage != Note::Stage::kHasStopped) {
-        // The last note of a killed import may still arrive, so it takes two changes.
-        int changes = 0;
-        for (int look = 0; look < 2; ++look) {
-            co_await import_.into.world().sleep_for(kLookForBeatsFor);
-            const Note now = CO_TRY(co_await read_note(import_.into)).value_or(left);
-            changes += std::exchange(left.beat, now.beat) != now.beat ? 1 : 0;
+    if (!left.follows || left.stage == Note::Stage::kHasStopped) {
+        co_return Result<void>();
+    }
+    const Keyspace& into = import_.into;
+    import_.report.say(
+        fmt::format("An earlier import may still run. This one goes on once that "
+                    "has been silent for {} s.",
+                    kImportIsGoneAfter / std::chrono::seconds(1)));
+    // The last note of a killed import may still arrive, so it takes two changes.
+    int changes = 0;
+    for (auto due = into.world().mono_now() + kImportIsGoneAfter; into.world().mono_now() < due;) {
+        co_await into.world().sleep_for(kLookForBeatsEvery);
+        const Note now = CO_TRY(co_await read_note(into)).value_or(left);
+        if (std::exchange(left.beat, now.beat) == now.beat) {
+            continue;
         }
-        if (changes == 2) {
+        due = into.world().mono_now() + kImportIsGoneAfter;
+        if (++changes == 2) {
             co_return fail(Errc::kInvalid,
                            fmt::format("another import runs into '{}'; stop it first, or choose "
                                        "another keyspace",
-                                       import_.into.name()));
+                                       into.name()));
         }
     }
     co_return Result<void>();

@@ -18,6 +18,9 @@ struct Place {
     std::uint64_t selected = 0;  // The database of the next command.
 };
 
+// An import that follows counts as dead when its note has not changed for this long.
+inline constexpr time::Duration kImportIsGoneAfter = std::chrono::seconds(10);
+
 struct Note {
     enum class Stage : std::uint8_t { kLoads, kCompares, kIsReady, kHasStopped, kIsDone };
 
