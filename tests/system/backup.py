@@ -214,7 +214,10 @@ def killed(stack, folder):
     expect("a damaged backup changes nothing",
            "is damaged" in tried(f"restore {folder} --as bad", node)["error"] and
            "error" in tried("keyspace describe bad", node))
-    victim.unlink()
+    done(f"backup run {folder} --keyspace shop --full", node)
+    done(f"restore {folder} --as mended", node)
+    expect_same("a new base replaces the damaged backup", dump(node, "shop"), dump(node, "mended"))
+    sorted(folder.glob("keyspaces/shop/*.data"))[-1].unlink()
     expect("a lost file begins a new base", "is missing" in done(backup, node)["notes"])
     distkv(at(node), "keyspace set shop journal=0s")
     wait("the journal is off", lambda: client.ask(["FEED", "FROM", "now"])[0] == "-")
