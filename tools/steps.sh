@@ -121,7 +121,7 @@ DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
 # These take minutes too. They are in no Long suite, because the sanitizers must see them.
 DEEP_SUITES+=:LogSim.HoldsWhatItAcknowledgedThroughEveryFault:VersionsOnRocks.MatchTheModel
 DEEP_SUITES+=:RocksConformance.CrashesGoBackToAFlushedPrefix:RocksConformance.TheLargestValues
-OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test$'
+OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test(_[0-9])?$'
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES DISTKV_COMPARE_LINES=1000
     run_ctest release "$@"
