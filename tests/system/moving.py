@@ -197,9 +197,14 @@ def claims_only_what_is_equal(scene):
     first.send_signal(signal.SIGSTOP)
     second = scene.begin(f"import {url}/1 --into twice --follow")
     hear(second, "It has compared all keys")
-    second.kill()
+    for words in ("FLUSHDB", "MSET a 1 b 2"):  # The first would empty the keyspace.
+        redis.ask(words.split())
     first.send_signal(signal.SIGCONT)
-    has("one that was replaced does not finish", scene.distkv("import finish --into twice"), "has emptied it")
+    first.wait(PATIENCE)
+    expect("one that was replaced ends", first.said().endswith("so this one ends\n"))
+    expect("and leaves the keys of its successor",
+           '"keys":1,' in http(scene.node.http, "/v1/keyspaces/twice")[1] and second.poll() is None)
+    second.kill()
 
     replica_port, replica = scene.redis("--replicaof", "127.0.0.1", port)
     wait("the replica follows", lambda: "link_status:up" in replica.ask(["INFO", "replication"]))

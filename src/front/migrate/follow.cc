@@ -96,7 +96,11 @@ Task<Result<Imported>> Follower::run() {
         load_.counts().compared = comparison_.compared();
         co_return load_.counts();
     }
-    if (has_connected_) {  // The same commands would stop it again, so the next run starts over.
+    const Result<void> is_ours = has_connected_ ? co_await load_.check_not_replaced() : outcome;
+    if (!is_ours && !may_pass(is_ours.error())) {
+        outcome = is_ours;
+    } else if (
+        has_connected_) {  // The same commands would stop it again: the next run starts over.
         note_.stage = Stage::kHasStopped;
         note_.place = {};
         note_.problem = outcome.error().detail;
@@ -113,7 +117,8 @@ Task<void> Follower::beat() {
             }
             note_.beat = world_.rng().next();
             const Stage stage = note_.stage;
-            const Result<void> written = co_await write_note(import_.into, note_);
+            Result<void> written = co_await load_.check_not_replaced();
+            written = written ? co_await write_note(import_.into, note_) : written;
             fenced_ = written || may_pass(written.error()) ? fenced_ : written.error();
             if (written && std::exchange(noted, stage) != stage && stage == Stage::kIsReady) {
                 import_.report.say(

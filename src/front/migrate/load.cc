@@ -85,6 +85,7 @@ Task<Result<void>> Load::inspect() {
         co_return may_evict(into);
     }
     const std::optional<Note> left = CO_TRY(co_await read_note(into));
+    note_.generation = left ? left->generation + 1 : 0;
     has_keyspace_ = settings->access == "closed" && left && left->stage != Note::Stage::kIsDone;
     if (!has_keyspace_) {
         co_return CO_TRY(co_await into.copies().is_empty()) ? Result<void>() : not_empty(into);
@@ -146,9 +147,7 @@ Task<Result<void>> Load::take_keyspace() {
 }
 
 Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
-    if (!has_keyspace_) {
-        CO_TRY(co_await take_keyspace());
-    }
+    CO_TRY(co_await (has_keyspace_ ? check_not_replaced() : take_keyspace()));
     note_.stage = Note::Stage::kLoads;
     note_.cursor = {.run = (import_.into.world().rng().next() >> 11U) | 1U};  // It fits JSON.
     note_.place = {};
@@ -211,6 +210,17 @@ Task<Result<void>> Load::reach(Place place) {
     co_return Result<void>();
 }
 
+Task<Result<void>> Load::check_not_replaced() {
+    const std::optional<Note> now = CO_TRY(co_await read_note(import_.into));
+    is_replaced_ = is_replaced_ || (now && now->generation > note_.generation);
+    if (is_replaced_) {
+        co_return fail(Errc::kInvalid,
+                       fmt::format("another import has taken over '{}', so this one ends",
+                                   import_.into.name()));
+    }
+    co_return Result<void>();
+}
+
 // A batch would notice that too, but none may follow.
 Task<Result<void>> Load::check_whole() {
     if (!CO_TRY(co_await has_reached(note_.cursor))) {
@@ -226,6 +236,7 @@ Task<Result<void>> Load::check_whole() {
 // for leftovers.
 Task<Result<void>> Load::open_keyspace() {
     CO_TRY(co_await reach({}));
+    CO_TRY(co_await check_not_replaced());
     CO_TRY(co_await check_whole());
     note_.stage = Note::Stage::kIsDone;
     CO_TRY(co_await write_note(import_.into, note_));
@@ -239,7 +250,7 @@ Task<Result<void>> Load::open_keyspace() {
 }
 
 std::unexpected<base::Error> Load::as_stop(base::Error error) const {
-    if (has_keyspace_ && note_.stage != Note::Stage::kIsDone) {
+    if (has_keyspace_ && !is_replaced_ && note_.stage != Note::Stage::kIsDone) {
         error.detail +=
             fmt::format(". The import into '{}' is unfinished: run it again, or drop the keyspace",
                         import_.into.name());

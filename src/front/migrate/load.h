@@ -34,6 +34,9 @@ public:
     world::Task<base::Result<void>> reach(Place place);
     // Fails if the keyspace may have lost some of what was written.
     world::Task<base::Result<void>> check_whole();
+    // Fails if a later import has taken over, as it does while this one is paused. This one must
+    // then write nothing more.
+    world::Task<base::Result<void>> check_not_replaced();
     world::Task<base::Result<void>> open_keyspace();
     // Adds to an error what has become of the keyspace.
     [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
@@ -50,6 +53,7 @@ private:
 
     const Import& import_;
     bool has_keyspace_ = false;
+    bool is_replaced_ = false;
     Note note_;
     Imported counts_;
     commands::Fill batch_;

@@ -11,7 +11,7 @@ using world::Task;
 void fields(auto& f, base::Like<Note> auto& note) {
     f.version(1);
     f.choice(note.stage, Note::Stage::kIsDone, "stage");
-    f(note.follows, note.database, note.cursor.run, note.cursor.position);
+    f(note.follows, note.database, note.generation, note.cursor.run, note.cursor.position);
     f(note.place.offset, note.place.selected, note.beat, note.done, note.total, note.rest);
     for (auto* const text : {&note.place.history, &note.answered, &note.problem}) {
         f.clipped(*text, base::limits::kErrorTextBytesMax);

@@ -27,6 +27,7 @@ struct Note {
     Stage stage = Stage::kLoads;
     bool follows = false;
     std::uint64_t database = 0;
+    std::uint64_t generation = 0;  // One more than that of the import before.
     // Invariant: every partition has reached this cursor, and so has all before that place.
     commands::FillCursor cursor = {};
     Place place = {};

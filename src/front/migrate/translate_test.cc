@@ -65,8 +65,9 @@ TEST(Translate, WhatCannotBeFollowedIsNamed) {
 }
 
 TEST(Note, GoldenBytes) {
-    const Note note{Note::Stage::kIsReady, true, 3, {4, 5}, {"h", 6, 7}, 8, 9, 10, "a", 11, "p"};
-    EXPECT_EQ(base::hex(encode(note)), "010201030405060708090a0b016801610170");
+    const Note note{
+        Note::Stage::kIsReady, true, 3, 12, {4, 5}, {"h", 6, 7}, 8, 9, 10, "a", 11, "p"};
+    EXPECT_EQ(base::hex(encode(note)), "010201030c0405060708090a0b016801610170");
     EXPECT_EQ(encode(*decode_note(encode(note))), encode(note));
 }
 
