@@ -41,6 +41,16 @@ Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     co_return journal.keyspace;
 }
 
+// A view that was built while its other regions were dead dies with its home. Its successor then
+// begins at the home of the source.
+model::RegionId home_for_view(const Running& node, KeyspaceId like, KeyspaceId source) {
+    const directory::State& state = node.directory.state();
+    const bool avoids_it =
+        !is_led(node, like) && state.find(source) != nullptr &&
+        std::ranges::count(state.find(like)->regions, admin::actual_home(state, source)) > 0;
+    return admin::actual_home(state, avoids_it ? source : like);
+}
+
 // The new keyspace lies where `like` does. It is closed until it is built.
 Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wanted,
                                             const View& view, KeyspaceId like) {
@@ -51,7 +61,7 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
     }
     wanted.replication = other->replication_factor;
     if (!other->regions.empty()) {
-        wanted.home = admin::actual_home(state, like);
+        wanted.home = home_for_view(node, like, view.start.keyspace);
     }
     if (!other->spreads) {
         wanted.regions = other->regions;
@@ -102,6 +112,12 @@ Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<Key
     }
     static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
     co_return co_await node.directory.catch_up(budget);
+}
+
+bool is_led(const Running& node, KeyspaceId keyspace) {
+    return std::ranges::all_of(
+        node.directory.state().branches_in(keyspace),
+        [&](base::GroupId home) { return node.probes.leader_of(home) != base::NodeId{}; });
 }
 
 std::optional<KeyspaceId> successor_of(const directory::State& state, KeyspaceId view) {

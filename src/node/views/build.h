@@ -18,6 +18,9 @@ world::Task<base::Result<void>> rebuild_view(Running& node, model::KeyspaceId ol
                                              std::optional<model::KeyspaceId> begun,
                                              service::View view, time::Budget budget);
 
+// Whether this node knows a leader for each home of the keyspace.
+bool is_led(const Running& node, model::KeyspaceId keyspace);
+
 // Returns nullopt if no rebuild is under way.
 std::optional<model::KeyspaceId> successor_of(const directory::State& state,
                                               model::KeyspaceId view);

@@ -143,6 +143,9 @@ Task<admin::ViewProgress> progress_of_view(Running& node, KeyspaceId id, Call& c
                                      view->is_index() ? std::nullopt : std::optional(view->sha)};
     if (!state) {
         progress.trouble = state.error().detail;
+        if (!is_led(node, id)) {
+            *progress.trouble += "; if its region cannot fail over, rebuild it";
+        }
         co_return progress;
     }
     const service::ViewCursor& first = state->partitions.front().cursor;

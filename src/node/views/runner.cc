@@ -32,8 +32,8 @@ namespace {
 constexpr time::Duration kViewMovesEvery = 250ms;
 constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
 constexpr time::Duration kViewStepTimeout = 5s;
-constexpr time::Duration kReplacedViewStays = 10s;    // Reads that have found it still end.
-constexpr time::Duration kSuccessorSilenceMax = 20s;  // It outlasts a failover.
+constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
+constexpr time::Duration kViewSilenceMax = 20s;     // It outlasts a failover.
 constexpr time::Duration kRegionFollowsWithin = 1s;
 constexpr std::size_t kViewBatchChanges = 4096;
 constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
@@ -198,14 +198,11 @@ private:
     // A successor that has died with its region may have had no standby yet. It begins again.
     Task<Result<void>> watch_successor() {
         const std::optional<KeyspaceId> begun = successor_of(directory(), id_);
-        const auto is_led = [this](base::GroupId home) {
-            return node_.probes.leader_of(home) != base::NodeId{};
-        };
         const time::MonoTime now = node_.world.mono_now();
-        if (!begun || std::ranges::all_of(directory().branches_in(*begun), is_led)) {
+        if (!begun || is_led(node_, *begun)) {
             successor_led_at_ = now;
         }
-        if (now - successor_led_at_ < kSuccessorSilenceMax) {
+        if (now - successor_led_at_ < kViewSilenceMax) {
             co_return Result<void>();
         }
         successor_led_at_ = now;
@@ -359,6 +356,13 @@ private:
         if (!old) {
             co_return Result<void>();
         }
+        const time::MonoTime now = node_.world.mono_now();
+        old_silent_since_ =
+            is_led(node_, *old) ? std::nullopt : std::optional(old_silent_since_.value_or(now));
+        if (now - old_silent_since_.value_or(now) >= kViewSilenceMax) {  // It has long stood still.
+            CO_TRY(co_await submit(directory::ReplaceView{*old, id_}));
+            co_return co_await submit(directory::DropKeyspace{*old});
+        }
         const service::View its_view = CO_TRY(definition_of(*old));
         ViewState its =
             CO_TRY(co_await service::read_view(node_.served, context_in(*old), its_view));
@@ -396,6 +400,7 @@ private:
     service::View view_;
     ViewState state_;  // As this runner has last read or written it.
     time::MonoTime successor_led_at_ = node_.world.mono_now();
+    std::optional<time::MonoTime> old_silent_since_;  // Of the view that this one is to replace.
     lua::Interpreter lua_{[this] { return node_.world.mono_now(); }};
 };
 

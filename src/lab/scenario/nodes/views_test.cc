@@ -225,6 +225,26 @@ TEST(Views, AViewThatHasALostEventIsBuiltAgain) {
     with_views(ThreeNodes(1, 300s, three_continents(), true), story);
 }
 
+// The view is async, like its source, so it does not fail over.
+TEST(Views, AViewWhoseHomeIsDeadCanBeRebuilt) {
+    const auto story = [](Talk& talk, ViewKeeper& views) -> Task<void> {
+        co_await talk.say(1, "SET a 1");
+        co_await views.create(R"("name":"all")");
+        co_await talk.world.sleep_for(5s);
+        co_await views.call("PUT", "/v1/keyspaces/all/home", R"({"home":"asia-pac"})");
+        co_await talk.world.sleep_for(10s);
+        talk.planet.at(0s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
+        co_await talk.world.sleep_for(10s);
+        EXPECT_SAYS(co_await views.call("GET", "/v1/views/all"), "rebuild it");
+        EXPECT_SAYS(co_await views.call("POST", "/v1/views/all/rebuild"), "true");
+        co_await talk.world.sleep_for(45s);
+        co_await talk.say(1, "SET a 2");
+        EXPECT_EQ(co_await views.index("all - + COUNT 1"), "a=2 ");
+        EXPECT_SAYS(co_await views.call("GET", "/v1/views/all"), R"("rebuild":null)");
+    };
+    with_views(ThreeNodes(1, 300s, three_continents(), true), story);
+}
+
 // The region of the successor dies at each step of a rebuild, in turn.
 TEST(ViewsLong, AnIndexGoesOnWhenItsRegionDiesDuringARebuild) {
     for (time::Duration after = 0ms; after < 4s; after += 250ms) {
