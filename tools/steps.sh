@@ -38,6 +38,7 @@ STEPS=(
     "failover      | waits | docs/operate/failover.md, to the letter           | release"
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
+    "global        | waits | docs/guide/global.md, to the letter               | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "audit         | waits | docs/guide/audit.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md, to the letter               | release"
@@ -169,6 +170,7 @@ step_swarm() {
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
+    swarm short-global 2 cluster --global --regions 3 --nodes-per-region 1 --disasters
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -186,6 +188,7 @@ step_cluster_swarm() {
 step_txn_swarm() {
     swarm txn "$TXN_SEEDS" cluster --transactions
     swarm txn-events "$PLANET_SEEDS" cluster --transactions --feeds --event-streams --regions 3 --disasters
+    swarm txn-global "$PLANET_SEEDS" cluster --transactions --global --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
@@ -433,6 +436,9 @@ step_coordination() {
     echo "5 0 0" >"$COUNTS"
 }
 
+step_global() {
+    timeout 180 tests/system/try_page.sh docs/guide/global.md
+}
 step_views() {
     timeout 180 tests/system/try_page.sh docs/guide/views.md
     echo "1 0 0" >"$COUNTS"

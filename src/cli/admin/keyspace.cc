@@ -5,6 +5,7 @@
 #include "admin/api/keyspaces.h"
 #include "admin/keyspaces/less_protection.h"
 #include "base/format.h"
+#include "cli/admin/outlook.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
@@ -21,6 +22,11 @@ using base::Result;
 using world::Task;
 
 namespace {
+
+using Keyspaces = std::vector<admin::KeyspaceInfo>;
+
+constexpr std::string_view kChangeTheOutlook[] = {
+    "mode", "regions", "home", "acknowledge", "standby", "failover", "replication"};
 
 struct KeyspaceOptions {
     std::string name;
@@ -121,14 +127,31 @@ Task<Result<void>> keyspace_describe(const AdminClient& client, const KeyspaceOp
     co_return show(details, print_keyspace, output);
 }
 
+// The change has been made, so it is no error if the user may not see the rest.
+Task<void> print_outlook(const AdminClient& client, std::string name, const Output& output) {
+    if (output.json) {
+        co_return;
+    }
+    const auto list = co_await client.ask(admin::kListKeyspaces, {.rpo = false});
+    const auto planet = co_await client.ask(admin::kListRegions);
+    for (admin::KeyspaceInfo each : list&& planet ? list->keyspaces : Keyspaces()) {
+        if (each.name == name && each.state != "dropping" && !each.regions.empty()) {
+            each.home = each.regions.front();  // It may still be on its way there.
+            output.out << outlook_of(each, *planet);
+        }
+    }
+}
+
 Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOptions& options,
                                    const Output& output) {
     const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
-    co_return report(to_json(done),
-                     fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
-                                 options.name),
-                     output);
+    CO_TRY(report(to_json(done),
+                  fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
+                              options.name),
+                  output));
+    co_await print_outlook(client, options.name, output);
+    co_return Result<void>();
 }
 
 // Says what would be lost. Without --yes it asks, if a person is there.
@@ -181,6 +204,7 @@ Task<Result<void>> await_mode(const AdminClient& client, std::string name, const
 
 Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
                                 const Output& output) {
+    bool has_new_outlook = false;
     for (const std::string& word : options.settings) {
         admin::ChangeSetting request{.name = options.name};
         const std::string whole = CO_TRY(with_code(word));
@@ -205,6 +229,12 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
                                                 : word.substr(word.find('=') + 1),
                                   done.changed ? "now" : "already"),
                       output));
+        has_new_outlook =
+            has_new_outlook ||
+            (done.changed && std::ranges::count(kChangeTheOutlook, request.setting) > 0);
+    }
+    if (has_new_outlook) {
+        co_await print_outlook(client, options.name, output);
     }
     co_return Result<void>();
 }

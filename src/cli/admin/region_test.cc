@@ -113,7 +113,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("failover plan ireland", "hands over to us-east");
     planet.says("failover run eu-wets", "did you mean 'eu-west'?");
     planet.says("keyspace create shop", "already exists");
-    planet.says("keyspace create town mode=global", "not supported yet");
+    planet.says("keyspace create town mode=global regions=eu-west,us-east", "needs 3 to 7 regions");
     planet.says("keyspace drop default", "cannot be dropped");
     planet.says("keyspace drop shop", "add --yes to confirm");
     planet.says("keyspace drop shop --yes", "shop is dropped");

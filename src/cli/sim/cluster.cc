@@ -22,6 +22,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .applications = !options.transactions && !options.active,
             .transactions = options.transactions,
             .active = options.active,
+            .global = options.global,
             .feeds = options.feeds,
             .event_streams = options.event_streams,
             .length = options.length};
@@ -50,6 +51,7 @@ std::string options_of(const SimCluster& options) {
     }
     text += options.disasters ? " --disasters" : "";
     text += options.active ? " --active" : "";
+    text += options.global ? " --global" : "";
     if (options.transactions) {
         text += text.empty() ? "--transactions" : " --transactions";
     }
@@ -111,6 +113,9 @@ Exit run_sim_cluster(const SimCluster& options, const Output& output) {
         return complain(
             output, Exit::kBadUsage,
             "--active needs --regions 2 to 5, and brings its own faults instead of --disasters");
+    }
+    if (options.global && !options.disasters) {
+        return complain(output, Exit::kBadUsage, "--global needs --disasters and --regions 3 to 5");
     }
     if (options.disasters && options.regions < 3) {
         return complain(output, Exit::kBadUsage,

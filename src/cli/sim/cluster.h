@@ -14,6 +14,7 @@ struct SimCluster : SwarmOptions {
     bool disasters = false;
     bool transactions = false;
     bool active = false;
+    bool global = false;
     bool feeds = false;
     bool event_streams = false;
 };

@@ -89,6 +89,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--feeds", cluster_.feeds,
              "Consumers follow the changes of the keyspace through any node, and replay them; one "
              "restores a copy");
+    add_flag(
+        app, "--global", cluster_.global,
+        "With --disasters: the keyspace becomes global and primary again, and its voters move");
     add_flag(app, "--event-streams", cluster_.event_streams,
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");

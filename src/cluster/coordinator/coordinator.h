@@ -165,10 +165,11 @@ private:
     // Whether the request names a key outside of the partition of that slot.
     [[nodiscard]] bool spans_partitions(const model::Request& request, model::SlotId slot) const;
     [[nodiscard]] base::NodeId likely_leader(base::GroupId group);
-    // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
+    // Picks a voter for a read that needs no leader: this node, or else one in its region, or any.
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
     // Picks the node for attempt number `n`.
     [[nodiscard]] base::NodeId node_for(const consistency::Need& need, base::GroupId group, int n);
+    [[nodiscard]] bool is_in_this_region(base::NodeId node) const;
     // Returns the node to ask before the leader, if any.
     [[nodiscard]] std::optional<base::NodeId> follower_for(const consistency::Need& need,
                                                            base::GroupId group);

@@ -14,7 +14,6 @@ using world::Task;
 namespace {
 
 constexpr time::Duration kPollEvery = std::chrono::milliseconds(50);
-constexpr time::Duration kPollTimeout = std::chrono::milliseconds(250);
 
 constexpr auto kPollFields = [](auto& f, auto& groups) {
     f.version(1);
@@ -77,8 +76,12 @@ Task<void> Polls::run() {
 Task<void> Polls::ask(NodeId leader, std::vector<GroupId> groups) {
     ++sent_;
     const time::MonoTime asked_at = world_.mono_now();
+    time::Duration timeout{};
+    for (const GroupId group : groups) {
+        timeout = std::max(timeout, recency_.lifetime(group));
+    }
     const auto answer = co_await calls_.ask(world::data_address(leader), peer::Service::kPolls,
-                                            encode_poll(groups), kPollTimeout);
+                                            encode_poll(groups), timeout);
     if (answer) {
         for (const auto& [group, voucher] : decode_vouchers(*answer).value_or(Vouchers())) {
             recency_.take(group, voucher, asked_at);

@@ -1,5 +1,6 @@
 // Finds a request's partition, and the node that probably leads it.
 #include <algorithm>
+#include <functional>
 
 #include "base/check.h"
 #include "commands/table.h"
@@ -32,7 +33,7 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
     const bool is_closed = found->access == model::Access::kClosed;
-    if (found->regions.empty()) {
+    if (found->places().empty()) {
         return Route{*group, found->policy_version, 0, is_closed};
     }
     const directory::Branch& home = *directory.find(*group);
@@ -219,7 +220,17 @@ NodeId Coordinator::any_voter(GroupId group) const {
             there.push_back(replica.node);
         }
     }
+    const auto is_near = [this](NodeId node) { return is_in_this_region(node); };
+    if (std::ranges::any_of(there, is_near)) {
+        std::erase_if(there, std::not_fn(is_near));
+    }
     return there.empty() ? parts_.world.node() : there[parts_.world.rng().below(there.size())];
+}
+
+bool Coordinator::is_in_this_region(NodeId node) const {
+    const directory::Member* const here = parts_.directory().find(parts_.world.node());
+    const directory::Member* const there = parts_.directory().find(node);
+    return here != nullptr && there != nullptr && here->region == there->region;
 }
 
 NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n) {
@@ -233,7 +244,7 @@ NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n
 }
 
 // A replica here answers for less than it costs to pass the read on. Otherwise the reads of a hot
-// partition go to all its replicas.
+// partition go to all its replicas. The leader of a global one is far, so a near follower may try.
 std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, GroupId group) {
     if (need.who == consistency::Answerer::kHomeLeader || need.takes_anything() ||
         need.counts_versions()) {
@@ -242,10 +253,16 @@ std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, G
     if (const auto here = parts_.partitions.replicas.here(group)) {
         const bool can_judge =
             !here->group.is_leader() &&
-            (need.needs_home() || parts_.partitions.recency.of_follower(group, *here));
+            (need.needs_home() || parts_.partitions.recency.of_follower(group, *here) ||
+             here->machine.now().state.is_global);
         return can_judge ? std::optional(parts_.world.node()) : std::nullopt;
     }
     const directory::Branch& branch = *parts_.directory().find(group);
+    if (!need.needs_home() && parts_.directory().find(branch.keyspace)->is_global() &&
+        !is_in_this_region(likely_leader(group))) {
+        const NodeId node = any_voter(group);
+        return is_in_this_region(node) ? std::optional(node) : std::nullopt;
+    }
     if (need.needs_home() ||
         !heat_.is_hot({branch.keyspace, branch.slots.from}, parts_.world.mono_now())) {
         return std::nullopt;

@@ -5,6 +5,7 @@
 
 #include "base/format.h"
 #include "directory/branch.h"
+#include "directory/global.h"
 #include "directory/spread.h"
 #include "directory/state.h"
 #include "directory/weight.h"
@@ -46,6 +47,13 @@ void note_drop(Keyspace& keyspace, const Drop& drop) {
 }  // namespace
 
 std::uint64_t State::replicas_wanted(const Branch& branch) const {
+    if (must_span(*this, branch)) {
+        std::uint64_t all = 0;
+        for (const auto& [region, seats] : seats_of(*this, *find(branch.keyspace))) {
+            all += seats;
+        }
+        return std::max<std::uint64_t>(all, kSpanMin);
+    }
     const std::uint64_t factor = contents_.keyspaces.at(branch.keyspace).replication_factor;
     if (branch.region == RegionId{}) {
         return factor;
@@ -157,6 +165,10 @@ base::Result<Answer> State::run(const PauseRegion& command) {
         keyspace.paused.erase(place);
         return Answer{.changed = true};
     }
+    if (keyspace.is_global()) {
+        return fail(Errc::kInvalid,
+                    "'" + keyspace.name + "' is global, and has no stream to pause");
+    }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
         return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
                                                 to_string(command.region)));
@@ -225,6 +237,9 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
 
 base::Result<Answer> State::run(const SetRegions& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
+    if (keyspace.is_global()) {
+        return drop_branches(command, keyspace);
+    }
     if (keyspace.regions == command.regions && !command.regions.empty()) {
         const bool stops = keyspace.spreads && !command.spreads;
         keyspace.spreads = keyspace.spreads && command.spreads;
@@ -261,10 +276,8 @@ base::Result<Answer> State::run(const SetRegions& command) {
             }
         }
     }
-    for (const GroupId group : had_none ? branches_in(command.keyspace) : std::vector<GroupId>()) {
-        Branch& home = contents_.branches.at(group);
-        home.region = command.regions.front();
-        index(group, home);
+    if (had_none) {
+        give_regions(command.keyspace, command.regions);
     }
     return Answer{.changed = true, .number = ++keyspace.policy_version};
 }

@@ -130,6 +130,10 @@ private:
                 require(contents_.cluster.regions.contains(region),
                         name + " is in a region that there is not");
             }
+            for (const RegionId region : keyspace.span) {
+                require(contents_.cluster.regions.contains(region),
+                        name + " spans a region that there is not");
+            }
             require(std::ranges::is_sorted(keyspace.paused) &&
                         std::ranges::all_of(keyspace.paused,
                                             [&keyspace](RegionId region) {

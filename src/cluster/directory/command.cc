@@ -154,6 +154,11 @@ void fields(auto& f, Like<Place> auto& command) {
     f(command.group, command.expected_change, command.add, command.remove);
 }
 
+void fields(auto& f, Like<PlaceAll> auto& command) {
+    f(command.group, command.expected_change);
+    f.list(command.nodes, kReplicationFactorMax, "node");
+}
+
 void fields(auto& f, Like<PreferLeader> auto& command) {
     f(command.group, command.replica);
 }
@@ -206,7 +211,8 @@ std::string_view name_of(const Command& command) {
         "set directory voters",
         "seal partition",
         "change mode",
-        "replace view"};
+        "replace view",
+        "place all"};
     return kNames[command.index()];
 }
 

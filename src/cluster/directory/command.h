@@ -95,7 +95,7 @@ struct SetDirectoryVoters {
 
 // `placement` has the nodes of each partition's first voters, partitions in slot order. `created`
 // tells a retry from another request for the same name. `regions` is as in SetRegions; the
-// placement is in the first of them.
+// placement is in the first of them. A global keyspace has none, and each first node leads.
 struct CreateKeyspace {
     std::string name;
     Policy policy;
@@ -135,6 +135,8 @@ SetPolicy set_policy(KeyspaceId id, const Keyspace& keyspace, T Policy::* settin
 
 // Sets the regions in which a keyspace has branches. Existing branches in these regions stay, and
 // the home moves to the first. Answers the new policy version.
+//
+// A keyspace that becomes global takes only an empty list, which is its last step.
 //
 // Without `spreads`, an operator has named them, and nothing else changes. With it, a keyspace that
 // had no regions also gets the default level, unless its level is named.
@@ -256,6 +258,14 @@ struct Place {
     ReplicaId remove;
     bool operator==(const Place&) const = default;
 };
+// Names the nodes of all voters, for a group that reaches over regions (global.h). It changes to
+// them in one step. Answers the number of the change.
+struct PlaceAll {
+    GroupId group;
+    std::uint64_t expected_change = 0;
+    std::vector<NodeId> nodes;
+    bool operator==(const PlaceAll&) const = default;
+};
 struct PreferLeader {
     GroupId group;
     ReplicaId replica;  // kNobody: no preference.
@@ -297,7 +307,7 @@ using Command =
                  Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
-                 SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView>;
+                 SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

@@ -179,7 +179,7 @@ struct Keyspace : Policy {
     time::Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
     // The regions in which it has branches. The home is in the first, or is moving there. If empty,
-    // the keyspace has no branches, and its replicas may be anywhere.
+    // the keyspace has no branches: it is global, or its replicas may be anywhere.
     std::vector<RegionId> regions;
     // The regions to which streaming is paused; ascending.
     std::vector<RegionId> paused;
@@ -195,6 +195,11 @@ struct Keyspace : Policy {
     }
     [[nodiscard]] bool has_primary() const {
         return is_active ? changing > 0 : changing < partitions;
+    }
+
+    // Returns the regions that hold its data, in any mode.
+    [[nodiscard]] const std::vector<RegionId>& places() const {
+        return regions.empty() ? span : regions;
     }
 
     Policy& policy() { return *this; }
@@ -238,7 +243,7 @@ struct Branch {
     std::map<ReplicaId, Replica> replicas;
     std::vector<ReplicaId> initial;  // The voters that the group was founded with; ascending.
     ReplicaId preferred_leader;      // A hint. kNobody: no preference.
-    RegionId region;                 // The region for all its replicas; 0: anywhere.
+    RegionId region;                 // The region for all its replicas; 0: several.
     GroupId follows;                 // The home that it follows; 0: it is the home.
     bool is_active = false;          // The mode of its partition; the same in all branches.
     std::uint64_t mode_changes = 0;  // Likewise.

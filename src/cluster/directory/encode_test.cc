@@ -118,6 +118,7 @@ TEST(DirectoryBytes, OfEachCommand) {
         {SealPartition{GroupId{2}, 3}, "011c0203"},
         {ChangeMode{GroupId{2}, 3, {GroupId{4}}, {5}, {6}}, "011d020301040506"},
         {ReplaceView{KeyspaceId{2}, KeyspaceId{3}}, "011e0203"},
+        {PlaceAll{GroupId{2}, 3, {NodeId{4}, NodeId{5}}}, "011f0203020405"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "directory/global.h"
 #include "directory/state.h"
 #include "directory/views.h"
 #include "directory/weight.h"
@@ -57,6 +58,18 @@ base::Result<void> check_active(const Policy& policy) {
     return {};
 }
 
+// These settings are about branches.
+base::Result<void> check_global(const Policy& policy) {
+    if (policy.is_global() &&
+        (policy.is_active || policy.versions_behind > 0 ||
+         policy.protection != Protection{.acknowledge = Acknowledge::kSync})) {
+        return fail(Errc::kInvalid,
+                    "a global keyspace has no standby, failover, failback, orphans or "
+                    "versions_behind, and is always sync; give that up, or use mode=primary");
+    }
+    return {};
+}
+
 base::Result<void> check_journal_users(const Policy& policy) {
     if (policy.is_audited && policy.journal_ms == 0) {
         return fail(Errc::kInvalid, "the audit needs a journal; set journal=30d, or audit=off");
@@ -95,6 +108,7 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_standby(command.policy.protection, command.regions));
+    TRY(check_global(command.policy));
     TRY(check_active(command.policy));
     TRY(check_journal_users(command.policy));
     const auto is_view = [](const auto& each) {
@@ -131,6 +145,14 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_room(partitions * std::max<std::size_t>(1, command.regions.size())));
     if (cluster().next_keyspace.value > model::kKeyspaceIdMax) {
         return fail(Errc::kInvalid, "the cluster has run out of keyspace ids");
+    }
+    if (command.policy.is_global()) {
+        TRY(check_span(command.policy));
+        TRY(check_placement(command.placement, kReplicationFactorMax, {}));
+        const auto spans = [this](const auto& nodes) { return survives_any_region(*this, nodes); };
+        return command.regions.empty() && std::ranges::all_of(command.placement, spans)
+                   ? base::Result<void>()
+                   : fail(Errc::kInvalid, "a global keyspace needs voters that span its regions");
     }
     if (command.regions.empty()) {
         return check_placement(command.placement, command.policy.replication_factor, {});
@@ -200,19 +222,23 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
     ++contents_.cluster.next_keyspace.value;
     const std::uint64_t partitions = command.placement.size();
     CHECK(!contents_.keyspaces.contains(id), "ids are never reused");
-    contents_.keyspaces[id] = {.name = command.name,
-                               .partitions = partitions,
-                               .created = command.created,
-                               .regions = command.regions,
-                               .spreads = command.spreads || command.regions.empty()};
+    contents_.keyspaces[id] = {
+        .name = command.name,
+        .partitions = partitions,
+        .created = command.created,
+        .regions = command.regions,
+        .spreads = !command.policy.is_global() && (command.spreads || command.regions.empty())};
     contents_.keyspaces[id].policy() = command.policy;
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
-        add_branch({.keyspace = id,
-                    .slots = model::slots_of({i}, partitions),
-                    .region = home,
-                    .is_active = command.policy.is_active},
-                   command.placement[i]);
+        const GroupId group = add_branch({.keyspace = id,
+                                          .slots = model::slots_of({i}, partitions),
+                                          .region = home,
+                                          .is_active = command.policy.is_active},
+                                         command.placement[i]);
+        if (Branch& branch = contents_.branches.at(group); command.policy.is_global()) {
+            branch.preferred_leader = branch.initial.front();
+        }
     }
     return id;
 }
@@ -267,6 +293,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
+    if (policy.span != keyspace.span) {
+        TRY(check_new_span(keyspace, policy));
+    }
+    TRY(check_global(policy));
     TRY(check_active(policy));
     TRY(check_journal_users(policy));
     if (policy.view != keyspace.view) {
@@ -281,7 +311,7 @@ base::Result<Answer> State::run(const SetPolicy& command) {
         return fail(Errc::kInvalid,
                     "a keyspace cannot change to or from the level none; create another one");
     }
-    TRY(check_standby(policy.protection, keyspace.regions));
+    TRY(check_standby(policy.protection, keyspace.places()));
     // Naming the level that the keyspace already has is a change, but no new version.
     const bool was_named = keyspace.level_is_named;
     const bool is_named =
@@ -294,6 +324,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
         keyspace.changing = keyspace.partitions - keyspace.changing;
         keyspace.was_active = keyspace.was_active || keyspace.is_active;
     }
+    if (keyspace.is_global() && !policy.is_global() && keyspace.regions.empty()) {
+        give_regions(command.keyspace, keyspace.span);
+    }
+    keyspace.spreads = keyspace.spreads && !policy.is_global();
     keyspace.policy() = policy;
     keyspace.level_is_named = was_named || is_named;
     keyspace.policy_version += same ? 0 : 1;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "directory/global.h"
 
 namespace distkv::directory {
 namespace {
@@ -19,6 +20,7 @@ struct Goal {
     std::size_t voters_min = 0;        // Below this, a living voter leaves only if replaced.
     const Branch* reported = nullptr;  // The reported roles; null for the directory's group.
     bool at_once = false;              // The voters change in one step, or not yet.
+    bool keeps_voters = false;         // Only learners change.
 };
 
 bool is_reported(const Goal& goal, ReplicaId id, Role role) {
@@ -95,7 +97,7 @@ raft::Change change_voters(const Goal& goal, const raft::Membership& now,
 bool are_all_ready(const Goal& goal, const raft::Membership& now, const Predicate& caught_up) {
     const auto ready = static_cast<std::size_t>(std::ranges::count_if(goal.voters, caught_up));
     return ready > goal.voters.size() / 2 && std::ranges::all_of(goal.voters, [&](ReplicaId id) {
-               return now.is_voter(id) || caught_up(id);
+               return now.is_voter(id) || (caught_up(id) && is_reported(goal, id, Role::kLearner));
            });
 }
 
@@ -113,7 +115,7 @@ Changed next(const Goal& goal, const raft::Membership& now, ReplicaId not_given,
         return std::nullopt;  // This copy of the directory is older than the group.
     }
     raft::Change change = change_learners(goal, now);
-    if (is_empty(change) && are_voters_reported(goal, now) &&
+    if (is_empty(change) && !goal.keeps_voters && are_voters_reported(goal, now) &&
         (!goal.at_once || are_all_ready(goal, now, caught_up))) {
         change = change_voters(goal, now, caught_up);
     }
@@ -140,6 +142,15 @@ std::optional<raft::Change> next_change(const State& state, GroupId group,
                   },
               .voters_min = state.replicas_wanted(*branch),
               .reported = branch};
+    // Between two sets of voters that each survive any region, there may be one that does not.
+    if (must_span(state, *branch)) {
+        goal.voters_min = 0;
+        goal.at_once = !MUTANT(directory_spans_one_by_one);
+        goal.keeps_voters =
+            keyspace.regions.empty() && !survives_any_region(state, wanted_nodes(*branch));
+    } else {
+        goal.at_once = has_outliers(state, *branch);
+    }
     for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted()) {
             goal.voters.insert(id);

@@ -2,6 +2,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
+#include "directory/global.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 
@@ -92,6 +93,9 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
     }
     if (command.add == kNoNode && command.remove == raft::kNobody) {
         return fail(Errc::kInvalid, "nothing to add and nothing to remove");
+    }
+    if (must_span(*this, branch)) {
+        return fail(Errc::kInvalid, name + " is global, so its voters change all at once");
     }
     if (has_lost_majority(branch)) {
         return fail(Errc::kInvalid,

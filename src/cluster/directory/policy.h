@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
+#include <vector>
 
 #include "base/fields.h"
 #include "base/limits.h"
@@ -39,7 +41,14 @@ struct Policy {
     model::Access access = model::Access::kReadWrite;
     bool is_audited = false;  // Nodes sign the journal.
     base::Bytes view = {};    // If not empty, what fills the keyspace (views.h). It never changes.
+    // If not empty, the keyspace is global, and its voters span these regions (global.h). The
+    // leaders are in the first.
+    std::vector<model::RegionId> span = {};
 
+    [[nodiscard]] bool is_global() const { return !span.empty(); }
+    [[nodiscard]] std::string_view mode() const {
+        return is_active ? "active" : is_global() ? "global" : "primary";
+    }
     bool operator==(const Policy&) const = default;
 };
 
@@ -80,6 +89,8 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         });
         part(policy.is_audited);
         part(policy.view, base::BytesUpTo{kViewBytesMax});
+        part(policy.span,
+             [](auto& io, auto& span) { io.list(span, model::kRegionIdMax, "region"); });
     });
     f(policy.replication_factor);
 }

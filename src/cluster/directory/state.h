@@ -54,7 +54,7 @@ public:
     [[nodiscard]] std::vector<GroupId> branches_in(KeyspaceId keyspace, RegionId region = {}) const;
 
     // Returns how many voters a partition should have: its keyspace's replication factor, but no
-    // more than its region has nodes that take replicas.
+    // more than its region has nodes that take replicas. A global one has its seats (global.h).
     [[nodiscard]] std::uint64_t replicas_wanted(const Branch& branch) const;
 
     // Returns the branches that follow the group.
@@ -78,6 +78,11 @@ public:
     [[nodiscard]] std::vector<GroupId> sources_of(const Branch& branch) const;
     // Whether it has such a source, and has lost its own majority for good.
     [[nodiscard]] bool needs_rebuilding(const Branch& branch) const;
+
+    // Fails if no keyspace could be global in the regions that the policy names.
+    [[nodiscard]] base::Result<void> check_span(const Policy& policy) const;
+    // Whether the branch must keep its voters in other regions, because it has no standby yet.
+    [[nodiscard]] bool needs_outliers(GroupId group) const;
 
     // Returns the version that requests must name. A change of the partition's mode counts as one
     // of its policy, so no request is routed for one mode and served in the other.
@@ -159,6 +164,15 @@ private:
     base::Result<Answer> run(const ChangeMode& command);
     base::Result<Branch*> changing_home(GroupId group, std::uint64_t epoch);
     static base::Result<void> check_new_mode(const Keyspace& keyspace);
+
+    // global.cc
+    base::Result<Answer> run(const PlaceAll& command);
+    base::Result<Answer> drop_branches(const SetRegions& command, Keyspace& keyspace);
+    void give_regions(KeyspaceId id, std::vector<RegionId> regions);
+    [[nodiscard]] base::Result<void> check_new_span(const Keyspace& keyspace,
+                                                    const Policy& policy) const;
+    [[nodiscard]] base::Result<void> check_place(const PlaceAll& command,
+                                                 const Branch& branch) const;
 
     // place.cc
     base::Result<Answer> run(const Place& command);

@@ -260,13 +260,13 @@ private:
     Task<Result<void>> follow_keyspace(List list) {
         const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
         const directory::Keyspace* const own = parts_.directory.state().find(list.own_keyspace());
-        if (own == nullptr ||
-            (keyspace != nullptr && std::ranges::is_permutation(own->regions, keyspace->regions))) {
+        if (own == nullptr || (keyspace != nullptr &&
+                               std::ranges::is_permutation(own->regions, keyspace->places()))) {
             co_return Result<void>();
         }
         directory::Command command = directory::DropKeyspace{list.own_keyspace()};
         if (keyspace != nullptr) {
-            std::vector<model::RegionId> regions = keyspace->regions;
+            std::vector<model::RegionId> regions = keyspace->places();
             // The home must move before its region can go; that takes a second command.
             const auto home = parts_.directory.state().branch_of(list.own_keyspace(), {});
             const model::RegionId now = parts_.directory.state().find(home.value())->region;

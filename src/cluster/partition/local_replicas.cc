@@ -186,11 +186,21 @@ time::Hlc LocalReplicas::expiry_time(Leading& leading) {
     return std::max({wall, slowed, leading.promises.expired_until()});
 }
 
+// Returns how long before it is needed a ceiling is requested. A global group takes a round trip to
+// get one, and its time would stand still meanwhile.
+time::Duration LocalReplicas::ceiling_lead(GroupId id) const {
+    const time::Duration least = options_.ceiling_window / 4;
+    const Result<LocalReplica> replica = here(id);
+    return replica && replica->machine.now().state.is_global
+               ? std::clamp(2 * replica->group.timeouts.rtt_p99, least, options_.ceiling_window)
+               : least;
+}
+
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
 // `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
-time::Hlc LocalReplicas::ceiling_for(time::Hlc moment) {
-    return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.ceiling_window),
-                    moment);
+time::Hlc LocalReplicas::ceiling_for(GroupId id, time::Hlc moment) {
+    const time::Duration window = std::max(options_.ceiling_window, 2 * ceiling_lead(id));
+    return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(window), moment);
 }
 
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
@@ -209,8 +219,8 @@ bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading
 void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceiling,
                                   time::Hlc moment) {
     time::Hlc& wanted = leading.clock.ceiling_wanted_;
-    if (moment.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, wanted)) {
-        wanted = ceiling_for(moment);
+    if (moment.ahead_by(ceiling_lead(id)) > std::max(ceiling, wanted)) {
+        wanted = ceiling_for(id, moment);
         host_.want_ceiling(id, wanted);
     }
 }
@@ -274,7 +284,7 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         static_cast<void>(co_await host_.outcome(id, applied->at));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
     } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
-        host_.want_ceiling(id, ceiling_for(ceiling->moment));
+        host_.want_ceiling(id, ceiling_for(id, ceiling->moment));
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
     } else if (auto* lock = std::get_if<AwaitLock>(&attempt.result)) {

@@ -80,7 +80,7 @@ public:
     base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
 
     [[nodiscard]] time::Hlc expiry_time(Leading& leading);
-    [[nodiscard]] time::Hlc ceiling_for(time::Hlc moment);
+    [[nodiscard]] time::Hlc ceiling_for(base::GroupId id, time::Hlc moment);
     [[nodiscard]] bool ceiling_covers(base::GroupId id, const LocalReplica& here, Leading& leading,
                                       time::Hlc since);
     // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
@@ -134,6 +134,8 @@ public:
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
+    [[nodiscard]] time::Duration ceiling_lead(base::GroupId id) const;
+
     void compare_with_peers(base::GroupId id, ActiveLead& lead, const Record& record);
     void begin_tenure(Leading& leading, const LocalReplica& here);
     world::Task<base::Result<void>> load_rows_once(base::GroupId id,

@@ -32,7 +32,6 @@ struct Group : GroupView {
     std::unique_ptr<Machine> machine;
     bool machine_busy = false;  // It flushes, saves or loads: see Retention::occupy().
     world::Signal machine_idle;
-    time::Timeouts timeouts;  // The same as the core's. Sleep sets both.
 
     Calls calls;
     Loop::PerGroup loop;

@@ -7,6 +7,7 @@
 
 #include "multiraft/machine.h"
 #include "raft/core.h"
+#include "time/timeouts.h"
 #include "wal/record.h"
 
 namespace distkv::multiraft {
@@ -25,6 +26,8 @@ struct GroupView {
     bool loading = false;    // The machine loads a snapshot. It applies nothing; do not read it.
     bool reopening = false;  // Its log is damaged. The group is frozen until it has restarted.
     bool damaged = false;    // The machine's last save() failed with kCorrupt.
+    // The same as the core's. A leader's are those of the nearest voters that make a majority.
+    time::Timeouts timeouts = {};
 };
 
 }  // namespace distkv::multiraft

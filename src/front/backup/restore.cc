@@ -145,9 +145,12 @@ private:
                                  {"mode", "level", "partitions", "regions", "home", "replication"});
         settings.emplace_back("access=closed");
         Result<void> made = co_await create_with(settings);
-        for (const Names& names : {Names{"regions", "home"}, Names{"partitions"}}) {
+        for (const Names& names : {Names{"regions", "home"}, Names{"mode"}, Names{"partitions"}}) {
             if (made || made.error().code != Errc::kInvalid) {
                 break;
+            }
+            if (names.front() == "mode" && mode() != "global") {
+                continue;  // Only a global keyspace has the same keys in another mode.
             }
             for (const std::string& word : with(settings, names)) {
                 note(fmt::format("does without {}: {}.", word, made.error().detail));

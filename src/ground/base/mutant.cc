@@ -146,6 +146,9 @@
     X(directory_destroys_before_the_report, "a replica is destroyed that may still be added")      \
     X(directory_swaps_before_it_is_caught_up, "a learner is promoted that has not caught up")      \
     X(directory_trusts_the_last_report, "what a group may have become since is not counted")       \
+    X(directory_spans_one_by_one, "the new voters of a global group join one after the other")     \
+    X(directory_drops_branches_early, "branches go before their home's voters span the regions")   \
+    X(directory_gathers_early, "a home's voters return to its region before it has a standby")     \
     X(resp_sessions_forget_reads, "a session goes on without what it has read")                    \
     X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")        \
     X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \

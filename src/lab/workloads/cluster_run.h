@@ -35,6 +35,8 @@ struct ClusterRun {
     bool transactions = false;
     // More clients write to an active keyspace in all regions. Requires `branches`.
     bool active = false;
+    // The default keyspace changes between the modes primary and global. Requires `disasters`.
+    bool global = false;
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
     time::Duration length = std::chrono::seconds(120);

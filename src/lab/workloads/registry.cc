@@ -13,7 +13,7 @@ namespace distkv::workloads {
     X(replacement, true)                             \
     X(audit, true)                                   \
     X(regions, run.branches)                         \
-    X(old_disks, run.disasters)                      \
+    X(old_disks, run.disasters && !run.global)       \
     X(region_loss, run.disasters)                    \
     X(disasters, run.disasters)                      \
     X(durability, run.disasters)                     \
@@ -31,6 +31,7 @@ namespace distkv::workloads {
     X(escrow, run.active)                            \
     X(dead_cells, run.active)                        \
     X(modes, changes_modes(run))                     \
+    X(global, run.global)                            \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

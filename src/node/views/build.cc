@@ -60,11 +60,11 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
         return base::fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     wanted.replication = other->replication_factor;
-    if (!other->regions.empty()) {
-        wanted.home = home_for_view(node, like, view.start.keyspace);
-    }
+    wanted.is_global = other->is_global();
+    wanted.home =
+        other->is_global() ? other->span.front() : home_for_view(node, like, view.start.keyspace);
     if (!other->spreads) {
-        wanted.regions = other->regions;
+        wanted.regions = other->is_global() ? other->span : other->regions;
         std::erase(wanted.regions, wanted.home);
         wanted.regions.insert(wanted.regions.begin(), wanted.home);
     }

@@ -387,7 +387,7 @@ private:
         context.level = model::Level::kCausal;  // Snapshots must have passed it too.
         context.on_lag = model::OnLag::kWait;
         const directory::Keyspace* const own = directory().find(id_);
-        for (const auto region : own != nullptr ? own->regions : std::vector<model::RegionId>()) {
+        for (const auto region : own != nullptr ? own->places() : std::vector<model::RegionId>()) {
             context.client.region = region;
             context.budget = time::Budget::starting(node_.world.mono_now(), kRegionFollowsWithin);
             static_cast<void>(co_await service::read_view(node_.served, context, view_));

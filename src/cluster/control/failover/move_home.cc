@@ -15,6 +15,7 @@
 #include "control/failover/standbys.h"
 #include "control/failover/succession.h"
 #include "control/reconcile/reconciler.h"
+#include "directory/global.h"
 
 namespace distkv::control {
 
@@ -156,8 +157,11 @@ Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t t
         co_return Result<void>();
     }
     const directory::Branch& home = *directory.find(group);
-    const directory::Acknowledge acknowledge =
-        directory.find(home.keyspace)->protection.acknowledge;
+    directory::Acknowledge acknowledge = directory.find(home.keyspace)->protection.acknowledge;
+    if (directory::has_outliers(directory,
+                                home)) {  // Even an async home keeps them until it has one.
+        acknowledge = std::max(acknowledge, directory::Acknowledge::kSemiSync);
+    }
     if (now->standbys_version != home.standbys.version ||
         (acknowledge == directory::Acknowledge::kAsync && !now->has_standbys)) {
         co_return Result<void>();

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "directory/branch.h"
+#include "directory/global.h"
 #include "directory/weight.h"
 
 namespace distkv::control {
@@ -39,7 +40,8 @@ void ClusterView::add_members() {
 void ClusterView::add_keyspaces(const Probes& probes) {
     for (const auto& [id, keyspace] : state_.contents().keyspaces) {
         if (keyspace.state != directory::KeyspaceState::kActive ||
-            keyspace.regions.empty() != (region_ == directory::RegionId{})) {
+            keyspace.regions.empty() != (region_ == directory::RegionId{}) ||
+            (keyspace.regions.empty() && keyspace.is_global())) {
             continue;
         }
         placement::Keyspace seen{
@@ -81,9 +83,9 @@ GroupId ClusterView::group_of(const placement::PartitionName& name) const {
     return groups[name.partition.value];
 }
 
-std::map<NodeId, std::size_t> ClusterView::moves_by_node() const {
+std::map<NodeId, std::size_t> moves_by_node(const directory::State& state) {
     std::map<NodeId, std::size_t> moves;
-    for (const auto& [group, branch] : state_.contents().branches) {
+    for (const auto& [group, branch] : state.contents().branches) {
         for (const auto& [id, replica] : branch.replicas) {
             const bool rests = replica.is_wanted() && replica.role == directory::Role::kVoter;
             moves[replica.node] += rests ? 0 : 1;
@@ -92,15 +94,17 @@ std::map<NodeId, std::size_t> ClusterView::moves_by_node() const {
     return moves;
 }
 
-bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
-    const directory::Branch& branch = *state_.find(group);
-    if (move.to && directory::holds_any(branch, *move.to)) {
-        return false;  // The target's old replica has not gone yet.
-    }
+bool may_change(const directory::State& state, const directory::Branch& branch) {
     // If a joining replica has died, the leaving one waits for another, so allow that move.
     const bool is_short = !directory::is_adding(branch) &&
-                          directory::wanted_voters(branch) < state_.replicas_wanted(branch);
+                          directory::wanted_voters(branch) < state.replicas_wanted(branch);
     return (!directory::is_changing(branch) || is_short) && !directory::has_lost_majority(branch);
+}
+
+bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
+    const directory::Branch& branch = *state_.find(group);
+    return !(move.to && directory::holds_any(branch, *move.to)) && may_change(state_, branch) &&
+           !directory::must_span(state_, branch) && !directory::has_outliers(state_, branch);
 }
 
 directory::Place ClusterView::place(GroupId group, const placement::Move& move) const {
@@ -117,7 +121,7 @@ std::optional<directory::PreferLeader> ClusterView::prefer(
     const directory::Branch& branch = *state_.find(group);
     const raft::ReplicaId replica = directory::wanted_on(branch, transfer.to);
     if (directory::is_changing(branch) || replica == raft::kNobody ||
-        branch.preferred_leader == replica) {
+        directory::must_span(state_, branch) || branch.preferred_leader == replica) {
         return std::nullopt;
     }
     return directory::PreferLeader{.group = group, .replica = replica};

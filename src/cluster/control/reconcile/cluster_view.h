@@ -10,6 +10,14 @@
 
 namespace distkv::control {
 
+// Counts, for each node, the replicas that are joining or leaving.
+std::map<base::NodeId, std::size_t> moves_by_node(const directory::State& state);
+
+// Whether a change of its replicas can begin. It waits for any other, unless that cannot end by
+// itself.
+bool may_change(const directory::State& state, const directory::Branch& branch);
+
+// It moves no replica or leader of a group that reaches over regions; spans.h does that.
 class ClusterView {
 public:
     // Covers a region's nodes and branches; without a region, all nodes and regionless keyspaces.
@@ -25,11 +33,7 @@ public:
 
     [[nodiscard]] base::GroupId group_of(const placement::PartitionName& name) const;
 
-    // Counts, for each node, the replicas that are joining or leaving.
-    [[nodiscard]] std::map<base::NodeId, std::size_t> moves_by_node() const;
-
-    // Whether the move can start now. It waits for any other change, unless that cannot end by
-    // itself, and until the target node's old replica has gone.
+    // Whether the move can start now. It waits until the target node's old replica has gone.
     [[nodiscard]] bool may_place(base::GroupId group, const placement::Move& move) const;
     [[nodiscard]] directory::Place place(base::GroupId group, const placement::Move& move) const;
 

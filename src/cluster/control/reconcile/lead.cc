@@ -45,6 +45,7 @@ void add_primary_settings(const directory::Keyspace& keyspace, const directory::
     state.journal_ms = keyspace.journal_ms;
     state.follows = branch.follows;
     state.has_branches = keyspace.regions.size() > 1;
+    state.is_global = keyspace.is_global() && keyspace.regions.empty();
     state.versions_behind = state.has_branches ? keyspace.versions_behind : 0;
     state.has_standbys = !branch.standbys.wanted.empty();
     state.needs_standby =

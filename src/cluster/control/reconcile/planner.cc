@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "control/reconcile/spans.h"
 #include "directory/feature_level.h"
 #include "directory/spread.h"
 #include "directory/voters.h"
@@ -27,10 +28,6 @@ constexpr time::Duration kWhileChanging =
     50ms;  // A cluster forms in many steps, one after the other.
 constexpr time::Duration kPlanTimeout = 3s;
 constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe is then replaced.
-
-// The most replicas that join or leave one node at a time. Each is a snapshot in flight, of which a
-// host accepts only so many; empty ones arrive as fast as they are placed.
-constexpr std::size_t kMovesPerNodeMax = 8;
 
 // The most leader transfers in one round. The next round sees their results.
 constexpr std::size_t kTransfersMax = 4;
@@ -77,6 +74,10 @@ Task<Result<void>> Planner::step() {
         co_return Result<void>();
     }
     place_again_ = world_.mono_now() + kPlanEvery;
+    std::vector<directory::Command> spans = next_span_steps(client_.state(), probes_);
+    for (directory::Command& command : spans) {
+        CO_TRY(co_await propose(std::move(command)));
+    }
     // A keyspace without regions may be placed anywhere, so it waits until it has got some.
     std::vector<directory::RegionId> regions;
     if (directory::regions_with_data(client_.state()).size() < 2) {
@@ -226,7 +227,7 @@ Task<Result<void>> Planner::open_branches() {
 
 Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     const ClusterView view(client_.state(), probes_, region);
-    std::map<NodeId, std::size_t> busy = view.moves_by_node();
+    std::map<NodeId, std::size_t> busy = moves_by_node(client_.state());
     std::set<base::GroupId> touched;
     std::vector<directory::Place> places;
     for (const placement::Move& move : placement::plan(view.cluster())) {

@@ -17,6 +17,7 @@ namespace {
 constexpr time::Duration kPolledFor = std::chrono::seconds(2);  // After the last read.
 // A replica that has lost touch with its leader would keep every promise, but be needlessly stale.
 constexpr time::Duration kVoucherLasts = std::chrono::milliseconds(250);
+constexpr time::Duration kFarVoucherLasts = std::chrono::seconds(1);  // It crosses oceans.
 
 // A transaction puts its rows above the floor of its locks. A holder without a floor, and any later
 // one, gets a floor above the closed time.
@@ -50,11 +51,15 @@ Recency::Closing Recency::close(GroupId id) {
     const Record& record = replicas_.store().find(id)->now();
     CHECK(record.state.is_home(), "only the home closes time");
     time::Hlc closed = record.seen.newest();
-    if (leading.proposals.last_index() <= record.mark.at.index ||
-        MUTANT(partition_closes_too_early)) {
-        const raft::Core& core = replicas_.host().find(id)->core;
-        const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+    const bool is_idle = leading.proposals.last_index() <= record.mark.at.index ||
+                         MUTANT(partition_closes_too_early);
+    const raft::Core& core = replicas_.host().find(id)->core;
+    const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+    // A global group would stand still for a round trip after its last write.
+    if (is_idle || record.state.is_global) {
         replicas_.renew_ceiling(id, leading, core.ceiling(), now);
+    }
+    if (is_idle) {
         closed = std::max(closed, std::min(now, core.ceiling()));
         leading.promises.raise_floor(closed);
         leading.promises.raise_closed(closed);
@@ -123,13 +128,18 @@ std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& he
     }
     polled.catch_up(record);
     if (!polled.applied || !has_reached(record, polled.applied->voucher) ||
-        polled.read_at - polled.applied->asked_at > kVoucherLasts) {
+        polled.read_at - polled.applied->asked_at > lifetime(id)) {
         return std::nullopt;
     }
     Freshness fresh = polled.applied->voucher.fresh;
     fresh.closed = std::max(fresh.closed, record.seen.newest());
     // An age of 0 would pass for the answer of the home's leader.
     return fresh.older_by(std::max(polled.read_at - polled.applied->asked_at, time::Duration(1)));
+}
+
+time::Duration Recency::lifetime(GroupId id) const {
+    const StoreMachine* const machine = replicas_.store().find(id);
+    return machine != nullptr && machine->now().state.is_global ? kFarVoucherLasts : kVoucherLasts;
 }
 
 std::vector<GroupId> Recency::wanted() {

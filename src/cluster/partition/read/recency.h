@@ -49,6 +49,8 @@ public:
     void set_poller(std::function<void()> begin) { begin_polls_ = std::move(begin); }
     // Returns the groups to poll. Once that is none, the polls end.
     std::vector<base::GroupId> wanted();
+    // Returns how long after the question a voucher for that group is of use.
+    [[nodiscard]] time::Duration lifetime(base::GroupId id) const;
     void take(base::GroupId id, const Voucher& voucher, time::MonoTime asked_at);
 
 private:

@@ -48,7 +48,8 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     const auto needs_more = [&state] {
         return state.journal_ms > 0 || state.access != model::Access::kReadWrite;
     };
-    const bool has_more = f.version(needs_more() ? 2 : 1, 2) == 2;
+    const auto version = f.version(state.is_global ? 3 : needs_more() ? 2 : 1, 3);
+    f.derive(state.is_global, version == 3);
     f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
     f(state.policy_version, state.lineage, state.epoch);
     f(state.slots.from, state.slots.until);
@@ -78,10 +79,10 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
         f(state.is_paused);
         f.bytes(state.merge, base::limits::kMergeCodeBytesMax);
     }
-    if (has_more) {
+    if (version >= 2) {
         f(state.journal_ms);
         f.choice(state.access, model::Access::kClosed, "access");
-        f.check(needs_more(), "version 2 has a journal or limited access");
+        f.check(needs_more() || state.is_global, "version 2 has a journal or limited access");
     }
 }
 

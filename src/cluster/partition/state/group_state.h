@@ -1,7 +1,7 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version: 2 with a journal or limited access, else 1
+//     byte    version: 3 if it is global, 2 with a journal or limited access, else 1
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -13,7 +13,7 @@
 //     varint  number of peers, each origin, if the flags have 32; a founder has 64, and one
 //             that has been active 128
 //     byte    only if it is active: 1 paused, else 0; then bytes merge
-//     varint  of version 2: the reach of the journal in milliseconds; byte the access
+//     varint  from version 2: the reach of the journal in milliseconds; byte the access
 #pragma once
 
 #include <cstdint>
@@ -65,6 +65,7 @@ struct GroupState {
     bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
     std::uint64_t journal_ms = 0;  // Invariant: if 0, the replica has no rows of a journal.
     model::Access access = model::Access::kReadWrite;
+    bool is_global = false;  // Every majority of its voters reaches into two regions.
 
     bool operator==(const GroupState&) const = default;
 

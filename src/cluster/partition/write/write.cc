@@ -194,7 +194,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     TRY(standbys_.check_permission(id, replica));
     TRY(check_standby(state));
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches &&
-        (request.ops.size() != 1 || !commands::is_lease(request.ops.front()))) {
+        !state.is_global && (request.ops.size() != 1 || !commands::is_lease(request.ops.front()))) {
         return base::fail(Errc::kInvalid,
                           "a strong write waits for a second region, and this keyspace has none; "
                           "add one, or write at the level quorum");

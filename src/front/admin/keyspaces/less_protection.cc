@@ -16,9 +16,18 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
     const directory::Protection& before = keyspace.protection;
     const directory::Protection& after = command.policy.protection;
     const std::string name = "'" + keyspace.name + "'";
+    if (keyspace.is_global() && !command.policy.is_global() && !command.policy.is_active) {
+        return name + " would acknowledge writes that only its home has, if no region keeps up";
+    }
     if (command.policy.replication_factor < keyspace.replication_factor) {
-        return fmt::format("{} would have fewer replicas in each region, {} instead of {}", name,
+        return fmt::format("{} would have fewer replicas{}, {} instead of {}", name,
+                           keyspace.is_global() ? "" : " in each region",
                            command.policy.replication_factor, keyspace.replication_factor);
+    }
+    if (keyspace.is_global() || command.policy.is_global()) {
+        return command.policy.span.size() < keyspace.span.size() && command.policy.is_global()
+                   ? name + " would have its voters in fewer regions"
+                   : "";
     }
     if (command.policy.is_active != keyspace.is_active) {
         return name + (keyspace.is_active

@@ -6,6 +6,7 @@
 #include "admin/status/safety.h"
 #include "control/failover/succession.h"
 #include "control/reconcile/cluster_view.h"
+#include "control/reconcile/spans.h"
 #include "directory/spread.h"
 #include "directory/views.h"
 #include "directory/weight.h"
@@ -105,6 +106,14 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
         .placement = {},
         .regions = std::move(wanted.regions),
         .spreads = spreads && home != directory::RegionId{}};
+    if (wanted.is_global) {
+        create.policy.span = std::exchange(create.regions, {});
+        create.policy.protection.acknowledge = directory::Acknowledge::kSync;
+        TRY(directory.check_span(create.policy));
+        create.placement = control::plan_span(directory, probes, directory.cluster().next_keyspace,
+                                              create.policy, wanted.partitions);
+        return create;
+    }
     placement::Keyspace empty{.id = directory.cluster().next_keyspace,
                               .replicas_wanted = wanted.replication,
                               .partitions = {}};

@@ -56,10 +56,10 @@ Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
         return fail(Errc::kInvalid, fmt::format("'{}' is a value of 'acknowledge'", mode));
     }
     draft.policy.is_active = mode == "active";
-    const bool is_planned = mode == "global" || mode == "pinned";
-    return require(mode == "primary" || mode == "active",
-                   fmt::format("'{}' is {}; use 'primary' or 'active'", mode,
-                               is_planned ? "not supported yet" : "unknown"));
+    draft.is_global = mode == "global";
+    return require(mode == "primary" || mode == "active" || mode == "global",
+                   fmt::format("'{}' is {}; use 'primary', 'active' or 'global'", mode,
+                               mode == "pinned" ? "not supported yet" : "unknown"));
 }
 
 Result<void> check_code_length(const std::string& text) {
@@ -107,7 +107,8 @@ constexpr Setting kKeyspaceSettings[] = {
          return store(directory::find_region(draft.state, *value.text()), draft.home);
      }},
     {.name = "mode", .example = "primary", .by_default = "`primary`",
-     .help = "Who takes the writes: with primary only the home, with active every region.",
+     .help = "Who decides on a write: with primary the home, with active every region, with global "
+             "a majority of regions.",
      .parse = parse_mode},
     {.name = "merge", .example = "last-writer", .by_default = "`last-writer`",
      .help = "What concurrent values of an active string become: last-writer, siblings, lua:FILE.",
@@ -125,7 +126,7 @@ constexpr Setting kKeyspaceSettings[] = {
                         fmt::format("must be a power of two up to {}", kMax));
      }},
     {.name = "replication", .type = kNumber, .example = "3", .by_default = "`3`",
-     .help = "The replicas of a partition in each region, 1 to 7.",
+     .help = "The replicas of a partition in each region, 1 to 7. If global: in all together.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          const std::uint64_t factor = draft.policy.replication_factor = *value.number();
          return require(factor >= 1 && factor <= directory::kReplicationFactorMax,

@@ -16,13 +16,14 @@ namespace distkv::admin {
 
 inline constexpr std::string_view kNearest = "nearest";  // The standby, if no region is named.
 
-// What the settings of one request are applied to. Only `policy` starts with present values.
+// What the settings of one request are applied to. Only the policy starts with present values.
 struct KeyspaceDraft {
     const directory::State& state;
     directory::Policy policy;
     std::vector<directory::RegionId> regions = {};
     directory::RegionId home = {};
     std::optional<std::uint64_t> partitions = {};
+    bool is_global = policy.is_global();  // Policy::span follows from this and the regions.
 };
 
 struct Setting {

@@ -32,10 +32,10 @@ constexpr auto kSharedTexts = [](auto& f, auto& texts) {
 
 std::vector<std::string> words_for(const directory::State& state,
                                    const directory::Keyspace& keyspace) {
-    std::vector<std::string> words{keyspace.is_active ? "mode=active" : "mode=primary",
+    std::vector<std::string> words{fmt::format("mode={}", keyspace.mode()),
                                    fmt::format("partitions={}", keyspace.partitions)};
     std::string regions;
-    for (const std::string& name : region_names(state, keyspace.regions)) {
+    for (const std::string& name : region_names(state, keyspace.places())) {
         regions += (regions.empty() ? "" : ",") + name;
     }
     if (!regions.empty() && !keyspace.spreads) {

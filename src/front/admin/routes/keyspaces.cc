@@ -12,6 +12,7 @@
 #include "admin/status/region_info.h"
 #include "base/format.h"
 #include "commands/active/siblings.h"
+#include "directory/global.h"
 #include "directory/overview.h"
 #include "lua/interpreter.h"
 #include "orphans/list.h"
@@ -60,9 +61,9 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
     const directory::Keyspace& keyspace = *state.find(id);
     KeyspaceInfo info{.name = keyspace.name,
                       .state = std::string(directory::name_of(keyspace.state)),
-                      .changing = keyspace.changing,
+                      .changing = directory::changing_partitions(state, id),
                       .moving = moving_of(state, id),
-                      .regions = region_names(state, keyspace.regions),
+                      .regions = region_names(state, keyspace.places()),
                       .spreads = keyspace.spreads,
                       .paused = region_names(state, keyspace.paused),
                       .partitions = keyspace.partitions,
@@ -70,6 +71,9 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
                       .backup_age_s = backup_age_s(parts, id)};
     if (keyspace.is_active) {
         info.mode = "active";
+    } else if (keyspace.is_global()) {
+        info.mode = "global";
+        info.home = state.cluster().regions.at(keyspace.span.front()).name;
     } else if (!keyspace.regions.empty()) {
         info.mode = "primary";
         info.home = state.cluster().regions.at(actual_home(state, id)).name;
@@ -148,7 +152,8 @@ Result<std::vector<RegionId>> home_first(std::vector<RegionId> regions, RegionId
 }
 
 Result<void> check_sync(const directory::Policy& policy, const std::vector<RegionId>& regions) {
-    if (policy.protection.acknowledge == directory::Acknowledge::kSync && regions.size() < 2) {
+    if (policy.protection.acknowledge == directory::Acknowledge::kSync && regions.size() < 2 &&
+        !policy.is_global()) {
         return fail(Errc::kInvalid,
                     "a sync keyspace needs at least two regions; name them in 'regions', or choose "
                     "another 'acknowledge'");
@@ -179,7 +184,12 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
         draft.policy.level_is_named = true;
         draft.regions.clear();
         TRY(request.settings.apply_to(draft));
+    } else if (draft.is_global) {
+        draft.policy.protection.acknowledge = directory::Acknowledge::kSync;
+        draft.regions.clear();
+        TRY(request.settings.apply_to(draft));
     }
+    wanted.is_global = draft.is_global;
     TRY(check_keyspace_name(wanted.name));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
@@ -196,6 +206,7 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     }
     auto command = TRY(planned(std::move(wanted), parts.clock, parts.state(), parts.probes));
     draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
+    draft.policy.span = command.policy.span;
     command.policy = draft.policy;
     TRY(check_sync(command.policy, command.regions));
     TRY(check_scripts(parts, command.policy));
@@ -248,6 +259,24 @@ Result<Commands> drop_keyspace(const Parts& parts, const KeyspaceRequest& reques
     return Commands{directory::DropKeyspace{TRY(find_keyspace(parts.state(), request.name))}};
 }
 
+// Returns the command for a keyspace that is global, or is to be. Each mode has its own defaults.
+Result<directory::Command> command_for_global(KeyspaceId id, KeyspaceDraft draft) {
+    const directory::Keyspace& keyspace = *draft.state.find(id);
+    directory::Policy& policy = draft.policy;
+    if (!draft.is_global) {
+        policy.span.clear();
+        policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
+    } else if (!keyspace.is_global()) {
+        policy.span = keyspace.regions;
+        policy.protection.acknowledge = directory::Acknowledge::kSync;
+        TRY(draft.state.check_span(policy));
+    } else {
+        policy.span =
+            TRY(home_first(draft.regions.empty() ? policy.span : draft.regions, draft.home));
+    }
+    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
+}
+
 Result<directory::Command> command_for(const State& state, const ChangeSetting& request) {
     const KeyspaceId id = TRY(find_keyspace(state, request.name));
     const directory::Keyspace& keyspace = *state.find(id);
@@ -261,6 +290,9 @@ Result<directory::Command> command_for(const State& state, const ChangeSetting& 
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,
                     "access: a view is closed until it is built, and then read-only");
+    }
+    if (draft.is_global || keyspace.is_global()) {
+        return command_for_global(id, std::move(draft));
     }
     if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
         draft.policy.protection.acknowledge =
@@ -343,7 +375,7 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         CO_TRY(check_ready(parts, call));
         CO_TRY(co_await check_no_sagas(parts, *id, call.turn.budget));
     }
-    co_return co_await submit(parts, call, [&]() -> Result<Commands> {
+    const Result<Changed> done = co_await submit(parts, call, [&]() -> Result<Commands> {
         directory::Command command = TRY(command_for(parts.state(), request));
         if (auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
@@ -361,6 +393,10 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         }
         return Commands{std::move(command)};
     });
+    if (done) {  // The caller may ask this node how far the change has got.
+        static_cast<void>(co_await parts.directory.catch_up(call.turn.budget));
+    }
+    co_return done;
 }
 
 }  // namespace

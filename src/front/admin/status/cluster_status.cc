@@ -7,6 +7,7 @@
 #include "admin/status/failover_advice.h"
 #include "base/format.h"
 #include "directory/branch.h"
+#include "directory/global.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
 
@@ -326,13 +327,26 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     return "";
 }
 
+std::string narrow_spans(const directory::State& state) {
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kActive &&
+            directory::seats_of(state, keyspace).empty()) {
+            return fmt::format(
+                "Keyspace '{0}' is global, and needs an active node in three of its regions. Add "
+                "one (distkv cluster add), or name others: distkv keyspace set {0} regions=...",
+                keyspace.name);
+        }
+    }
+    return "";
+}
+
 std::string changes_of_mode(const directory::State& state) {
     std::string text;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.changing > 0 && keyspace.state == directory::KeyspaceState::kActive) {
+        const std::size_t left = directory::changing_partitions(state, id);
+        if (left > 0 && keyspace.state == directory::KeyspaceState::kActive) {
             text += fmt::format("{}'{}' is becoming {}, {} to go", text.empty() ? "" : "; ",
-                                keyspace.name, keyspace.is_active ? "active" : "primary",
-                                many(keyspace.changing, "partition"));
+                                keyspace.name, keyspace.mode(), many(left, "partition"));
         }
     }
     return text;
@@ -420,9 +434,9 @@ Verdict verdict_on(const ClusterStatus& status) {
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
           lost_partitions(overview), replaced_nodes(status), alarms_of_regions(status),
-          silent_or_short(status), cut_links(status), troubled_nodes(status),
-          stopped_homes(status.directory), stopped_commit_waits(status), waiting_homes(status),
-          missing_replicas(status, overview)}) {
+          silent_or_short(status), cut_links(status), narrow_spans(status.directory),
+          troubled_nodes(status), stopped_homes(status.directory), stopped_commit_waits(status),
+          waiting_homes(status), missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false,
                     .text = modes.empty() ? wrong : fmt::format("{} Meanwhile {}.", wrong, modes)};

@@ -82,7 +82,7 @@ std::string failover_advice(const ClusterStatus& status) {
         }
     };
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (has_safety(keyspace)) {
+        if (has_safety(keyspace) && !keyspace.regions.empty()) {
             consider(advise_on_past(safety, id));
             for (const base::GroupId home : status.directory.branches_in(id)) {
                 consider(advise_on_home(safety, home));

@@ -171,7 +171,8 @@ Safety RegionWatch::safety() const {
                 return parts_.probes.can_write(*parts_.copy.state().find(group));
             },
             voters == nullptr ||
-                is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up)};
+                is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up),
+            is_up};
 }
 
 bool RegionWatch::are_voters_settled() const {

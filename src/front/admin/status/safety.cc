@@ -14,10 +14,33 @@ using directory::State;
 
 namespace {
 
+// A global group is protected while it could lose any region.
+SafetyState state_of_global(const Safety& safety, const directory::Branch& branch) {
+    std::map<RegionId, std::size_t> living;
+    std::size_t voters = 0;
+    std::size_t up = 0;
+    std::size_t most = 0;
+    for (const auto& [id, replica] : branch.replicas) {
+        const bool votes =
+            replica.role == directory::Role::kVoter || replica.role == directory::Role::kIncoming;
+        voters += votes ? 1 : 0;
+        if (votes && !replica.lost && safety.is_up(replica.node)) {
+            ++up;
+            most = std::max(most, ++living[safety.state.find(replica.node)->region]);
+        }
+    }
+    return up - most > voters / 2 ? SafetyState::kProtected
+           : up > voters / 2      ? SafetyState::kDegraded
+                                  : SafetyState::kNoMajority;
+}
+
 SafetyState state_of_home(const Safety& safety, GroupId home) {
     const State& state = safety.state;
     const directory::Branch& branch = *state.find(home);
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+    if (keyspace.regions.empty()) {
+        return state_of_global(safety, branch);
+    }
     if (safety.is_silent(home)) {
         return safety.directory_has_majority ? SafetyState::kHomeSilent : SafetyState::kNoMajority;
     }
@@ -153,7 +176,7 @@ time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
 Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {
     Rpo all;
     for (const GroupId home : homes) {
-        const bool is_exposed = standbys_of(home).empty();
+        const bool is_exposed = standbys_of(home).empty() && state.find(home)->region != RegionId{};
         const Rpo one = is_exposed ? rpo_of_home(state, home, reports) : Rpo{};
         all.grows = all.grows || is_exposed;
         all.us = all.us && one.us ? std::max(all.us, one.us) : std::nullopt;

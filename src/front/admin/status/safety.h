@@ -25,9 +25,9 @@ struct Rpo {
     bool operator==(const Rpo&) const = default;
 };
 
-// Only a primary keyspace with regions has a state and an RPO, until it is dropped.
+// Only a primary or global keyspace in regions has a state and an RPO, until it is dropped.
 inline bool has_safety(const directory::Keyspace& keyspace) {
-    return !keyspace.regions.empty() && keyspace.has_primary() &&
+    return !keyspace.places().empty() && keyspace.has_primary() &&
            keyspace.state == directory::KeyspaceState::kActive;
 }
 
@@ -44,6 +44,7 @@ struct Safety {
     std::function<bool(base::GroupId)> is_silent;
     std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
     bool directory_has_majority = true;
+    std::function<bool(base::NodeId)> is_up = [](base::NodeId) { return true; };
 
     // Returns the confirmed standbys of a home that are not silent.
     [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "directory/branch.h"
+#include "directory/global.h"
 #include "time/duration_text.h"
 #include "workloads/support/merged_keyspace.h"
 #include "workloads/workload.h"
@@ -65,7 +66,7 @@ public:
                 continue;
             }
             check_group(state, group, branch);
-            if (run_.branches) {
+            if (run_.branches && !directory::must_span(state, branch)) {
                 check_branch(state, group, branch);
             }
         }
@@ -82,8 +83,13 @@ private:
                        (branch.region != directory::RegionId{} &&
                         branch.region != at.second.region);
             });
-        if ((directory::is_changing(branch) && !has_no_target) ||
-            branch.replicas.size() != bed_.layout.replicas) {
+        // A keyspace cannot become global while one of its regions is gone.
+        const bool has_its_size =
+            directory::must_span(state, branch)
+                ? branch.replicas.size() == state.replicas_wanted(branch) ||
+                      (branch.region != directory::RegionId{} && !bed_.dead().empty())
+                : branch.replicas.size() == bed_.layout.replicas;
+        if ((directory::is_changing(branch) && !has_no_target) || !has_its_size) {
             bed_.miss(fmt::format("group {} is still changing:{}", group, replicas_of(branch)));
         }
         std::set<NodeId> nodes;

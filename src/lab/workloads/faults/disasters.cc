@@ -45,12 +45,12 @@ private:
         const directory::State* const state = bed_.newest_directory();
         if (state == nullptr || bed_.joined.size() < run_.nodes ||
             state->find(kDefaultKeyspace) == nullptr ||
-            state->find(kDefaultKeyspace)->regions.empty()) {
+            state->find(kDefaultKeyspace)->places().empty()) {
             return;
         }
         const std::vector<GroupId> homes = state->branches_in(kDefaultKeyspace);
         const directory::Branch& home = *state->find(homes[rng_.below(homes.size())]);
-        const std::vector<directory::RegionId>& regions = state->find(kDefaultKeyspace)->regions;
+        const std::vector<directory::RegionId>& regions = state->find(kDefaultKeyspace)->places();
         const directory::RegionId any = regions[rng_.below(regions.size())];
         // A branch that has been rebuilt may still be named as a standby.
         const directory::Branch* const wanted =
@@ -61,9 +61,10 @@ private:
         } else if (rng_.below(10) == 0) {
             protection_.acknowledge = static_cast<Acknowledge>(rng_.below(3));
         }
+        const directory::RegionId first =
+            home.region == directory::RegionId{} ? regions.front() : home.region;
         const std::set<directory::RegionId> choices[] = {
-            {home.region}, {home.region}, {home.region},         {home.region},
-            {standby},     {any},         {home.region, standby}};
+            {first}, {first}, {first}, {first}, {standby}, {any}, {first, standby}};
         const std::set<directory::RegionId>& struck = choices[rng_.below(std::size(choices))];
         std::set<NodeId> victims;
         int votes_to_spare = 0;
@@ -141,7 +142,7 @@ private:
             if (keyspace == nullptr || running.directory.leads_in_term() == 0) {
                 continue;
             }
-            if (keyspace->protection != protection_) {
+            if (keyspace->protection != protection_ && !keyspace->is_global()) {
                 co_await submit(running,
                                 directory::set_policy(kDefaultKeyspace, *keyspace,
                                                       &directory::Policy::protection, protection_),

@@ -41,10 +41,10 @@ public:
     }
 
     void check_settled(const node::Running& leader) override {
-        if (run_.disasters && !bed_.dead().empty()) {
+        const directory::State& state = leader.directory.state();
+        if ((run_.disasters && !bed_.dead().empty()) || state.find(kDefaultKeyspace)->is_global()) {
             return;
         }
-        const directory::State& state = leader.directory.state();
         const std::size_t homes = state.branches_in(kDefaultKeyspace).size();
         for (const std::string_view name : run_.regions) {
             const auto region = state.region_named(name);
@@ -68,7 +68,7 @@ private:
         for (;; co_await running.world.sleep_for(kRegionsPoll)) {
             const directory::State& state = running.directory.state();
             const directory::Keyspace* keyspace = state.find(kDefaultKeyspace);
-            if (keyspace == nullptr) {
+            if (keyspace == nullptr || keyspace->is_global()) {
                 continue;
             }
             if (auto setting = next_setting(*keyspace, run_.disasters)) {

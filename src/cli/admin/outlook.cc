@@ -1,0 +1,91 @@
+#include "cli/admin/outlook.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/format.h"
+#include "cli/admin/verbs.h"
+
+namespace distkv::cli {
+
+namespace {
+
+using Millis = std::optional<double>;  // nullopt: not measured.
+
+Millis round_trip_ms(const admin::RegionList& planet, const std::string& one,
+                     const std::string& other) {
+    for (const admin::RoundTrip& trip : planet.round_trips) {
+        if (std::minmax(trip.from, trip.to) == std::minmax(one, other)) {
+            return trip.ms;
+        }
+    }
+    return one == other ? Millis(0) : std::nullopt;
+}
+
+// Returns how long the home waits for other regions.
+Millis commit_ms(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
+    const std::string acknowledge = keyspace.policy.text("acknowledge");
+    const std::vector<std::string>& regions = keyspace.regions;
+    if (acknowledge == "async" || regions.size() == 1) {
+        return 0;
+    }
+    if (const std::string standby = keyspace.policy.text("standby");
+        acknowledge == "semi-sync" && standby != admin::kNearest && standby != *keyspace.home) {
+        return round_trip_ms(planet, *keyspace.home, standby);
+    }
+    const bool is_global = keyspace.mode == "global" && keyspace.quorums;
+    std::vector<double> ways;  // To each voter, or to each region.
+    for (std::size_t i = 0; i < (is_global ? keyspace.quorums->n : regions.size()); ++i) {
+        const Millis way = round_trip_ms(planet, *keyspace.home, regions[i % regions.size()]);
+        if (!way) {
+            return std::nullopt;
+        }
+        ways.push_back(*way);
+    }
+    std::ranges::sort(ways);
+    return is_global ? ways[ways.size() / 2] : acknowledge == "sync" ? ways.back() : ways[1];
+}
+
+std::string survival_of(const admin::KeyspaceInfo& keyspace) {
+    if (keyspace.regions.size() == 1) {
+        return fmt::format("It does not survive the loss of {}.", shown(keyspace.regions));
+    }
+    if (keyspace.mode == "active") {
+        return "If a region dies, the others go on, without its last writes.";
+    }
+    if (keyspace.mode == "global") {
+        return "If a region dies, writes go on after one election, and none is lost.";
+    }
+    const std::string rule = keyspace.policy.text("failover");
+    const bool loses = keyspace.policy.text("acknowledge") == "async";
+    const bool waits = rule == "manual" || (loses && rule == "lossless");
+    return fmt::format("If {} dies, writes go on after {}, and {} lost.", shown(keyspace.home),
+                       waits ? "`distkv failover run`" : "a failover",
+                       loses ? "the last ones are" : "none is");
+}
+
+}  // namespace
+
+std::string outlook_of(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
+    if (keyspace.regions.empty()) {
+        return "";
+    }
+    const bool is_active = keyspace.mode == "active";
+    const Millis commit = is_active ? Millis(0) : commit_ms(keyspace, planet);
+    std::string costs;
+    for (const admin::RegionInfo& from : planet.regions) {
+        Millis way;  // To the nearest region that takes writes.
+        for (const std::string& to : is_active ? keyspace.regions : std::vector{*keyspace.home}) {
+            const Millis one = round_trip_ms(planet, from.name, to);
+            way = one && (!way || one < way) ? one : way;
+        }
+        costs += fmt::format("{}{} from {}", costs.empty() ? "" : ", ",
+                             way && commit ? fmt::format("{:.0f} ms", *way + *commit) : "?",
+                             shown(from.name));
+    }
+    return fmt::format("{}\nA write travels for {}.\n", survival_of(keyspace), costs);
+}
+
+}  // namespace distkv::cli

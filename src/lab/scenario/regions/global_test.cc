@@ -1,0 +1,268 @@
+// Global keyspaces (decision 50), story by story. Clients write through every node all the time.
+#include "directory/global.h"
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "directory/branch.h"
+#include "scenario/nodes/talk_test.h"
+#include "workloads/support/application.h"
+#include "workloads/testbed.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using workloads::kDefaultKeyspace;
+
+// An operator, and a client, beside one node.
+struct Globetrotter {
+    [[nodiscard]] const directory::State& state() const { return node.directory.state(); }
+
+    Task<std::string> call(std::string method, std::string target, std::string body) {
+        admin::HttpQuestion question{.method = std::move(method),
+                                     .target = std::move(target),
+                                     .body = std::move(body),
+                                     .is_json = true};
+        const auto answer = co_await ask_http(node.world, node.world.node().value, question, 20s);
+        co_return answer.status / 100 == 2 ? "OK" : answer.body;
+    }
+    Task<std::string> try_set(std::string name, std::string json) {
+        return call("PUT", fmt::format("/v1/keyspaces/default/{}?forced=true", name),
+                    fmt::format(R"({{"{}":{}}})", name, json));
+    }
+    // Waits until the cluster has carried it out.
+    Task<void> set(std::string name, std::string json) {
+        EXPECT_EQ(co_await try_set(name, json), "OK");
+        co_await settle();
+    }
+    Task<void> settle() {
+        const auto is_changing = [](const auto& at) { return directory::is_changing(at.second); };
+        do {
+            co_await node.world.sleep_for(2s);
+        } while (directory::changing_partitions(state(), kDefaultKeyspace) > 0 ||
+                 std::ranges::any_of(state().contents().branches, is_changing));
+        co_await node.world.sleep_for(3s);
+    }
+
+    Task<std::string> say(std::string line) {
+        if (!client.is_connected()) {
+            EXPECT_TRUE(
+                co_await client.connect(fmt::format("node-{}:6379", node.world.node()), 1s));
+        }
+        const time::MonoTime began = node.world.mono_now();
+        const auto reply = co_await client.ask(workloads::split(line), 10s);
+        took = node.world.mono_now() - began;
+        co_return reply ? to_string(*reply) : reply.error().detail;
+    }
+    // Returns the median time of a command that must get that answer.
+    Task<time::Duration> median(std::string line, std::string answer) {
+        std::vector<time::Duration> all;
+        for (int i = 0; i < 21; ++i) {
+            EXPECT_EQ(co_await say(line), answer) << line;
+            all.push_back(took);
+            co_await node.world.sleep_for(50ms);
+        }
+        std::ranges::sort(all);
+        co_return all[all.size() / 2];
+    }
+
+    node::Running& node;
+    RespClient client{node.world};
+    time::Duration took{};
+};
+
+// Three continents with the defaults. It counts the moments at which a partition has neither a
+// standby nor voters that survive any region.
+class Globe : public ThreeNodes {
+public:
+    explicit Globe(std::uint64_t each) : ThreeNodes(1, 200s, regions_of(each), true) {
+        keep_defaults();
+        spawn_at(kBegins, 1, [this](node::Running& running) { return watch(running); });
+    }
+    void tell(std::uint64_t node, const std::function<Task<void>(Globetrotter&)>& story,
+              time::Duration when = kBegins) {
+        act(when, node, [story](node::Running& running) -> Task<void> {
+            Globetrotter here{running};
+            co_await story(here);
+        });
+    }
+    [[nodiscard]] time::Duration now() { return planet().stage().now().time_since_epoch(); }
+    [[nodiscard]] std::size_t partitions_led_by(std::uint64_t node) {
+        return led_by(node) - (running(node)->directory.leads_in_term() != 0 ? 1 : 0);
+    }
+
+    static constexpr time::Duration kBegins = 40s;
+    std::size_t unprotected = 0;
+
+private:
+    Task<void> watch(node::Running& running) {
+        for (;; co_await running.world.sleep_for(5ms)) {
+            const directory::State& state = running.directory.state();
+            for (const base::GroupId home : state.branches_in(kDefaultKeyspace)) {
+                std::vector<base::NodeId> voters;
+                for (const auto& [id, replica] : state.find(home)->replicas) {
+                    if (replica.role == directory::Role::kVoter ||
+                        replica.role == directory::Role::kIncoming) {
+                        voters.push_back(replica.node);
+                    }
+                }
+                const bool is_safe = !state.find(home)->standbys.confirmed.empty() ||
+                                     directory::survives_any_region(state, voters);
+                unprotected += is_safe ? 0 : 1;
+            }
+        }
+    }
+};
+
+std::size_t change_modes(std::uint64_t each) {
+    Globe globe(each);
+    globe.tell(1, [](Globetrotter& here) -> Task<void> {
+        co_await here.say("SET a primary");
+        co_await here.set("mode", R"("global")");
+        EXPECT_EQ(here.state().contents().branches.size(), 8U);
+        EXPECT_EQ(co_await here.say("SET a global GET"), R"("primary")");
+        co_await here.set("mode", R"("primary")");
+        EXPECT_EQ(here.state().contents().branches.size(), 24U);
+        EXPECT_EQ(co_await here.say("GET a"), R"("global")");
+        EXPECT_TRUE(here.state().find(kDefaultKeyspace)->failovers.empty());
+    });
+    globe.play();
+    globe.expect_all_write(50, Globe::kBegins);
+    return globe.unprotected;
+}
+
+TEST(Global, TheModeChangesUnderLoadAndIsNeverUnprotected) {
+    EXPECT_EQ(change_modes(1), 0U);
+}
+
+TEST(GlobalLong, SoItDoesInRegionsOfThreeNodes) {
+    EXPECT_EQ(change_modes(3), 0U);
+}
+
+// Node 5 is in Ireland.
+std::size_t change_voters() {
+    Globe globe(3);
+    globe.tell(1, [](Globetrotter& here) -> Task<void> {
+        co_await here.set("mode", R"("global")");
+        co_await here.set("replication", "5");
+        for (const auto& [group, branch] : here.state().contents().branches) {
+            EXPECT_EQ(directory::wanted_voters(branch), 5U);
+        }
+        co_await ThreeNodes::submit(here.node, directory::Drain{{5}});
+        co_await here.settle();
+        EXPECT_TRUE(here.state().branches_on({5}).empty());
+        co_await here.set("replication", "3");
+    });
+    globe.play();
+    globe.expect_all_write(50, Globe::kBegins);
+    return globe.unprotected;
+}
+
+TEST(GlobalLong, NoRegionHoldsHalfOfTheVotersBetweenTwoMoves) {
+    EXPECT_EQ(change_voters(), 0U);
+}
+
+#if DISTKV_MUTANTS
+TEST(PlantedBugsLong, OfGlobalKeyspacesAreFound) {
+    for (const char* name : {"directory_drops_branches_early", "directory_gathers_early"}) {
+        const base::PlantedBug bug(name);
+        EXPECT_GT(change_modes(1), 0U) << name;
+    }
+    const base::PlantedBug bug("directory_spans_one_by_one");
+    EXPECT_GT(change_voters(), 0U);
+}
+#endif
+
+TEST(Global, WritesGoOnAfterOneElectionWhenTheFirstRegionDies) {
+    Globe globe(1);
+    time::Duration died{};
+    globe.tell(2, [&](Globetrotter& here) -> Task<void> {
+        co_await here.set("mode", R"("global")");
+        EXPECT_EQ(globe.partitions_led_by(1), 8U);
+        EXPECT_EQ(co_await here.say("SET a kept"), "OK");
+        died = globe.now();
+        globe.at(0s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        co_await here.node.world.sleep_for(15s);
+        EXPECT_EQ(co_await here.say("WITH strong GET a"), R"("kept")");
+        EXPECT_TRUE(here.state().find(kDefaultKeyspace)->failovers.empty());
+        const auto said = co_await ask_http(here.node.world, 2, {.target = "/v1/keyspaces"}, 5s);
+        EXPECT_SAYS(said.body, R"("degraded")");
+        globe.at(0s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
+        co_await here.node.world.sleep_for(15s);
+        EXPECT_EQ(globe.partitions_led_by(1), 8U);
+    });
+    globe.play();
+    EXPECT_LT(globe.expect_all_write(50, died, died + 25s, 1), 5000);
+}
+
+// One partition has one voter in Tokyo, so two of these three nodes have no replica.
+TEST(GlobalLong, AWriteTakesOneRoundTripAndWeakerReadsStayLocal) {
+    Globe globe(3);
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                     R"({"name":"world","mode":"global","partitions":1})"),
+                  "OK");
+        co_await here.node.world.sleep_for(5s);
+        co_await here.say("SELECT world");
+        const time::Duration write = co_await here.median("SET a 1", "OK");
+        EXPECT_LT(write, *here.node.host.measured_round_trip(world::data_address({4})) * 115 / 100);
+    });
+    for (std::uint64_t node = 7; node <= 9; ++node) {
+        const auto read = [](Globetrotter& here) -> Task<void> {
+            co_await here.say("SELECT world");
+            for (const char* level : {"eventual", "session", "bounded 1s", "prefix", "causal"}) {
+                const std::string line = fmt::format("WITH {} GET a", level);
+                EXPECT_LT(co_await here.median(line, R"("1")"), 10ms) << line;
+            }
+        };
+        globe.tell(node, read, Globe::kBegins + 12s);
+    }
+    globe.play();
+}
+
+// Without a ceiling the safe time would stand still.
+TEST(Global, TheCeilingOutlastsALongRoundTrip) {
+    Globe globe(1);
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        co_await here.set("mode", R"("global")");
+        globe.set_delay({1}, {2}, 150ms);
+        globe.set_delay({1}, {3}, 150ms);
+        co_await here.node.world.sleep_for(10s);
+        const base::GroupId group = *here.state().branch_of(kDefaultKeyspace, {});
+        std::size_t lapsed = 0;
+        for (int i = 0; i < 500; ++i) {
+            const time::Hlc now = time::Hlc::at(here.node.clock.stamping_wall());
+            here.node.partitions.recency.close(group);
+            lapsed += i > 100 && here.node.host.find(group)->core.ceiling() < now ? 1 : 0;
+            co_await here.node.world.sleep_for(10ms);
+        }
+        EXPECT_EQ(lapsed, 0U);
+    });
+    globe.play();
+}
+
+TEST(Global, WhatCannotHoldIsRefusedWithTheReason) {
+    Globe globe(1);
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        const std::pair<const char*, const char*> refused[] = {
+            {R"("regions":["us-east","eu-west"])", "needs 3 to 7 regions"},
+            {R"("acknowledge":"async")", "is always sync"},
+            {R"("failover":"always")", "has no standby, failover"}};
+        for (const auto& [setting, why] : refused) {
+            const std::string body = fmt::format(R"({{"name":"x","mode":"global",{}}})", setting);
+            EXPECT_SAYS(co_await here.call("POST", "/v1/keyspaces", body), why);
+        }
+        co_await here.set("mode", R"("global")");
+        EXPECT_SAYS(co_await here.try_set("mode", R"("active")"), "by way of mode=primary");
+        EXPECT_SAYS(co_await here.try_set("regions", R"(["us-east"])"), "needs 3 to 7 regions");
+        co_await here.set("home", R"("asia-pac")");
+        EXPECT_EQ(globe.partitions_led_by(3), 8U);
+        co_await ThreeNodes::submit(here.node, directory::Drain{{2}});
+        co_await here.settle();
+        EXPECT_SAYS(globe.verdict_at(1).text, "needs an active node in three of its regions");
+    });
+    globe.play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
