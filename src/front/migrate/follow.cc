@@ -99,8 +99,8 @@ Task<Result<Imported>> Follower::run() {
     const Result<void> is_ours = has_connected_ ? co_await load_.check_not_replaced() : outcome;
     if (!is_ours && !may_pass(is_ours.error())) {
         outcome = is_ours;
-    } else if (
-        has_connected_) {  // The same commands would stop it again: the next run starts over.
+    } else if (has_connected_) {
+        // The same commands would stop it again, so the next run starts over.
         note_.stage = Stage::kHasStopped;
         note_.place = {};
         note_.problem = outcome.error().detail;
