@@ -29,7 +29,35 @@ std::uint64_t Log::bytes_wanted() const {
 }
 
 bool Log::wants_collection() const {
-    return oldest_may_go() && (segments_.begin()->second.live.empty() || bytes() > bytes_wanted());
+    if (is_renewal_asked_ && !no_space_for_copies_) {
+        return true;
+    }
+    return oldest_may_go() &&
+           (segments_.begin()->second.live.empty() || bytes() > bytes_wanted() || is_renewing());
+}
+
+void Log::renew() {
+    is_renewal_asked_ = true;
+    work_.wake_all();
+}
+
+bool Log::is_renewing() const {
+    return is_renewal_asked_ || (!segments_.empty() && segments_.begin()->first <= renewed_until_);
+}
+
+// Requires that no block is in flight.
+Task<Result<void>> Log::begin_renewal() {
+    while (!spares_.empty()) {
+        const Spare spare = std::move(spares_.back());
+        spares_.pop_back();
+        CO_TRY(co_await world_.disk().remove(spare.path));
+    }
+    const std::uint64_t newest = segments_.empty() ? 0 : segments_.rbegin()->first;
+    CO_TRY(co_await next_segment());
+    static_cast<void>(CO_TRY(co_await write_block({})));
+    renewed_until_ = newest;
+    is_renewal_asked_ = false;
+    co_return Result<void>();
 }
 
 bool Log::oldest_may_go() const {
@@ -68,8 +96,12 @@ Task<Result<void>> Log::collect() {
     if (!wants_collection()) {
         co_return Result<void>();
     }
-    const Result<void> done =
-        co_await copy_forward(CO_TRY(co_await gather(segments_.begin()->first)));
+    Result<void> done;
+    if (is_renewal_asked_) {
+        done = co_await begin_renewal();
+    } else {
+        done = co_await copy_forward(CO_TRY(co_await gather(segments_.begin()->first)));
+    }
     if (!done && done.error().code == Errc::kFull) {
         no_space_for_copies_ = true;
         co_return Result<void>();
@@ -149,7 +181,7 @@ Task<Result<void>> Log::free_oldest() {
 // Returns false, among other cases, while reads in flight still need the file's contents.
 Task<bool> Log::keep_as_spare(std::uint64_t number, std::shared_ptr<world::File> file) {
     if (spares_.size() >= options_.spare_segments || file.use_count() > 1 ||
-        file->size() < options_.segment_bytes) {
+        file->size() < options_.segment_bytes || number <= renewed_until_) {
         co_return false;
     }
     std::string path = options_.directory + "/" + spare_name(number);

@@ -126,6 +126,11 @@ public:
     // unknown, they are kept until the owner calls this, after it has looked after every group.
     void damage_is_settled() { recovery_.damage.clear(); }
 
+    // Has all present files removed in the background, so that no file keeps a record that is no
+    // longer needed. Live records are copied forward.
+    void renew();
+    [[nodiscard]] bool is_renewing() const;
+
     [[nodiscard]] const Recovery& recovery() const { return recovery_; }
     [[nodiscard]] const LogCounts& counts() const { return counts_; }
     [[nodiscard]] std::uint64_t bytes() const;
@@ -213,6 +218,7 @@ private:
     [[nodiscard]] std::uint64_t bytes_wanted() const;
     [[nodiscard]] bool holds_damage(std::uint64_t segment) const;
     world::Task<base::Result<void>> collect();
+    world::Task<base::Result<void>> begin_renewal();
     world::Task<base::Result<std::vector<GroupLog::Live>>> gather(std::uint64_t segment);
     world::Task<base::Result<void>> copy_forward(std::vector<GroupLog::Live> live);
     world::Task<base::Result<void>> free_oldest();
@@ -239,6 +245,8 @@ private:
     bool covered_ = true;  // A reader of the log can tell that the last block was durable.
     std::uint64_t blocks_since_collection_ = 0;
     bool no_space_for_copies_ = false;  // Copies found no space; reset by the next write.
+    bool is_renewal_asked_ = false;
+    std::uint64_t renewed_until_ = 0;  // The segments up to this one go, and none becomes a spare.
 
     std::deque<time::MonoTime> writing_since_;  // One for each block in flight, oldest first.
     std::deque<Submission> queue_;

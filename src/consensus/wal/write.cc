@@ -264,7 +264,7 @@ Task<Result<void>> Log::rest() {
 Task<Result<void>> Log::wait_for_work() {
     struct Wait {
         static Task<Result<void>> for_work(Log& log) {
-            while (log.queue_.empty()) {
+            while (log.queue_.empty() && !log.wants_collection()) {
                 co_await log.work_.wait();
             }
             co_return Result<void>();

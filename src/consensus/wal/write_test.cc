@@ -1,5 +1,6 @@
 // Tests which writer gets which answer, and when: with cancelled writers, two blocks in flight and
 // a full disk.
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -68,6 +69,41 @@ TEST(LogWrite, ACancelledWriterIsNotToldAndItsNeighboursAre) {
         EXPECT_EQ(heard.size(), 2U);
         EXPECT_TRUE(heard.contains('2') && heard.contains('4')) << heard;
         EXPECT_EQ((*log)->find(kGroup)->last(), 4U) << "cancelled, but handed in";
+    });
+}
+
+TEST(LogWrite, ARenewalLeavesNoFileWithAForgottenRecord) {
+    on_a_node([](World& world, sim::DiskImage& disk) -> Task<void> {
+        constexpr GroupId kGone{2};
+        const auto files_with = [&disk](const char* text) {
+            return std::ranges::count_if(
+                disk.back_up(), [text](const auto& file) { return file.second.contains(text); });
+        };
+        const LogOptions options{.segment_bytes = 4096, .zeros_ahead = 0};
+        {
+            auto log = co_await Log::open(world, options);
+            world::Scope running(world.scheduler());
+            running.spawn("log", run_log(**log));
+            for (std::uint64_t index = 1; index <= 9; ++index) {
+                (*log)->submit({entry(kGone, index, 1, "secret" + std::string(2000, 'x'))},
+                               [](auto&) {});
+                co_await world.sleep_for(10ms);
+            }
+            (*log)->submit({entry(kGroup, 1, 1, "kept"), forget(kGone)}, [](auto&) {});
+            co_await world.sleep_for(100ms);
+            EXPECT_GT(files_with("secret"), 1) << "spares keep their bytes";
+            (*log)->renew();
+            std::string heard;
+            for (std::uint64_t index = 2; index <= 40; ++index) {  // It is never idle.
+                co_await write(**log, index, heard);
+            }
+            EXPECT_FALSE((*log)->is_renewing());
+            EXPECT_EQ(files_with("secret"), 0);
+        }
+        auto again = co_await Log::open(world, options);
+        EXPECT_TRUE((*again)->recovery().damage.empty());
+        EXPECT_EQ((*again)->find(kGroup)->last(), 40U);
+        EXPECT_EQ((co_await (*again)->read(kGroup, {1, 1}, 1))->front().body, "kept");
     });
 }
 
