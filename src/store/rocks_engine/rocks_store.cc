@@ -59,6 +59,10 @@ base::Error background_error(const rocksdb::Status& status) {
 
 }  // namespace
 
+// The manifest names the first and the last key of each file that has existed since it began. Above
+// this size the next change begins another one, so compact() can get rid of those keys.
+constexpr std::uint64_t kManifestBytesMax = 4096;
+
 rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,
                           rocksdb::Env* env) {
     rocksdb::Options chosen;
@@ -90,6 +94,7 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.bytes_per_sync = 1 << 20;
     // All files stay open: a lookup must never have to open one.
     chosen.max_open_files = -1;
+    chosen.max_manifest_file_size = kManifestBytesMax;
     rocksdb::BlockBasedTableOptions table;
     table.block_cache = std::move(cache);
     table.cache_index_and_filter_blocks = true;
@@ -102,6 +107,26 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     table.checksum = rocksdb::kXXH3;  // Debian's build has CRC32C in software only.
     chosen.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
     return chosen;
+}
+
+std::string manifest_of(rocksdb::DB& db) {
+    std::string name;
+    static_cast<void>(rocksdb::ReadFileToString(db.GetEnv(), db.GetName() + "/CURRENT", &name));
+    return name;
+}
+
+// RocksDB has no call for this. Setting an option, even to the value that it has, adds a record to
+// the manifest. Allowing deletions removes the old file.
+Result<void> begin_manifest(rocksdb::DB& db) {
+    const std::string before = manifest_of(db);
+    for (std::uint64_t n = 0; n < kManifestBytesMax && manifest_of(db) == before; ++n) {
+        if (const auto set = db.SetOptions({{"disable_auto_compactions", "false"}}); !set.ok()) {
+            return std::unexpected(to_error(set));
+        }
+    }
+    const bool is_gone = manifest_of(db) != before && db.DisableFileDeletions().ok() &&
+                         db.EnableFileDeletions(false).ok();
+    return is_gone ? Result<void>() : fail(Errc::kRetry, "the store has kept its old manifest");
 }
 
 Result<void> check_current_is_there(const std::string& directory) {
@@ -258,7 +283,7 @@ Result<void> Store::compact(const storage::Range& range) const {
     const rocksdb::Slice until(range.until);
     const rocksdb::Status status =
         db_->CompactRange(how, &from, range.until.empty() ? nullptr : &until);
-    return status.ok() ? Result<void>() : Result<void>(std::unexpected(to_error(status)));
+    return status.ok() ? begin_manifest(*db_) : std::unexpected(to_error(status));
 }
 
 Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {

@@ -1,5 +1,7 @@
 // Tests what our settings make RocksDB do.
+#include <fstream>
 #include <set>
+#include <sstream>
 
 #include <gtest/gtest.h>
 
@@ -52,6 +54,33 @@ std::set<std::string> compressions_after(std::size_t memtables) {
 TEST(RocksStore, OnlyALargeStoreUsesZstd) {
     EXPECT_EQ(compressions_after(120), std::set<std::string>{"LZ4"});
     EXPECT_EQ(compressions_after(200), std::set<std::string>{"ZSTD"});
+}
+
+// The manifest is one of these files, and has the first and the last key of each table.
+TEST(RocksStore, ACompactionLeavesNoFileWithARemovedKey) {
+    const TemporaryDirectory root;
+    const auto files_with = [&root](const char* text) {
+        return std::ranges::count_if(
+            std::filesystem::directory_iterator(root.path()), [text](const auto& file) {
+                return (std::ostringstream() << std::ifstream(file.path()).rdbuf())
+                    .str()
+                    .contains(text);
+            });
+    };
+    on_one_node([&](world::World& world) -> world::Task<void> {
+        const auto engine = *co_await open_on(world, small_options(root.path()), nullptr);
+        storage::Batch rows;
+        rows.put("kept", "1");
+        rows.put("secret", "2");
+        EXPECT_TRUE(engine->apply(rows) && co_await engine->flush());
+        storage::Batch removal;
+        removal.remove_range("s", "t");
+        EXPECT_TRUE(engine->apply(removal) && co_await engine->flush());
+        EXPECT_GE(files_with("secret"), 2);
+        EXPECT_TRUE(co_await engine->compact({}));
+        EXPECT_EQ(files_with("secret"), 0);
+        EXPECT_GE(files_with("kept"), 1);
+    });
 }
 
 }  // namespace
