@@ -25,6 +25,7 @@
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
+#include "node/places/places.h"
 #include "node/recovery/routes.h"
 #include "node/views/routes.h"
 #include "time/duration_text.h"
@@ -151,6 +152,7 @@ public:
                          transactions_.write_metrics(text);
                          write_expiry(tls, text);
                          write_signing(running, notary_, text);
+                         write_places(running, text);
                          return write_metrics(running, watch, text);
                      }},
                 routes(running, regions_, watch, options)) {
@@ -347,7 +349,8 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
 
     admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
                               *storage.partitions, services.replicator, bulletin.copy, plane.probes,
-                              plane.failovers, services.coordinator.heat()});
+                              plane.failovers, services.coordinator.heat(),
+                              services.coordinator.border()});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);
@@ -382,6 +385,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     plane.start(actors);
     actors.spawn("room", room.run());
     services.start(actors, running);
+    actors.spawn("places", keep_places(running, watch));
     if (options.keeps_users) {  // Only such a node has a key.
         actors.spawn("notary", notary.run());
     }

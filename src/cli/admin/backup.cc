@@ -26,11 +26,14 @@ using world::Task;
 
 namespace {
 
+constexpr const char* kRegionHelp = "Where the place is. Pinned keyspaces need it";
+
 struct BackupOptions {
     std::string place;
     std::optional<std::string> keyspace;
     std::optional<std::string> key_file;
     std::optional<std::string> keep;
+    std::string region;
     bool is_full = false;
     std::optional<std::string> as;
     std::optional<std::string> moment;
@@ -42,7 +45,7 @@ struct BackupOptions {
 };
 
 Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
-    Archive archive;
+    Archive archive{.region = options.region};
     if (options.key_file) {
         archive.key = TRY(backup::parse_key(TRY(read_config_file(*options.key_file))));
     }
@@ -281,6 +284,7 @@ void add_backup_verbs(AdminVerbs& verbs) {
     const OptionName keep{"--keep", "AGE"};
     with_place(verbs.add("run", "Make a backup, or add to the last one", options, backup_run),
                options)
+        .option({"--region", "REGION"}, options.region, kRegionHelp)
         .flag("--full", options.is_full, "Read all keys again")
         .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
         .help(
@@ -316,6 +320,7 @@ void add_stream_archive_verbs(AdminVerbs& verbs) {
     };
     add("archive", "Move old events to the place of the backups", false)
         .option({"--until", "N"}, options.until, "No later version", {.min = 1, .max = INT64_MAX})
+        .option({"--region", "REGION"}, options.region, kRegionHelp)
         .flag("--force", options.is_forced, "Also events that no saved state covers")
         .help(
             "It takes the events up to the last saved state of each reducer, if every consumer "

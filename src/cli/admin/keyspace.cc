@@ -25,8 +25,9 @@ namespace {
 
 using Keyspaces = std::vector<admin::KeyspaceInfo>;
 
-constexpr std::string_view kChangeTheOutlook[] = {
-    "mode", "regions", "home", "acknowledge", "standby", "failover", "replication"};
+constexpr std::string_view kChangeTheOutlook[] = {"mode",        "regions", "home",
+                                                  "acknowledge", "standby", "failover",
+                                                  "replication", "allow",   "tags"};
 
 struct KeyspaceOptions {
     std::string name;
@@ -67,6 +68,19 @@ std::string rpo_cell(const admin::RpoInfo& rpo) {
     return rpo_text(rpo) + (rpo.cut_off ? "; cut off: up to " + rpo_text(*rpo.cut_off) : "");
 }
 
+std::string remark_on(const admin::KeyspaceInfo& keyspace) {
+    if (keyspace.state != "active") {
+        return keyspace.state == "dropping" ? " (being dropped)" : " (opening)";
+    }
+    if (keyspace.changing > 0) {
+        return " (becoming " + shown(keyspace.mode) + ")";
+    }
+    if (keyspace.policy.text("allow") != "any") {
+        return keyspace.pinning.empty() ? " (pinned)" : " (pinning)";
+    }
+    return "";
+}
+
 void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
     Table table({{"keyspace"},
                  {"home"},
@@ -81,9 +95,7 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                  {"access"},
                  {"last backup"}});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
-        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)"
-                                       : each.changing > 0 ? " (becoming " + shown(each.mode) + ")"
-                                                           : ""),
+        table.row({shown(each.name) + remark_on(each),
                    each.mode == "active" ? "all" : shown(each.home), shown(each.regions),
                    Cell(shown(each.paused), Tone::kWarn), shown(each.partitions),
                    shown(each.policy.text("replication")), shown(each.policy.text("history")),
@@ -170,35 +182,44 @@ Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const
                : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
-// The cluster goes on by itself if this gives up.
-Task<Result<void>> await_mode(const AdminClient& client, std::string name, const Output& output) {
+// Waits for a new mode, or else a new pin. The cluster goes on by itself if this gives up.
+Task<Result<void>> await_change(const AdminClient& client, std::string name, bool is_mode,
+                                const Output& output) {
     using namespace std::chrono_literals;
     constexpr time::Duration kStalledAfter = 30s;
     const time::MonoTime began = client.world().mono_now();
     std::optional<Progress> progress;
     std::uint64_t left = UINT64_MAX;
+    std::uint64_t total = 0;
     for (time::MonoTime due;; co_await client.world().sleep_for(200ms)) {
         const admin::KeyspaceList list =
             CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
         const auto found = std::ranges::find_if(list.keyspaces, [&](const auto& each) {
             return each.name == name && each.state != "dropping";
         });
-        if (found == list.keyspaces.end() || found->changing == 0) {
+        const std::uint64_t open = found == list.keyspaces.end() ? 0
+                                   : is_mode                     ? found->changing
+                                                                 : found->pinning.size();
+        if (open == 0) {
             co_return Result<void>();
         }
         const time::MonoTime now = client.world().mono_now();
-        due = std::exchange(left, found->changing) > found->changing ? now + kStalledAfter : due;
+        due = std::exchange(left, open) > open ? now + kStalledAfter : due;
         if (now > due) {
             co_return base::fail(
                 Errc::kUnknown,
-                fmt::format("{} of {} still have the old mode. They change by themselves once all "
-                            "regions keep up: see `distkv region status`",
-                            counted(left, "partition"), name));
+                is_mode ? fmt::format("{} of {} still have the old mode. They change by themselves "
+                                      "once all regions keep up: see `distkv region status`",
+                                      counted(left, "partition"), name)
+                        : fmt::format("{0} is still pinning, and waits for {1}: see `distkv "
+                                      "residency {0}`",
+                                      name, counted(left, "node")));
         }
         if (!progress) {
-            progress.emplace(output, "partitions", found->partitions);
+            total = is_mode ? found->partitions : left;
+            progress.emplace(output, is_mode ? "partitions" : "nodes", total);
         }
-        progress->show(found->partitions - left, now - began);
+        progress->show(total - std::min(left, total), now - began);
     }
 }
 
@@ -219,8 +240,8 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
             said = CO_TRY(co_await send());
         }
         const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
-        if (request.setting == "mode") {
-            CO_TRY(co_await await_mode(client, options.name, output));
+        if (request.setting == "mode" || request.setting == "allow") {
+            CO_TRY(co_await await_change(client, options.name, request.setting == "mode", output));
         }
         CO_TRY(report(to_json(done),
                       fmt::format("Keyspace {} {} {} {} {}.", options.name,

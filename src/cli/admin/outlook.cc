@@ -85,7 +85,13 @@ std::string outlook_of(const admin::KeyspaceInfo& keyspace, const admin::RegionL
                              way && commit ? fmt::format("{:.0f} ms", *way + *commit) : "?",
                              shown(from.name));
     }
-    return fmt::format("{}\nA write travels for {}.\n", survival_of(keyspace), costs);
+    const std::string allow = keyspace.policy.text("allow");
+    return fmt::format(
+        "{}\nA write travels for {}.\n{}{}", survival_of(keyspace), costs,
+        keyspace.policy.text("tags") == "none"
+            ? ""
+            : "A tag's writes go to its own home instead. No write goes on without a standby.\n",
+        allow == "any" ? "" : fmt::format("Only the nodes in {} serve it.\n", shown(allow)));
 }
 
 }  // namespace distkv::cli

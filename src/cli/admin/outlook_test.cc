@@ -14,6 +14,8 @@ std::string outlook_for(std::string mode, std::string acknowledge) {
     keyspace.policy.values["acknowledge"] = wire::Json(std::move(acknowledge));
     keyspace.policy.values["standby"] = wire::Json("nearest");
     keyspace.policy.values["failover"] = wire::Json("lossless");
+    keyspace.policy.values["allow"] = wire::Json("any");
+    keyspace.policy.values["tags"] = wire::Json("none");
     admin::RegionList planet;
     for (const std::string& name : keyspace.regions) {
         planet.regions.emplace_back().name = name;

@@ -23,6 +23,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .transactions = options.transactions,
             .active = options.active,
             .global = options.global,
+            .places = options.places,
             .feeds = options.feeds,
             .event_streams = options.event_streams,
             .length = options.length};
@@ -52,6 +53,7 @@ std::string options_of(const SimCluster& options) {
     text += options.disasters ? " --disasters" : "";
     text += options.active ? " --active" : "";
     text += options.global ? " --global" : "";
+    text += options.places ? " --places" : "";
     if (options.transactions) {
         text += text.empty() ? "--transactions" : " --transactions";
     }
@@ -114,8 +116,9 @@ Exit run_sim_cluster(const SimCluster& options, const Output& output) {
             output, Exit::kBadUsage,
             "--active needs --regions 2 to 5, and brings its own faults instead of --disasters");
     }
-    if (options.global && !options.disasters) {
-        return complain(output, Exit::kBadUsage, "--global needs --disasters and --regions 3 to 5");
+    if ((options.global || options.places) && !options.disasters) {
+        return complain(output, Exit::kBadUsage,
+                        "--global and --places need --disasters and --regions 3 to 5");
     }
     if (options.disasters && options.regions < 3) {
         return complain(output, Exit::kBadUsage,

@@ -15,6 +15,7 @@ struct SimCluster : SwarmOptions {
     bool transactions = false;
     bool active = false;
     bool global = false;
+    bool places = false;
     bool feeds = false;
     bool event_streams = false;
 };

@@ -92,6 +92,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(
         app, "--global", cluster_.global,
         "With --disasters: the keyspace becomes global and primary again, and its voters move");
+    add_flag(app, "--places", cluster_.places,
+             "With --disasters: tags and the sun move homes; a keyspace is pinned, gets children, "
+             "or changes between all modes");
     add_flag(app, "--event-streams", cluster_.event_streams,
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");

@@ -13,6 +13,7 @@
 
 #include "clock/durable_clock.h"
 #include "coordinator/backoff.h"
+#include "coordinator/border.h"
 #include "coordinator/heat.h"
 #include "coordinator/polls.h"
 #include "coordinator/question.h"
@@ -119,6 +120,7 @@ public:
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }
     [[nodiscard]] Heat& heat() { return heat_; }
+    [[nodiscard]] Border& border() { return border_; }
 
 private:
     struct Route {
@@ -194,11 +196,13 @@ private:
                     const model::RegionStamps& vector = {}) const;
     void prepare_for_active(model::Context& context, const Route& where) const;
 
-    // keep_trying.cc
+    // attempt.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
     [[nodiscard]] time::Duration timeout_for(base::GroupId group) const;
     world::Task<base::Result<Answered>> attempt(base::NodeId node, base::GroupId group,
                                                 const Asked& asked, time::Budget budget);
+
+    // keep_trying.cc
     world::Task<base::Result<Answered>> keep_trying(model::SlotId slot, Asked asked,
                                                     time::Budget budget);
 
@@ -236,6 +240,7 @@ private:
     CoordinatorCounts counts_;
     Heat heat_{parts_.world.rng().fork("heat")};
     Polls polls_;
+    Border border_{parts_.world.node(), parts_.calls, parts_.directory};
 };
 
 }  // namespace distkv::coordinator

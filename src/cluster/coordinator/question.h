@@ -22,6 +22,7 @@
 
 #include "base/check.h"
 #include "base/id.h"
+#include "consistency/need.h"
 #include "model/event.h"
 #include "model/journal.h"
 #include "model/past.h"
@@ -47,6 +48,26 @@ std::variant<AnswerTo<Queries>...> answer_type(const std::variant<Queries...>&);
 using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery,
                            partition::TxnCall, model::JournalQuery>;
 using Answered = decltype(answer_type(std::declval<Asked>()));
+
+// Returns the context of a question that has a level; else null.
+auto* level_context_of(auto& asked) {
+    if (auto* const request = std::get_if<model::Request>(&asked)) {
+        return &request->context;
+    }
+    auto* const scan = std::get_if<model::Scan>(&asked);
+    auto* const journal = std::get_if<model::JournalQuery>(&asked);
+    return scan != nullptr ? &scan->context : journal != nullptr ? &journal->context : nullptr;
+}
+
+inline consistency::Need need_of(const Asked& asked) {
+    const model::Context* const context = level_context_of(asked);
+    return context == nullptr ? consistency::Need() : consistency::need_of(*context);
+}
+
+inline model::Explanation* explanation_of(const Asked& asked) {
+    const auto* request = std::get_if<model::Request>(&asked);
+    return request == nullptr ? nullptr : request->context.explanation;
+}
 
 // Unwraps the outcome of a query of that type.
 template <class Query>

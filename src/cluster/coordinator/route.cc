@@ -32,6 +32,9 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
+    if (found->is_opening) {
+        return base::fail(Errc::kRetry, "the prefix is being given to '" + found->name + "'");
+    }
     const bool is_closed = found->access == model::Access::kClosed;
     if (found->places().empty()) {
         return Route{*group, found->policy_version, 0, is_closed};

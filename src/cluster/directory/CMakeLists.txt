@@ -1,3 +1,3 @@
 distkv_module(directory
   PUBLIC branch.h command.h contents.h duty.h feature_level.h global.h next_change.h overview.h
-    protection.h recover.h region_names.h spread.h state.h views.h voters.h weight.h words.h)
+    places/pins.h places/rules.h protection.h recover.h region_names.h spread.h state.h views.h voters.h weight.h words.h)

@@ -215,6 +215,9 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
         return fail(Errc::kInvalid, "a keyspace needs at least one region");
     }
     TRY(check_regions(command.regions));
+    Policy policy = keyspace.policy();
+    policy.protection.standby = {};  // It goes with its region.
+    TRY(check_policy(policy, command.regions, keyspace.partitions));
     const auto more = static_cast<std::size_t>(
         std::ranges::count_if(command.regions, [&keyspace](RegionId region) {
             return std::ranges::find(keyspace.regions, region) == keyspace.regions.end();
@@ -241,8 +244,10 @@ base::Result<Answer> State::run(const SetRegions& command) {
         return drop_branches(command, keyspace);
     }
     if (keyspace.regions == command.regions && !command.regions.empty()) {
-        const bool stops = keyspace.spreads && !command.spreads;
+        const bool pauses = command.pauses_sun && keyspace.sun.is_set() && !keyspace.sun.is_paused;
+        const bool stops = pauses || (keyspace.spreads && !command.spreads);
         keyspace.spreads = keyspace.spreads && command.spreads;
+        keyspace.sun.is_paused = keyspace.sun.is_paused || pauses;
         return Answer{.changed = stops, .number = keyspace.policy_version};
     }
     TRY(check_version(keyspace, command.expected_version));
@@ -256,6 +261,9 @@ base::Result<Answer> State::run(const SetRegions& command) {
     };
     if (std::ranges::any_of(branches_in(command.keyspace), stands_elsewhere)) {
         TRY(name_first_peers(command.keyspace, command.regions.front()));
+    }
+    if (command.pauses_sun) {
+        keyspace.sun.pause();
     }
     const bool had_none = keyspace.regions.empty();
     keyspace.spreads = command.spreads;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 #include <set>
 
 #include "base/format.h"
@@ -142,6 +143,7 @@ private:
                                                        keyspace.regions.end();
                                             }),
                     name + " is paused where it is not");
+            check_places(name, id, keyspace);
             const auto& regions = contents_.cluster.regions;
             require(keyspace.protection.standby == RegionId{} ||
                         regions.contains(keyspace.protection.standby),
@@ -152,6 +154,33 @@ private:
             }
         }
         require(contents_.branches.size() <= kPartitionsMax, "there are too many partitions");
+    }
+
+    void check_places(const std::string& name, KeyspaceId id, const Keyspace& keyspace) {
+        const Pin& pin = keyspace.pin;
+        const auto is_known = [this](RegionId one) {
+            return contents_.cluster.regions.contains(one);
+        };
+        const auto is_allowed = [&pin](RegionId one) { return pin.allows(one); };
+        require(std::ranges::all_of(pin.regions, is_known) && std::ranges::is_sorted(pin.regions) &&
+                    std::ranges::all_of(keyspace.places(), is_allowed) &&
+                    !(pin.is_set() && keyspace.places().empty()),
+                name + " is outside its pin");
+        require(keyspace.pins.empty() ? !pin.is_set() : keyspace.pins.back().pin == pin,
+                name + " has no record of its pin");
+        require(std::ranges::all_of(std::views::values(keyspace.tags), is_known) &&
+                    std::ranges::all_of(std::views::values(keyspace.sun.schedule), is_known),
+                name + " wants a home in an unknown region");
+        for (const auto& [number, child] : keyspace.children) {
+            const auto found = contents_.keyspaces.find(child);
+            require(number >= 1 && number <= model::kChildrenMax &&
+                        found != contents_.keyspaces.end() && found->second.parent == id &&
+                        found->second.state == KeyspaceState::kActive,
+                    name + " has a child that is not its own");
+        }
+        require(keyspace.parent == KeyspaceId{} || keyspace.state != KeyspaceState::kActive ||
+                    contents_.keyspaces.contains(keyspace.parent),
+                name + " has lost its parent");
     }
 
     void check_partition(GroupId group, const Branch& branch) {

@@ -95,7 +95,7 @@ void fields(auto& f, Like<SetPolicy> auto& command) {
 void fields(auto& f, Like<SetRegions> auto& command) {
     f(command.keyspace, command.expected_version);
     f.list(command.regions, kRegionsMax, "region");
-    f(command.spreads);
+    f.bits(command.spreads, command.pauses_sun);
     if (f.goes_on(!command.kept_until.empty())) {
         f.table(command.kept_until, kRegionsMax, "region");
         f.check(!command.kept_until.empty(), "the command ends with no stamps of regions");
@@ -114,6 +114,18 @@ void fields(auto& f, Like<AddRegion> auto& command) {
 
 void fields(auto& f, Like<PauseRegion> auto& command) {
     f(command.keyspace, command.region, command.paused);
+}
+
+void fields(auto& f, Like<ConfirmPin> auto& command) {
+    f(command.keyspace, command.policy_version, command.node, command.at);
+}
+
+void fields(auto& f, Like<OpenChild> auto& command) {
+    f(command.keyspace, command.found_key);
+}
+
+void fields(auto& f, Like<FollowSun> auto& command) {
+    f(command.keyspace, command.expected_version, command.last_move, command.to, command.at);
 }
 
 void fields(auto& f, Like<MoveHome> auto& command) {
@@ -212,7 +224,10 @@ std::string_view name_of(const Command& command) {
         "seal partition",
         "change mode",
         "replace view",
-        "place all"};
+        "place all",
+        "confirm pin",
+        "open child",
+        "follow sun"};
     return kNames[command.index()];
 }
 

@@ -147,6 +147,7 @@ struct SetRegions {
     bool spreads = false;  // As in Keyspace.
     // Drop::kept_until of the regions that leave; 0 unless it is named. kHlcMax: it is drained.
     std::map<RegionId, time::Hlc> kept_until = {};
+    bool pauses_sun = false;  // An operator has named the home.
     bool operator==(const SetRegions&) const = default;
 };
 
@@ -174,6 +175,23 @@ struct PauseRegion {
     RegionId region;
     bool paused = false;
     bool operator==(const PauseRegion&) const = default;
+};
+
+// The node keeps the pin of that policy version from now on, also after a crash (places/pins.h).
+struct ConfirmPin {
+    KeyspaceId keyspace;
+    std::uint64_t policy_version = 0;
+    NodeId node;
+    time::Hlc at;
+    bool operator==(const ConfirmPin&) const = default;
+};
+
+// Each partition of the parent has logged that it refuses the child's prefix, and was searched
+// after that. The child opens, or is dropped if a key was found. Only the first answer counts.
+struct OpenChild {
+    KeyspaceId keyspace;
+    bool found_key = false;
+    bool operator==(const OpenChild&) const = default;
 };
 
 // ---- Homes --------------------------------------------------------------------------------------
@@ -218,6 +236,16 @@ struct FailOver {
     time::Hlc at;
     std::uint64_t silent_ms = 0;
     bool operator==(const FailOver&) const = default;
+};
+
+// Makes `to` the first region, unless the policy has changed or the sun has moved it meanwhile.
+struct FollowSun {
+    KeyspaceId keyspace;
+    std::uint64_t expected_version = 0;
+    time::Hlc last_move;  // As in Keyspace::sun_moved.
+    RegionId to;
+    time::Hlc at;
+    bool operator==(const FollowSun&) const = default;
 };
 
 // A successor keeps its writes above this cut, because it cannot take them back.
@@ -307,7 +335,8 @@ using Command =
                  Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
-                 SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll>;
+                 SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
+                 OpenChild, FollowSun>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

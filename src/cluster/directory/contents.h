@@ -172,6 +172,16 @@ struct Drop {
 };
 inline constexpr std::size_t kDropsMax = kRegionsMax;  // A keyspace remembers the latest ones.
 
+// A pin that a keyspace has, or has had.
+struct PinRecord {
+    Pin pin;
+    std::uint64_t policy_version = 0;  // The first that had it.
+    time::Hlc holds_since = {};        // When the last node confirmed it; 0: not yet, or not known.
+
+    bool operator==(const PinRecord&) const = default;
+};
+inline constexpr std::size_t kPinRecordsMax = 16;  // A keyspace remembers the latest ones.
+
 struct Keyspace : Policy {
     std::string name;
     std::uint64_t partitions = 1;      // A power of two.
@@ -186,9 +196,14 @@ struct Keyspace : Policy {
     std::vector<Failover> failovers;  // Oldest first.
     // No user has named its regions, so it gets a branch in each region that appears (spread.h).
     bool spreads = true;
-    std::vector<Drop> drops = {};  // Oldest first.
-    std::uint64_t changing = 0;    // The partitions that do not have the policy's mode yet.
-    bool was_active = false;       // The policy has been active, and then primary.
+    std::vector<Drop> drops = {};          // Oldest first.
+    std::uint64_t changing = 0;            // The partitions that do not have the policy's mode yet.
+    bool was_active = false;               // The policy has been active, and then primary.
+    std::vector<PinRecord> pins = {};      // Oldest first. The last one has the policy's pin.
+    std::vector<NodeId> unconfirmed = {};  // They may still break the pin (places/pins.h).
+    time::Hlc sun_moved = {};              // When the sun last moved the home.
+    std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
+    bool is_opening = false;  // A child serves nobody until its parent has been searched.
 
     [[nodiscard]] bool has_active() const {
         return is_active ? changing < partitions : changing > 0;

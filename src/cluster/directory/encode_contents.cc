@@ -54,12 +54,25 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     kRegions(f, keyspace.paused);
     f.list(keyspace.failovers, kFailoversMax, "failover");
     bool has_drops = !keyspace.drops.empty();
-    f.bits(keyspace.spreads, has_drops, keyspace.was_active);
+    const auto needs_places = [&keyspace] {
+        return !keyspace.pins.empty() || keyspace.sun_moved != time::Hlc{} ||
+               !keyspace.children.empty();
+    };
+    bool has_places = needs_places();
+    f.bits(keyspace.spreads, has_drops, keyspace.was_active, has_places, keyspace.is_opening);
     f(keyspace.changing);
     if (has_drops) {
         f.list(keyspace.drops, kDropsMax, "drop",
                [](auto& f, auto& drop) { f(drop.region, drop.kept_until, drop.revision); });
         f.check(!keyspace.drops.empty(), "drops are announced, and none follow");
+    }
+    if (has_places) {
+        f.list(keyspace.pins, kPinRecordsMax, "pin",
+               [](auto& f, auto& one) { f(one.pin, one.policy_version, one.holds_since); });
+        f.list(keyspace.unconfirmed, kNodesMax, "node");
+        f(keyspace.sun_moved);
+        f.table(keyspace.children, model::kChildrenMax, "child");
+        f.check(needs_places(), "places are announced, and none follow");
     }
 }
 

@@ -58,11 +58,13 @@ TEST(DirectoryBytes, OfTheWholeState) {
     EXPECT_EQ(base::hex(Contents{}.encode()), "010000000000000000000000000102010100000000000000");
 }
 
-TEST(DirectoryBytes, OfEachCommand) {
-    const struct {
-        Command command;
-        std::string_view bytes;
-    } cases[] = {
+struct CommandBytes {
+    Command command;
+    std::string_view bytes;
+};
+
+std::vector<CommandBytes> one_of_each_command() {
+    return {
         {Bootstrap{ClusterId{7}, "c", at(1), 2, "r", {{1}}, short_info(), 4, 3},
          "010107016300100000000000000201720100000000000000000000000000000003613a310003623a3200"
          "0172c801017603040300"},
@@ -119,9 +121,16 @@ TEST(DirectoryBytes, OfEachCommand) {
         {ChangeMode{GroupId{2}, 3, {GroupId{4}}, {5}, {6}}, "011d020301040506"},
         {ReplaceView{KeyspaceId{2}, KeyspaceId{3}}, "011e0203"},
         {PlaceAll{GroupId{2}, 3, {NodeId{4}, NodeId{5}}}, "011f0203020405"},
+        {ConfirmPin{KeyspaceId{2}, 3, NodeId{4}, {5}}, "01200203040500000000000000"},
+        {OpenChild{KeyspaceId{2}, true}, "01210201"},
+        {FollowSun{KeyspaceId{2}, 3, {4}, RegionId{5}, {6}},
+         "012202030400000000000000050600000000000000"},
     };
-    static_assert(std::size(cases) == std::variant_size_v<Command>);
-    for (const auto& [command, bytes] : cases) {
+}
+
+TEST(DirectoryBytes, OfEachCommand) {
+    EXPECT_EQ(one_of_each_command().size(), std::variant_size_v<Command>);
+    for (const auto& [command, bytes] : one_of_each_command()) {
         EXPECT_EQ(base::hex(encode(command)), bytes) << name_of(command);
         EXPECT_EQ(decode_command(encode(command)).value(), command) << name_of(command);
     }

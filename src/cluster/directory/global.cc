@@ -88,7 +88,9 @@ bool can_do_without_branches(const State& state, GroupId home) {
            std::ranges::includes(branch.standbys.confirmed, state.followers_of(home));
 }
 
-std::size_t changing_partitions(const State& state, KeyspaceId id) {
+namespace {
+
+std::size_t partitions_in_this_step(const State& state, KeyspaceId id) {
     const Keyspace& keyspace = *state.find(id);
     if (keyspace.changing > 0 || keyspace.regions.empty()) {
         return keyspace.changing;
@@ -99,6 +101,29 @@ std::size_t changing_partitions(const State& state, KeyspaceId id) {
     });
     // The branches of all partitions go in one last step.
     return std::max<std::size_t>(static_cast<std::size_t>(left), keyspace.is_global() ? 1 : 0);
+}
+
+}  // namespace
+
+Policy at_its_goal(Policy policy, const std::vector<RegionId>& regions) {
+    policy.is_active = std::exchange(policy.goal, ModeGoal::kNone) == ModeGoal::kActive;
+    policy.span = policy.is_active ? std::vector<RegionId>() : regions;
+    policy.protection.acknowledge = policy.is_active ? Acknowledge::kAsync : Acknowledge::kSync;
+    return policy;
+}
+
+std::optional<SetPolicy> step_to_goal(const State& state, KeyspaceId id) {
+    const Keyspace& keyspace = *state.find(id);
+    if (keyspace.goal == ModeGoal::kNone || !keyspace.paused.empty() ||
+        partitions_in_this_step(state, id) > 0) {
+        return std::nullopt;
+    }
+    return SetPolicy{id, keyspace.policy_version, at_its_goal(keyspace, keyspace.regions)};
+}
+
+std::size_t changing_partitions(const State& state, KeyspaceId id) {
+    return std::max<std::size_t>(partitions_in_this_step(state, id),
+                                 state.find(id)->goal == ModeGoal::kNone ? 0 : 1);
 }
 
 // ---- Commands

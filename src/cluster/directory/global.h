@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "directory/state.h"
@@ -35,6 +36,11 @@ inline constexpr std::size_t kSpanMin = 3;  // The fewest regions of which any o
 
 // Whether a home that becomes global needs its branches no more, and they have no orphans left.
 [[nodiscard]] bool can_do_without_branches(const State& state, GroupId home);
+
+// Returns the policy that a keyspace in these regions gets when it has become primary on its way.
+[[nodiscard]] Policy at_its_goal(Policy policy, const std::vector<RegionId>& regions);
+// Returns the command for that second step; nullopt if it has no goal, or is not primary yet.
+[[nodiscard]] std::optional<SetPolicy> step_to_goal(const State& state, KeyspaceId id);
 
 // Counts the partitions that do not have the mode of their keyspace's policy yet.
 [[nodiscard]] std::size_t changing_partitions(const State& state, KeyspaceId id);

@@ -16,20 +16,14 @@ using base::fail;
 
 namespace {
 
-void make_first(RegionId region, Keyspace& keyspace) {
-    const auto place = std::ranges::find(keyspace.regions, region);
-    CHECK(place != keyspace.regions.end());
-    std::rotate(keyspace.regions.begin(), place, place + 1);
-    std::erase(keyspace.paused, region);
-}
-
 // A new home waits for a standby from its first write on, if there is one.
-Standbys first_standbys(Acknowledge acknowledge, const MoveHome& command) {
+Standbys first_standbys(const Policy& policy, const MoveHome& command) {
+    const Acknowledge acknowledge = policy.protection.acknowledge;
     if (acknowledge == Acknowledge::kAsync) {
         return {};
     }
     if (command.level.empty()) {
-        return acknowledge == Acknowledge::kSync ? Standbys{.wanted = {command.group}} : Standbys{};
+        return policy.needs_standby() ? Standbys{.wanted = {command.group}} : Standbys{};
     }
     std::vector<GroupId> chosen = command.level;
     chosen.resize(acknowledge == Acknowledge::kSync ? chosen.size() : 1);
@@ -75,12 +69,11 @@ void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
 
 std::optional<GroupId> State::home_wanted(GroupId home) const {
     const Branch& branch = contents_.branches.at(home);
-    const Keyspace& keyspace = contents_.keyspaces.at(branch.keyspace);
-    if (!branch.is_home() || keyspace.regions.empty() ||
-        keyspace.regions.front() == branch.region) {
+    const RegionId wanted = region_wanted(branch);
+    if (!branch.is_home() || wanted == RegionId{} || wanted == branch.region) {
         return std::nullopt;
     }
-    return branch_of(branch.keyspace, branch.slots.from, keyspace.regions.front());
+    return branch_of(branch.keyspace, branch.slots.from, wanted);
 }
 
 bool State::may_lose(const Branch& home) const {
@@ -152,7 +145,7 @@ base::Result<Answer> State::run(const MoveHome& command) {
     }
     if (moves) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
-        next.standbys = first_standbys(keyspace.protection.acknowledge, command);
+        next.standbys = first_standbys(keyspace, command);
         next.cut = command.cuts ? command.kept_until : time::Hlc{};
         next.inherits = command.cuts ? time::Hlc{} : command.inherits;
         home.cut = home.inherits = {};
@@ -236,12 +229,12 @@ bool State::fail_over(GroupId group, const FailOver& command) {
     Failover* failover = under_way(keyspace, home.region, planned);
     if (planned) {
         const bool repeats =
-            failover != nullptr && failover->id != id && keyspace.regions.front() == command.to;
+            failover != nullptr && failover->id != id && region_wanted(home) == command.to;
         if (repeats || command.to == home.region ||
             std::ranges::count(keyspace.regions, command.to) == 0) {
             return false;
         }
-        make_first(command.to, keyspace);
+        want_home(home, command.to);
     } else {
         home.deposed = forced ? Deposed::kAtAnyCost : Deposed::kLossless;
         if (Failover* const overtaken = under_way(keyspace, home.region, true)) {

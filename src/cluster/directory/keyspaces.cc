@@ -106,11 +106,28 @@ base::Result<void> State::check_room(std::size_t partitions) const {
     return {};
 }
 
+// What must hold of a policy in these regions, now and at its goal.
+base::Result<void> State::check_policy(const Policy& policy, const std::vector<RegionId>& places,
+                                       std::uint64_t partitions) const {
+    TRY(check_global(policy));
+    TRY(check_active(policy));
+    TRY(check_journal_users(policy));
+    TRY(check_pin(policy.pin, places));
+    TRY(check_standby(policy.protection, places));
+    TRY(check_homes(policy, places, partitions));
+    if (policy.goal == ModeGoal::kNone) {
+        return {};
+    }
+    if (policy.is_active || policy.is_global()) {
+        return fail(Errc::kInvalid, "only a primary keyspace is on its way to another mode");
+    }
+    const Policy last = at_its_goal(policy, places);
+    TRY(last.is_global() ? check_span(last) : base::Result<void>());
+    return check_policy(last, places, partitions);
+}
+
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
-    TRY(check_standby(command.policy.protection, command.regions));
-    TRY(check_global(command.policy));
-    TRY(check_active(command.policy));
-    TRY(check_journal_users(command.policy));
+    TRY(check_new_child(command.policy));
     const auto is_view = [](const auto& each) {
         return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
     };
@@ -142,6 +159,9 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
                     "not " +
                         std::to_string(partitions));
     }
+    Policy policy = command.policy;
+    policy.pin = pin_for(policy);
+    TRY(check_policy(policy, policy.is_global() ? policy.span : command.regions, partitions));
     TRY(check_room(partitions * std::max<std::size_t>(1, command.regions.size())));
     if (cluster().next_keyspace.value > model::kKeyspaceIdMax) {
         return fail(Errc::kInvalid, "the cluster has run out of keyspace ids");
@@ -228,7 +248,15 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
         .created = command.created,
         .regions = command.regions,
         .spreads = !command.policy.is_global() && (command.spreads || command.regions.empty())};
-    contents_.keyspaces[id].policy() = command.policy;
+    Keyspace& keyspace = contents_.keyspaces[id];
+    keyspace.policy() = command.policy;
+    keyspace.pin = pin_for(command.policy);
+    if (keyspace.pin.is_set()) {
+        note_pin(id, keyspace.pin);
+    }
+    if (keyspace.parent != KeyspaceId{}) {
+        add_child(id);
+    }
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
         const GroupId group = add_branch({.keyspace = id,
@@ -268,6 +296,13 @@ base::Result<Answer> State::run(const DropKeyspace& command) {
     if (found->second.state == KeyspaceState::kDropping) {
         return Answer{};
     }
+    if (const auto& children = found->second.children; !children.empty()) {
+        return fail(Errc::kInvalid, fmt::format("'{}' has a prefix of it; drop that first",
+                                                find(children.begin()->second)->name));
+    }
+    if (found->second.parent != KeyspaceId{}) {
+        remove_child(command.keyspace);
+    }
     found->second.state = KeyspaceState::kDropping;
     std::vector<GroupId> groups;
     for (const auto& [group, branch] : contents_.branches) {
@@ -296,9 +331,13 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     if (policy.span != keyspace.span) {
         TRY(check_new_span(keyspace, policy));
     }
-    TRY(check_global(policy));
-    TRY(check_active(policy));
-    TRY(check_journal_users(policy));
+    TRY(check_policy(policy, policy.is_global() ? policy.span : keyspace.places(),
+                     keyspace.partitions));
+    TRY(check_family(keyspace, policy));
+    const Pin pin_before = keyspace.pin;
+    if (policy.pin != pin_before) {
+        TRY(check_new_pin(command.keyspace, policy.pin));
+    }
     if (policy.view != keyspace.view) {
         return fail(Errc::kInvalid, "the definition of a view changes only by a rebuild");
     }
@@ -311,7 +350,6 @@ base::Result<Answer> State::run(const SetPolicy& command) {
         return fail(Errc::kInvalid,
                     "a keyspace cannot change to or from the level none; create another one");
     }
-    TRY(check_standby(policy.protection, keyspace.places()));
     // Naming the level that the keyspace already has is a change, but no new version.
     const bool was_named = keyspace.level_is_named;
     const bool is_named =
@@ -331,6 +369,9 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     keyspace.policy() = policy;
     keyspace.level_is_named = was_named || is_named;
     keyspace.policy_version += same ? 0 : 1;
+    if (policy.pin != pin_before) {
+        note_pin(command.keyspace, pin_before);
+    }
     return Answer{.changed = !same || keyspace.level_is_named != was_named,
                   .number = keyspace.policy_version};
 }

@@ -8,10 +8,12 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "directory/places/rules.h"
 #include "directory/protection.h"
 #include "model/access.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
+#include "model/prefixes.h"
 
 namespace distkv::directory {
 
@@ -44,10 +46,26 @@ struct Policy {
     // If not empty, the keyspace is global, and its voters span these regions (global.h). The
     // leaders are in the first.
     std::vector<model::RegionId> span = {};
+    ModeGoal goal = ModeGoal::kNone;  // Invariant: if there is one, the mode here is primary.
+    Pin pin = {};
+    // If not 0, this view or list of orphans has data of that keyspace, and so has its pin.
+    model::KeyspaceId source = {};
+    Tags tags = {};
+    Sun sun = {};
+    // If not 0, it has the keys of that keyspace that begin with `prefix`. Neither ever changes.
+    model::KeyspaceId parent = {};
+    base::Bytes prefix = {};
 
     [[nodiscard]] bool is_global() const { return !span.empty(); }
+    // Returns the mode that the user wants.
     [[nodiscard]] std::string_view mode() const {
-        return is_active ? "active" : is_global() ? "global" : "primary";
+        return is_active || goal == ModeGoal::kActive     ? "active"
+               : is_global() || goal == ModeGoal::kGlobal ? "global"
+                                                          : "primary";
+    }
+    // No cut covers homes in several regions, so a failover with loss would tear transactions.
+    [[nodiscard]] bool needs_standby() const {
+        return protection.acknowledge == Acknowledge::kSync || !tags.empty();
     }
     bool operator==(const Policy&) const = default;
 };
@@ -91,6 +109,16 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         part(policy.view, base::BytesUpTo{kViewBytesMax});
         part(policy.span,
              [](auto& io, auto& span) { io.list(span, model::kRegionIdMax, "region"); });
+        part(policy.goal,
+             [](auto& io, auto& goal) { io.choice(goal, ModeGoal::kNone, ModeGoal::kGlobal); });
+        part(policy.pin);
+        part(policy.source);
+        part(policy.tags, [](auto& io, auto& tags) {
+            io.table(tags, kTagsMax, "tag", base::ByType{}, base::BytesUpTo{kTagBytesMax});
+        });
+        part(policy.sun);
+        part(policy.parent);
+        part(policy.prefix, base::BytesUpTo{model::kPrefixBytesMax});
     });
     f(policy.replication_factor);
 }

@@ -71,6 +71,12 @@ public:
     // Returns the branch that should replace this home; nullopt if it stays, or none exists yet.
     [[nodiscard]] std::optional<GroupId> home_wanted(GroupId home) const;
 
+    // Returns the region in which a partition should have its home; 0 if it has no branches.
+    [[nodiscard]] RegionId region_wanted(const Branch& branch) const;
+
+    // Returns the keys that the keyspace takes, of those of its parent or its own.
+    [[nodiscard]] model::Prefixes prefixes_of(const Keyspace& keyspace) const;
+
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Branch& home) const;
 
@@ -122,6 +128,9 @@ private:
     base::Result<Answer> run(const DropKeyspace& command);
     base::Result<Answer> run(const SetPolicy& command);
     base::Result<Answer> run(const ReplaceView& command);
+    [[nodiscard]] base::Result<void> check_policy(const Policy& policy,
+                                                  const std::vector<RegionId>& places,
+                                                  std::uint64_t partitions) const;
     [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
                                                    const std::vector<RegionId>& regions) const;
     base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);
@@ -173,6 +182,30 @@ private:
                                                     const Policy& policy) const;
     [[nodiscard]] base::Result<void> check_place(const PlaceAll& command,
                                                  const Branch& branch) const;
+
+    // places/pins.cc
+    base::Result<Answer> run(const ConfirmPin& command);
+    [[nodiscard]] base::Result<void> check_pin(const Pin& pin,
+                                               const std::vector<RegionId>& places) const;
+    [[nodiscard]] base::Result<void> check_new_pin(KeyspaceId id, const Pin& pin) const;
+    [[nodiscard]] Pin pin_for(const Policy& policy) const;
+    void note_pin(KeyspaceId id, const Pin& before);
+
+    // places/children.cc
+    base::Result<Answer> run(const OpenChild& command);
+    [[nodiscard]] base::Result<void> check_new_child(const Policy& policy) const;
+    [[nodiscard]] base::Result<void> check_family(const Keyspace& keyspace,
+                                                  const Policy& policy) const;
+    void add_child(KeyspaceId id);
+    void remove_child(KeyspaceId id);
+
+    // places/wanted_homes.cc
+    base::Result<Answer> run(const FollowSun& command);
+    [[nodiscard]] base::Result<void> check_homes(const Policy& policy,
+                                                 const std::vector<RegionId>& places,
+                                                 std::uint64_t partitions) const;
+    void want_home(const Branch& home, RegionId region);
+    static void make_first(RegionId region, Keyspace& keyspace);
 
     // place.cc
     base::Result<Answer> run(const Place& command);

@@ -55,7 +55,8 @@ std::optional<KeyspaceId> listed_by(const directory::Keyspace& list) {
 std::vector<List> List::all(const Parts& parts) {
     std::vector<List> lists;
     for (const auto& [id, keyspace] : parts.directory.state().contents().keyspaces) {
-        if (const auto listed = listed_by(keyspace)) {
+        const auto listed = listed_by(keyspace);
+        if (listed && parts.coordinator.border().admits(parts.world.node(), id)) {
             lists.push_back(List(parts, *listed, id));
         }
     }
@@ -79,6 +80,7 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, 
     std::erase(wanted.regions, home->region);
     wanted.regions.insert(wanted.regions.begin(), home->region);
     directory::CreateKeyspace create = CO_TRY(parts.plan(wanted));
+    create.policy.source = keyspace;
     create.policy.protection = {.acknowledge = directory::Acknowledge::kSemiSync,
                                 .strong_only = true};
     const auto made = CO_TRY(co_await parts.directory.submit(std::move(create), parts.budget()));

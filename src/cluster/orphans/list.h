@@ -28,7 +28,8 @@ class List {
 public:
     static constexpr std::size_t kShortValueBytes = 1024;
 
-    // Returns all lists in this node's copy of the directory. The parts must outlive the lists.
+    // Returns the lists in this node's copy of the directory, but for those pinned to other
+    // regions. The parts must outlive the lists.
     static std::vector<List> all(const Parts& parts);
     // A new list gets its home where that branch has its home. If the branch is about to become the
     // home, changes must not be strong: no second region may be left.

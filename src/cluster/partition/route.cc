@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "commands/copies/fill.h"
+#include "commands/table.h"
 #include "consistency/need.h"
 
 namespace distkv::partition {
@@ -69,10 +70,35 @@ Result<void> check_slot(const GroupState& state, model::SlotId slot) {
                : base::fail(Errc::kRedirect, "slot " + to_string(slot) + " is not in this group");
 }
 
+Result<void> check_prefix(const GroupState& state, base::ByteView key) {
+    return state.prefixes.is_set() && !MUTANT(partition_takes_ceded_keys)
+               ? state.prefixes.check(key)
+               : Result<void>();
+}
+
+bool has_key_for_slot(const model::Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    if (call == nullptr) {
+        return false;
+    }
+    const commands::Command* const row =
+        commands::row_for(std::vector<base::ByteView>(call->words.begin(), call->words.end()));
+    return row != nullptr && (row->flags & commands::flag::kHidden) != 0;
+}
+
 Result<void> check_route(const GroupState& state, const Request& request) {
     TRY(check_route(state, request.context.keyspace, request.policy_version));
     if (request.writes() || consistency::need_of(request.context).needs_home()) {
         TRY(check_takes_writes(state));
+    }
+    if (obeys_prefixes(state, request)) {
+        for (const model::Op& op : request.ops) {
+            if (model::is_wide(op) || !has_key_for_slot(op)) {  // An evaluation checks the others.
+                for (const base::ByteView key : commands::keys_named_by(op)) {
+                    TRY(check_prefix(state, key));
+                }
+            }
+        }
     }
     const std::optional<model::SlotId> slot = request.slot();
     return slot ? check_slot(state, *slot) : Result<void>();

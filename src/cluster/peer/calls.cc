@@ -66,20 +66,47 @@ void Calls::serve(Service service, Handler handler) {
     place = std::move(handler);
 }
 
-Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Duration timeout) {
-    if (const auto third = detour_(to)) {
-        return ask_directly(
-            *third, Service::kPassOn,
-            encode(RelayedCall{.other = to, .service = service, .body = std::move(body)}), timeout);
+Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Duration timeout,
+                               About about) {
+    RelayedCall call{.other = to, .service = service, .body = std::move(body)};
+    return guard_.applies(about)
+               ? ask_guarded(std::move(call), timeout, {about.begin(), about.end()})
+               : ask_by(detour_(to, any_), std::move(call), timeout);
+}
+
+Task<Result<Bytes>> Calls::ask_by(std::optional<Address> third, RelayedCall call,
+                                  time::Duration timeout) {
+    return third ? ask_directly(*third, Service::kPassOn, encode(call), timeout)
+                 : ask_directly(call.other, call.service, std::move(call.body), timeout);
+}
+
+Task<Result<Bytes>> Calls::ask_guarded(RelayedCall call, time::Duration timeout,
+                                       std::vector<base::GroupId> about) {
+    const Address to = call.other;
+    const Service service = call.service;
+    if (const Result<void> here = guard_.check(world_.node(), about); !here) {
+        guard_.note(world_.node(), service, about, {.refused = 1});
+        co_return std::unexpected(here.error());
     }
-    return ask_directly(to, service, std::move(body), timeout);
+    if (!guard_.check(to.node, about)) {  // Its replica is on its way out.
+        guard_.note(to.node, service, about, {.refused = 1});
+        co_return base::fail(Errc::kRetry, "node " + to_string(to.node) + " is outside the pin");
+    }
+    const auto third = detour_(to, [&](Address relay) {
+        return guard_.check(relay.node, about).has_value() || MUTANT(calls_detour_anywhere);
+    });
+    const base::NodeId next = third.value_or(to).node;
+    guard_.note(next, service, about, {.calls = 1, .sent_bytes = call.body.size()});
+    Result<Bytes> answer = co_await ask_by(third, std::move(call), timeout);
+    guard_.note(next, service, about, {.received_bytes = answer ? answer->size() : 0});
+    co_return answer;
 }
 
 // The relay takes no detour of its own, or a question could circle for ever.
 Task<Result<Bytes>> Calls::pass_on(Address from, Bytes body, time::Budget budget) {
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
     const Address to = std::exchange(relayed.other, from);
-    if (detour_(to)) {
+    if (has_detour(to)) {
         co_return base::fail(Errc::kRedirect, "no route to node " + to_string(to.node));
     }
     co_return co_await ask_directly(to, Service::kForAnother, encode(relayed),

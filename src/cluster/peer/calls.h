@@ -6,12 +6,17 @@
 // If the link to a node is cut, a third node relays the question; never more than one.
 //
 //     here ── kPassOn ──► third ── kForAnother ──► target: serves it as if asked from here
+//
+// A call that may carry keys or values says whose they are. A guard may then keep it from any of
+// the three nodes.
 #pragma once
 
 #include <array>
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
+#include <vector>
 
 #include "peer/call_frame.h"
 #include "peer/once.h"
@@ -32,6 +37,23 @@ struct CallCounts {
     std::uint64_t refused = 0;   // Frames that were malformed, or for a service that is not here.
 };
 
+// The groups whose keys or values a question or its answer may carry.
+using About = std::span<const base::GroupId>;
+
+struct Traffic {
+    std::uint64_t calls = 0;
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t refused = 0;
+};
+
+struct Guard {
+    // If it returns false, the other two are not called.
+    std::function<bool(About)> applies = [](About) { return false; };
+    std::function<base::Result<void>(base::NodeId, About)> check = {};  // Whether it may see them.
+    std::function<void(base::NodeId other, Service, About, const Traffic&)> note = {};
+};
+
 class Calls {
 public:
     // A handler is cancelled at the asker's timeout. An error's code and detail go to the asker.
@@ -42,18 +64,25 @@ public:
 
     // Returns a node that can relay to `to`, if `to` is silent at present. Returns nullopt if `to`
     // is heard, or if there is no such node.
-    using Detour = std::function<std::optional<world::Address>(world::Address to)>;
+    using MayRelay = std::function<bool(world::Address)>;
+    using Detour = std::function<std::optional<world::Address>(world::Address to, const MayRelay&)>;
     void set_detour(Detour detour) { detour_ = std::move(detour); }
-    [[nodiscard]] bool has_detour(world::Address to) const { return detour_(to).has_value(); }
+    [[nodiscard]] bool has_detour(world::Address to) const { return detour_(to, any_).has_value(); }
+
+    void set_guard(Guard guard) { guard_ = std::move(guard); }
 
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
 
     // Fails with kUnknown if no answer comes within `timeout`, with kRetry if the question has not
     // left this node, and with kRedirect if the target is unreachable or about to stop, and has
-    // done nothing. Any other error is the answer. `to` may be this node itself.
+    // done nothing. If the guard refuses this node, the error is the guard's. Any other error is
+    // the answer. `to` may be this node itself. `about` need not outlive this function.
     world::Task<base::Result<base::Bytes>> ask(world::Address to, Service service, base::Bytes body,
-                                               time::Duration timeout);
+                                               time::Duration timeout, About about = {});
+    // The same without a detour. It is for an answer that depends on who may see it.
+    world::Task<base::Result<base::Bytes>> ask_directly(world::Address to, Service service,
+                                                        base::Bytes body, time::Duration timeout);
 
     // Call when a node has fallen silent. All calls that wait for it fail at once with kUnknown.
     void give_up(world::Address silent);
@@ -78,8 +107,10 @@ public:
 private:
     struct Waiting;
 
-    world::Task<base::Result<base::Bytes>> ask_directly(world::Address to, Service service,
-                                                        base::Bytes body, time::Duration timeout);
+    world::Task<base::Result<base::Bytes>> ask_by(std::optional<world::Address> third,
+                                                  RelayedCall call, time::Duration timeout);
+    world::Task<base::Result<base::Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
+                                                       std::vector<base::GroupId> about);
     world::Task<base::Result<base::Bytes>> pass_on(world::Address from, base::Bytes body,
                                                    time::Budget budget);
     world::Task<base::Result<base::Bytes>> serve_another(base::Bytes body, time::Budget budget);
@@ -92,7 +123,9 @@ private:
     world::Task<void> answer(world::Address from, Question question);
 
     world::World& world_;
-    Detour detour_ = [](world::Address) { return std::nullopt; };
+    Detour detour_ = [](world::Address, const MayRelay&) { return std::nullopt; };
+    const MayRelay any_ = [](world::Address) { return true; };
+    Guard guard_;
     std::array<Handler, kServices> handlers_;
     std::map<std::uint64_t, Waiting*> waiting_;
     std::map<world::Address, Once> askers_;

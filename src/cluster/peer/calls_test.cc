@@ -142,7 +142,7 @@ GoneRound ask_round(bool third_hears) {
                         ++gone.served;
                         co_return "node " + to_string(from.node) + " asked " + question;
                     });
-        calls.set_detour([&](Address to) -> std::optional<Address> {
+        calls.set_detour([&](Address to, const Calls::MayRelay&) -> std::optional<Address> {
             const bool here = world.node() == kAsker.node && to == kAsked;
             const bool there = world.node() == kThird.node && to == kAsked && !third_hears;
             return here ? std::optional(kThird) : there ? std::optional(kAsker) : std::nullopt;

@@ -1,1 +1,1 @@
-distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine PUBLIC replicator.h)
+distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine PUBLIC packer.h replicator.h)

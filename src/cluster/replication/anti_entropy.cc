@@ -79,7 +79,7 @@ Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
         co_return co_await sums_.serve(encode(inquiry));
     }
     co_return co_await parts_.calls.ask(world::data_address(node), peer::Service::kComparisons,
-                                        encode(inquiry), kInquiryTimeout);
+                                        encode(inquiry), kInquiryTimeout, {&group, 1});
 }
 
 // Asks all branches until all have their sums. That also makes the fast ones keep their snapshots.
@@ -129,9 +129,12 @@ Task<Result<void>> AntiEntropy::compare(GroupId first) {
         const std::set<SumName> names = CO_TRY(co_await find_unequal(round));
         for (const SumName& name : names) {
             const Result<void> repaired = co_await repair(round, name);
+            const directory::Keyspace* const keyspace =
+                parts_.directory().find(round.state.keyspace);
+            const bool may_name = keyspace != nullptr && !keyspace->pin.is_set();
             parts_.world.log().error("regions_differ",
                                      {{"group", first},
-                                      {"key", name.second.substr(0, 256)},
+                                      {"key", may_name ? name.second.substr(0, 256) : "(pinned)"},
                                       {"then", !repaired                 ? repaired.error().detail
                                                : round.state.is_active() ? "logged as a conflict"
                                                                          : "written anew"}});

@@ -110,9 +110,9 @@ Task<Result<void>> Replicator::send(Piece piece) {
     if (leader == NodeId{}) {
         co_return base::fail(Errc::kRetry, "the branch has no known leader");
     }
-    static_cast<void>(
-        CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
-                                         packer_.pack(encode(piece)), kCopyTimeout)));
+    static_cast<void>(CO_TRY(
+        co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
+                                  packer_.pack(encode(piece)), kCopyTimeout, {&piece.group, 1})));
     co_return Result<void>();
 }
 

@@ -286,9 +286,11 @@ void Exchange::send(NodeId node, Batch batch) {
 
 Task<void> Exchange::deliver(NodeId node, Batch batch) {
     const time::MonoTime asked_at = parts_.world.mono_now();
+    std::vector<GroupId> about(batch.offers.size());
+    std::ranges::transform(batch.offers, about.begin(), &Offer::to);
     Bytes packed = packer_.pack(encode(std::exchange(batch.offers, {})));
     const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kMerges,
-                                                  std::move(packed), kOfferTimeout);
+                                                  std::move(packed), kOfferTimeout, about);
     --windows_[node].calls;
     windows_[node].bytes -= batch.bytes;
     auto replies = decode_offer_replies(answer.value_or("")).value_or(std::vector<OfferReply>());
@@ -340,9 +342,9 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
         }
         const DifferencePiece sent{parts_.store.find(way.source)->now().state.origin, to,
                                    std::move(piece)};
-        static_cast<void>(
-            CO_TRY(co_await parts_.calls.ask(world::data_address(node), peer::Service::kDifferences,
-                                             packer_.pack(encode(sent)), kDifferencePieceTimeout)));
+        static_cast<void>(CO_TRY(co_await parts_.calls.ask(
+            world::data_address(node), peer::Service::kDifferences, packer_.pack(encode(sent)),
+            kDifferencePieceTimeout, {&to, 1})));
         co_return Result<void>();
     };
     const Result<void> done =

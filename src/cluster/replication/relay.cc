@@ -283,8 +283,10 @@ Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
     CHECK(!lacking.empty());
     CHECK(asked_.contains(node), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
+    std::vector<GroupId> about(lacking.size());
+    std::ranges::transform(lacking, about.begin(), &CatchUpRequest::source);
     const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
-                                                  encode(lacking), kRelayTimeout);
+                                                  encode(lacking), kRelayTimeout, about);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(node);

@@ -322,9 +322,11 @@ Task<void> Replicator::deliver(NodeId node, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
     CHECK(!sent.empty());
     CHECK(sent.size() == packed.parcel.parts.size());
+    std::vector<GroupId> about(sent.size());
+    std::ranges::transform(sent, about.begin(), &Sent::source);
     const auto answer =
         co_await parts_.calls.ask(world::data_address(node), peer::Service::kParcels,
-                                  packer_.pack(encode(packed.parcel)), kParcelTimeout);
+                                  packer_.pack(encode(packed.parcel)), kParcelTimeout, about);
     Result<ParcelReply> receipt =
         answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
     Window& window = windows_[node];

@@ -323,6 +323,15 @@ const wal::Log& Host::log() const {
     return *parts_->log;
 }
 
+void Host::renew_log() {
+    parts_->log->renew();
+}
+
+std::uint64_t Host::flushed(GroupId id) const {
+    const Group* const group = parts_->find(id);
+    return group == nullptr ? 0 : group->retention.flushed;
+}
+
 std::size_t Host::sleeping() const {
     return parts_->sleep.sleeping();
 }
@@ -347,8 +356,8 @@ std::optional<time::Duration> Host::measured_round_trip(Address to) const {
     return measured ? std::optional(measured->p50) : std::nullopt;
 }
 
-std::optional<Address> Host::detour_to(Address silent) {
-    return parts_->sleep.detour_to(silent);
+std::optional<Address> Host::detour_to(Address silent, const MayRelay& may_relay) {
+    return parts_->sleep.detour_to(silent, may_relay);
 }
 
 }  // namespace distkv::multiraft

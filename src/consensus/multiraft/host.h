@@ -180,6 +180,8 @@ public:
     world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
     // Makes what the group has applied durable in its machine, in the background.
     void flush_soon(GroupId id);
+    // Returns the index up to which the machine is durable; 0 if the group is not here.
+    [[nodiscard]] std::uint64_t flushed(GroupId id) const;
     // Keeps the entries after `index` for a reader outside the group, as for a member that lags
     // that far. UINT64_MAX: there is no such reader.
     void keep_log(GroupId id, std::uint64_t index);
@@ -216,6 +218,7 @@ public:
     [[nodiscard]] const std::vector<LostReplica>& lost() const;
     [[nodiscard]] const HostCounts& counts() const;
     [[nodiscard]] const wal::Log& log() const;
+    void renew_log();  // See wal::Log::renew().
     [[nodiscard]] std::size_t sleeping() const;
 
     // Whether that host answers no pulses: it is dead, or the link is cut. Others may hear it.
@@ -226,7 +229,9 @@ public:
     [[nodiscard]] std::optional<time::Duration> measured_round_trip(world::Address to) const;
 
     // Returns a host that may reach `silent`; nullopt if `silent` is heard, or no other host is.
-    [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent);
+    using MayRelay = std::function<bool(world::Address)>;
+    [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent,
+                                                          const MayRelay& may_relay);
 
     // Tells whether the disk has room. Without room, groups accept only essential proposals, here
     // or from their leaders, and logs are cut early. Votes, membership changes and elections go on.

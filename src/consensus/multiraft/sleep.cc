@@ -256,14 +256,14 @@ void Sleep::take(Address from, Rouse& item) {
     }
 }
 
-std::optional<Address> Sleep::detour_to(Address silent) {
+std::optional<Address> Sleep::detour_to(Address silent, const Host::MayRelay& may_relay) {
     const Neighbour* const found = find(silent);
     if (found == nullptr || found->pulses <= std::uint64_t{kSilentAfter} || !found->silent) {
         return std::nullopt;
     }
     std::vector<Address> heard;
     for (const auto& [address, there] : neighbours_) {
-        if (address != silent && !there.silent) {
+        if (address != silent && !there.silent && may_relay(address)) {
             heard.push_back(address);
         }
     }

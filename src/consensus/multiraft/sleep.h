@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "multiraft/fwd.h"
+#include "multiraft/host.h"
 #include "multiraft/neighbour.h"
 #include "world/network.h"
 
@@ -76,7 +77,8 @@ public:
     // Returns null if that host is no neighbour.
     [[nodiscard]] const Neighbour* find(world::Address address) const;
     // See the functions of Host with the same names.
-    [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent);
+    [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent,
+                                                          const Host::MayRelay& may_relay);
     [[nodiscard]] time::Hlc closed(const Group& group) const;
     [[nodiscard]] std::size_t sleeping() const { return listed_; }
 

@@ -282,8 +282,10 @@ Task<Result<base::Bytes>> Notary::ask(base::NodeId node, Question question) {
     }
     Result<base::Bytes> answer =
         co_await parts_.calls.ask(world::data_address(node), peer::Service::kChains,
-                                  base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin);
-    co_return answer ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
+                                  base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin,
+                                  {&question.group, question.wants_statement ? 0U : 1U});
+    const bool is_final = answer || answer.error().detail.starts_with("PINNED ");
+    co_return is_final ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
 }
 
 Task<Result<base::Bytes>> Notary::serve(base::Bytes bytes) {

@@ -52,6 +52,17 @@ ByteView until_in(ByteView name) {
     return from_in(name.substr(name.find('_') + 1));
 }
 
+base::Result<void> Archive::check_pin(const std::string& allow) const {
+    if (allow == "any" ||
+        (!region.contains(',') && ("," + allow + ",").contains("," + region + ","))) {
+        return {};
+    }
+    return base::fail(base::Errc::kInvalid,
+                      "it is pinned to " + allow +
+                          (region.empty() ? "; say with --region in which of these the place is"
+                                          : ", and the place is in " + region));
+}
+
 Result<std::vector<std::string>> Archive::keyspaces() const {
     std::vector<std::string> found;
     for (const std::string& name : TRY(place->list("keyspaces/"))) {

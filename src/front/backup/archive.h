@@ -22,6 +22,10 @@ namespace distkv::backup {
 struct Archive {
     std::unique_ptr<Place> place;
     std::optional<Key> key = {};
+    std::string region = {};  // Where the operator says that the place is; empty: not said.
+
+    // Fails unless the place may get the keys of a keyspace with that value of `allow`.
+    [[nodiscard]] base::Result<void> check_pin(const std::string& allow) const;
 
     // Returns those that have a folder.
     [[nodiscard]] base::Result<std::vector<std::string>> keyspaces() const;

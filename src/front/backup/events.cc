@@ -97,6 +97,8 @@ Result<Bytes> last_pack(const Archive& archive, const commands::Archived& archiv
 
 Task<Result<MovedEvents>> archive_events(Calls& calls, const Archive& archive, EventOptions options,
                                          const Teller& teller) {
+    const admin::Settings settings = CO_TRY(co_await calls.settings_of(options.keyspace));
+    CO_TRY(archive.check_pin(admin::value_in(settings, "allow")));
     // A mistyped place or key must not get the only copy.
     const Folder folder = CO_TRY(folders_of(archive, options.keyspace)).front();
     static_cast<void>(CO_TRY(folder.read(folder.backups().back())));

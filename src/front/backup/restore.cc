@@ -78,8 +78,8 @@ public:
         }
         CO_TRY(co_await fill());
         // These come last: a limit would evict during the fill, and a journal would double it.
-        CO_TRY(co_await settle(
-            without(settings, {"partitions", "regions", "home", "replication", "access"})));
+        CO_TRY(co_await settle(without(settings, {"partitions", "regions", "home", "replication",
+                                                  "access", "allow", "parent", "prefix"})));
         CO_TRY(co_await calls_.set(name_, "access=readwrite"));
         co_return Restored{name_, plan_.moment};
     }
@@ -101,6 +101,11 @@ private:
             co_return State::kAbsent;
         }
         access_ = value_in(CO_TRY(settings), "access");
+        if (const std::string allow = value_in(plan_.manifest.settings, "allow");
+            !allow.empty() && allow != "any" && value_in(*settings, "allow") == "any") {
+            co_return refuse("is not pinned, and the backup is pinned to " + allow +
+                             "; first give it a pin with allow=");
+        }
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         const bool is_ours = cursor.run == plan_.run();
         if (is_ours && access_ == "closed") {
@@ -139,12 +144,22 @@ private:
         co_return mode() == "active" ? Result<void>() : co_await copies_.empty();
     }
 
-    // This cluster may lack the regions, or the room for so many partitions.
+    // This cluster may lack the regions, or the room for so many partitions. It never does without
+    // the pin. Under another name, a child is a keyspace of its own.
     Task<Result<void>> create() {
-        Settings settings = with(plan_.manifest.settings,
-                                 {"mode", "level", "partitions", "regions", "home", "replication"});
+        Settings settings =
+            with(plan_.manifest.settings, {"mode", "level", "partitions", "regions", "home",
+                                           "replication", "allow", "parent", "prefix"});
+        if (name_ != plan_.manifest.keyspace) {
+            settings = without(std::move(settings), {"parent", "prefix"});
+        }
         settings.emplace_back("access=closed");
         Result<void> made = co_await create_with(settings);
+        if (!made && made.error().code == Errc::kInvalid &&
+            (made.error().detail.contains("parent") || made.error().detail.contains("prefix"))) {
+            co_return refuse("cannot be a child here, and --as would restore it alone: " +
+                             made.error().detail);
+        }
         for (const Names& names : {Names{"regions", "home"}, Names{"mode"}, Names{"partitions"}}) {
             if (made || made.error().code != Errc::kInvalid) {
                 break;

@@ -46,6 +46,7 @@ public:
                                  "it has access=closed, so it may be half filled; let its restore "
                                  "or import end, or set access=readonly");
         }
+        CO_TRY(archive_.check_pin(value_in(settings_, "allow")));
         std::optional<Manifest> last = CO_TRY(last_backup());
         std::ranges::replace(settings_, kLentJournal, kNoJournal);
         is_active_ = value_in(settings_, "mode") == "active";
@@ -260,6 +261,13 @@ Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& ar
     for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
         if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.") ||
             keyspace.name.starts_with("_view.") || views.contains(keyspace.name)) {
+            continue;
+        }
+        std::string allow = keyspace.policy.text("allow");
+        std::erase(allow, ' ');
+        if (const Result<void> fits = archive.check_pin(allow); !fits && !archive.region.empty()) {
+            teller.note(
+                fmt::format("Keyspace {} is left out: {}.", keyspace.name, fits.error().detail));
             continue;
         }
         options.keyspace = keyspace.name;

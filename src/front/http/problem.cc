@@ -126,7 +126,9 @@ HttpReply http_problem(const base::Error& error, bool writes) {
         case Errc::kInvalid:
         case Errc::kOrphaned:
         case Errc::kSessionLost:
-            return http_problem(Problem::kMalformed, error.detail);
+            return http_problem(
+                error.detail.starts_with("PINNED ") ? Problem::kWrongNode : Problem::kMalformed,
+                error.detail);
         case Errc::kNotFound:
             return http_problem(Problem::kNoSuchKeyspace, error.detail);
         case Errc::kRetry:

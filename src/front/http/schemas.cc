@@ -114,7 +114,10 @@ constexpr base::ByteView kBodySchemas = R"json({
     "title": "ListedKey", "type": "object", "required": ["type"], "properties": {
       "key": {"type": "string"},
       "key_base64": {"type": "string", "description": "Instead of key, if that is not UTF-8."},
-      "type": {"type": "string"}}}},
+      "type": {"type": "string"},
+      "home": {"type": "string", "description": "The region that takes its writes, if any."}}}},
+  "left_out": {"type": "array", "items": {"type": "string"},
+    "description": "The prefixes that are pinned to other regions than this node's."},
   "next": {"type": ["string", "null"], "description": "Null on the last page."}}},
 
 "KeyHistory": {"title": "KeyHistory", "type": "object", "required": ["versions"], "properties": {

@@ -285,7 +285,7 @@ constexpr Row kCommands[] = {
     {"save", 1, kAdmin | kNoMulti, kNoKeys, "server", "1.0.0",
      "Fails: a node writes no dump file. `distkv backup run` makes backups.", answer::save},
     {"scan", -2, kReadonly, kNoKeys, "generic", "2.8.0",
-     "Iterates over the keys of the keyspace.", answer::scan},
+     "Iterates over the keys; a last word WITHHOMES adds their regions.", answer::scan},
     {"script", -2, 0, kNoKeys, "scripting", "2.6.0",
      "A container for commands about this node's script cache.", Container{}},
     {"script|exists", -3, 0, kNoKeys, "scripting", "2.6.0",

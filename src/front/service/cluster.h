@@ -60,7 +60,8 @@ struct ScanFrom {
     // Begin at a random place instead, and wrap around. Only an empty keyspace gives no key then.
     bool is_anywhere = false;
     std::optional<model::Hidden> hidden = {};  // Finds the keys of that kind instead.
-    bool is_for_copy = false;                  // See model::Scan.
+    bool is_for_copy = false;                  // See model::Scan. It finds no keys of children.
+    bool may_leave_out = false;  // A child that is pinned to other regions does not fail the scan.
 };
 struct ScannedKey {
     base::Bytes key;
@@ -69,7 +70,8 @@ struct ScannedKey {
 struct ScanPage {
     std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
     std::vector<ScannedKey> keys;
-    time::Hlc at;  // It shows nothing that was written later.
+    time::Hlc at;                            // It shows nothing that was written later.
+    std::vector<base::Bytes> left_out = {};  // The prefixes of such children.
 };
 
 // What a feed must know of its keyspace.
@@ -158,6 +160,19 @@ public:
     virtual world::Task<base::Result<model::PastPage>> versions(model::Context context,
                                                                 base::Bytes key, time::Hlc until,
                                                                 std::uint64_t versions_max) = 0;
+
+    // A keyspace may have children, which have the keys of one prefix each (model/prefixes.h). The
+    // functions above and the four on all keys find them by themselves, unless the context passes a
+    // closed keyspace. The others are about the keyspace that they name.
+    //
+    // Returns the children that this node may serve.
+    virtual std::vector<model::KeyspaceId> children(model::KeyspaceId /*keyspace*/) { return {}; }
+    // Returns the region that takes the writes of that key; empty if there is no such one region.
+    virtual std::string home_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/) {
+        return {};
+    }
+    // kInvalid, with a text that begins PINNED: the keyspace is pinned to other regions.
+    virtual base::Result<void> check_is_here(model::KeyspaceId /*keyspace*/) { return {}; }
 
     // The slots of each partition; none if there is no such keyspace.
     virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;

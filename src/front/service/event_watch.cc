@@ -32,50 +32,86 @@ EventWatch::EventWatch(world::World& world, Cluster& cluster, model::Topic topic
       begun_(world.scheduler()),
       loops_(world.scheduler()) {}
 
-void EventWatch::start(KeyspaceId keyspace, model::SlotRange slots) {
+std::vector<EventWatch::Source> EventWatch::sources_of(KeyspaceId keyspace) const {
+    std::vector<Source> sources{{keyspace, keyspace}};
+    for (const KeyspaceId child : cluster_.children(keyspace)) {
+        sources.push_back({keyspace, child});
+    }
+    return sources;
+}
+
+void EventWatch::start(Source source, model::SlotRange slots) {
     const auto [place, is_new] =
-        partitions_.try_emplace({keyspace, slots.until}, Partition{.slots = slots});
+        partitions_.try_emplace({source, slots.until}, Partition{.slots = slots});
     place->second.asked_at = world_.mono_now();
     if (is_new) {
-        loops_.spawn("listen", run(keyspace, place->second));
+        loops_.spawn("listen", run(source, place->second));
     }
 }
 
-void EventWatch::listen(KeyspaceId keyspace) {
-    for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
-        start(keyspace, slots);
-    }
-}
-
-void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
-    if (heard(keyspace, slot) != time::Hlc{}) {
-        partitions_.upper_bound({keyspace, slot})->second.asked_at = world_.mono_now();
-        return;
-    }
-    for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
-        if (slots.from <= slot && slot < slots.until) {
-            start(keyspace, slots);
+// A child may be created while its parent is listened to.
+void EventWatch::start_children(KeyspaceId keyspace, model::SlotRange slots) {
+    for (const KeyspaceId child : cluster_.children(keyspace)) {
+        for (const model::SlotRange its : cluster_.partitions(child)) {
+            if (its.from < slots.until && slots.from < its.until &&
+                !partitions_.contains({{keyspace, child}, its.until})) {
+                start({keyspace, child}, its);
+            }
         }
     }
 }
 
-time::Hlc EventWatch::heard(KeyspaceId keyspace, SlotId slot) const {
-    const auto found = partitions_.upper_bound({keyspace, slot});
-    const bool runs = found != partitions_.end() && found->first.first == keyspace &&
+void EventWatch::listen(KeyspaceId keyspace) {
+    for (const Source source : sources_of(keyspace)) {
+        for (const model::SlotRange slots : cluster_.partitions(source.member)) {
+            start(source, slots);
+        }
+    }
+}
+
+void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
+    for (const Source source : sources_of(keyspace)) {
+        if (heard(source, slot) != time::Hlc{}) {
+            partitions_.upper_bound({source, slot})->second.asked_at = world_.mono_now();
+            continue;
+        }
+        for (const model::SlotRange slots : cluster_.partitions(source.member)) {
+            if (slots.from <= slot && slot < slots.until) {
+                start(source, slots);
+            }
+        }
+    }
+}
+
+time::Hlc EventWatch::heard(Source source, SlotId slot) const {
+    const auto found = partitions_.upper_bound({source, slot});
+    const bool runs = found != partitions_.end() && found->first.first == source &&
                       found->second.slots.from <= slot;
     return runs ? found->second.heard : time::Hlc{};
 }
 
 void EventWatch::catch_up(model::Context& context, SlotId slot) const {
-    consistency::catch_up(context, heard(context.keyspace, slot));
+    time::Hlc newest;
+    for (const Source source : sources_of(context.keyspace)) {
+        newest = std::max(newest, heard(source, slot));
+    }
+    consistency::catch_up(context, newest);
 }
 
 time::Duration EventWatch::age(KeyspaceId keyspace) {
+    time::Duration oldest{};
+    for (const Source source : sources_of(keyspace)) {
+        oldest = std::max(oldest, age(source));
+    }
+    return oldest;
+}
+
+time::Duration EventWatch::age(Source source) {
     const time::MonoTime now = world_.mono_now();
     time::Duration oldest{};
     SlotId covered;
-    for (auto each = partitions_.lower_bound({keyspace, {}});
-         each != partitions_.end() && each->first.first == keyspace; ++each) {
+    for (auto each = partitions_.lower_bound({source, {}});
+         each != partitions_.end() && each->first.first == source; ++each) {
         Partition& partition = each->second;
         partition.eager_until = now + kLinger;
         if (partition.complete && partition.slots.from <= covered) {
@@ -102,7 +138,7 @@ void EventWatch::Partition::take(const model::Coverage& coverage, time::MonoTime
 Task<Result<void>> EventWatch::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
     const auto is_beginning = [&keyspaces](const auto& each) {
         return each.second.heard == time::Hlc{} &&
-               std::ranges::count(keyspaces, each.first.first) > 0;
+               std::ranges::count(keyspaces, each.first.first.keyspace) > 0;
     };
     for (;; co_await begun_.wait()) {
         for (const KeyspaceId keyspace : keyspaces) {
@@ -115,6 +151,9 @@ Task<Result<void>> EventWatch::wait_until_begun(std::vector<KeyspaceId> keyspace
 }
 
 Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
+    for (const KeyspaceId keyspace : keyspaces) {
+        CO_TRY(cluster_.check_is_here(keyspace));
+    }
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
     co_return done
@@ -122,20 +161,24 @@ Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Bu
         : base::fail(base::Errc::kRetry, "timed out subscribing to a partition's events");
 }
 
-Task<void> EventWatch::run(KeyspaceId keyspace, Partition& partition) {
+Task<void> EventWatch::run(Source source, Partition& partition) {
+    const auto [keyspace, member] = source;
     const bool is_changes = topic_ == model::Topic::kChanges;
     std::uint64_t epoch = 0;
     bool was_at_home = false;
     time::MonoTime answered_at = world_.mono_now();
     while (listener_.wants(keyspace) || world_.mono_now() - partition.asked_at < kLinger) {
+        if (member == keyspace) {
+            start_children(keyspace, partition.slots);
+        }
         const time::MonoTime sent_at = world_.mono_now();
         const Result<model::EventPage> page =
-            co_await cluster_.listen({.keyspace = keyspace,
+            co_await cluster_.listen({.keyspace = member,
                                       .slot = partition.slots.from,
                                       .topic = topic_,
                                       .after = partition.heard,
                                       .is_eager = sent_at < partition.eager_until});
-        if (!page && cluster_.partitions(keyspace).empty()) {  // The keyspace was dropped.
+        if (!page && (cluster_.partitions(member).empty() || !cluster_.check_is_here(member))) {
             listener_.miss(keyspace, partition.slots);
             break;
         }
@@ -173,7 +216,7 @@ Task<void> EventWatch::run(KeyspaceId keyspace, Partition& partition) {
             begun_.wake_all();
         }
     }
-    partitions_.erase({keyspace, partition.slots.until});
+    partitions_.erase({source, partition.slots.until});
     begun_.wake_all();
 }
 

@@ -1,8 +1,10 @@
 // Listens to partitions for the clients of this node: one loop for each partition, however many
-// clients there are. A loop ends a while after its keyspace is no longer wanted.
+// clients there are. A loop ends a while after its keyspace is no longer wanted. The events of a
+// child count as its parent's.
 #pragma once
 
 #include <map>
+#include <tuple>
 
 #include "service/cluster.h"
 #include "world/scope.h"
@@ -61,12 +63,20 @@ private:
 
         void take(const model::Coverage& coverage, time::MonoTime sent_at);
     };
-    using Place =
-        std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the partition's last.
+    struct Source {
+        model::KeyspaceId keyspace;  // As the listener knows it.
+        model::KeyspaceId member;    // The same, or one of its children.
 
-    [[nodiscard]] time::Hlc heard(model::KeyspaceId keyspace, model::SlotId slot) const;
-    void start(model::KeyspaceId keyspace, model::SlotRange slots);
-    world::Task<void> run(model::KeyspaceId keyspace, Partition& partition);
+        auto operator<=>(const Source&) const = default;
+    };
+    using Place = std::pair<Source, model::SlotId>;  // The slot after the partition's last.
+
+    [[nodiscard]] std::vector<Source> sources_of(model::KeyspaceId keyspace) const;
+    [[nodiscard]] time::Hlc heard(Source source, model::SlotId slot) const;
+    time::Duration age(Source source);
+    void start(Source source, model::SlotRange slots);
+    void start_children(model::KeyspaceId keyspace, model::SlotRange slots);
+    world::Task<void> run(Source source, Partition& partition);
     world::Task<base::Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
 
     world::World& world_;

@@ -149,6 +149,10 @@
     X(directory_spans_one_by_one, "the new voters of a global group join one after the other")     \
     X(directory_drops_branches_early, "branches go before their home's voters span the regions")   \
     X(directory_gathers_early, "a home's voters return to its region before it has a standby")     \
+    X(calls_detour_anywhere, "pinned data takes a detour through any region")                      \
+    X(node_confirms_a_pin_uncleaned, "a node outside a pin keeps the bytes of its old replicas")   \
+    X(child_opens_without_a_search, "a prefix opens although its parent has keys with it")         \
+    X(partition_takes_ceded_keys, "a parent writes keys that belong to one of its children")       \
     X(resp_sessions_forget_reads, "a session goes on without what it has read")                    \
     X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")        \
     X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \

@@ -2,6 +2,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "model/prefixes.h"
 
 namespace distkv::model {
 
@@ -21,7 +22,7 @@ std::uint64_t scan_hash(base::ByteView key) {
     for (const char byte : key) {
         hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100000001b3;
     }
-    hash = (hash ^ hash >> ScanPlace::kHashBits) & ((std::uint64_t{1} << ScanPlace::kHashBits) - 1);
+    hash = (hash ^ hash >> ScanPlace::kHashBits) & ((std::uint64_t{1} << kChildShift) - 1);
     return hash == 0 ? 1 : hash;
 }
 

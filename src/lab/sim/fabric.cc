@@ -49,6 +49,9 @@ base::Result<void> Fabric::send(world::Address from, world::Address to, base::By
                           "the outbox towards node " + to_string(to.node) + " is full");
     }
     stage_.trace.add(stage_.now(), TraceKind::kSend, from.node, place(from, to), payload);
+    if (tap) {
+        tap(from.node, to.node, payload);
+    }
     Link& link = found->second;
     if (link.slowdown > 1 && link.busy_until > stage_.now() + kQueueAtMost) {
         stage_.fired(Fault::kNetLoss);

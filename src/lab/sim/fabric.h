@@ -67,6 +67,9 @@ public:
 
     void mend_everything();
 
+    // If set, it sees each frame that is sent, also one that is then lost.
+    std::function<void(base::NodeId from, base::NodeId to, base::ByteView payload)> tap;
+
 private:
     using Pair = std::pair<base::NodeId, base::NodeId>;
 

@@ -37,6 +37,9 @@ struct ClusterRun {
     bool active = false;
     // The default keyspace changes between the modes primary and global. Requires `disasters`.
     bool global = false;
+    // Tags and the sun move the homes of the default keyspace. Another keyspace is pinned, gets
+    // children, or changes between all modes. Requires `disasters`.
+    bool places = false;
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
     time::Duration length = std::chrono::seconds(120);

@@ -32,6 +32,10 @@ namespace distkv::workloads {
     X(dead_cells, run.active)                        \
     X(modes, changes_modes(run))                     \
     X(global, run.global)                            \
+    X(daylight, run.places)                          \
+    X(residents, run.places&& run.seed / 3 % 3 == 0) \
+    X(heirs, run.places&& run.seed / 3 % 3 == 1)     \
+    X(wanderers, run.places&& run.seed / 3 % 3 == 2) \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

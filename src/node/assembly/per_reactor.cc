@@ -68,7 +68,9 @@ world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& opti
     const std::uint64_t level_known = options.enrolment.info.feature_level;
     host = CO_TRY(
         co_await multiraft::Host::open(world, options.host, host_services(*this, level_known)));
-    calls.set_detour([this](world::Address silent) { return host->detour_to(silent); });
+    calls.set_detour([this](world::Address silent, const peer::Calls::MayRelay& may_relay) {
+        return host->detour_to(silent, may_relay);
+    });
     switchboard.connect(world::FrameFormat::kGroups,
                         [this](const world::Frame& frame) { host->receive(frame); });
     partitions.emplace(world, *host, store, clock, partition_options(*this));

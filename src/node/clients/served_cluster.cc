@@ -8,8 +8,8 @@
 #include "directory/region_names.h"
 #include "directory/spread.h"
 #include "directory/views.h"
+#include "node/clients/served_snapshot.h"
 #include "orphans/list.h"
-#include "partition/write/ticks.h"
 #include "service/database.h"
 #include "world/endpoint.h"
 
@@ -45,9 +45,7 @@ std::uint64_t copies_in(const directory::Branch& branch) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
 }
 
-Task<std::vector<Result<model::Done>>> each_in_scratch(Scratch& scratch, model::Context context,
-                                                       std::span<const Op> ops) {
-    Result<Reply> reply = scratch.run(context, ops);
+Task<std::vector<Result<model::Done>>> each_of(Result<Reply> reply, std::span<const Op> ops) {
     std::vector<Result<model::Done>> done;
     done.reserve(ops.size());
     for (std::size_t i = 0; i < ops.size(); ++i) {
@@ -57,33 +55,20 @@ Task<std::vector<Result<model::Done>>> each_in_scratch(Scratch& scratch, model::
     co_return done;
 }
 
-class ServedSnapshot final : public service::Snapshot {
-public:
-    ServedSnapshot(const txn::Parts& parts, KeyspaceId keyspace, time::Hlc as_of)
-        : snapshot_(parts, keyspace, partition::end_of_tick(as_of)) {}
-
-    Task<Result<Reply>> run(std::vector<Op> ops, time::Budget budget) override {
-        return snapshot_.run(std::move(ops), budget);
-    }
-    Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override {
-        if (is_scratch(context.level)) {
-            co_return needs_replicas("COMMIT");
-        }
-        co_return co_await snapshot_.commit(std::move(context),
-                                            isolation == service::Isolation::kSerializable);
-    }
-    [[nodiscard]] std::size_t bytes() const override { return snapshot_.bytes(); }
-
-private:
-    txn::Snapshot snapshot_;
-};
-
 }  // namespace
+
+Result<Reply> ServedCluster::run_in_scratch(const model::Context& context, std::span<const Op> ops,
+                                            std::span<const model::Watched> watched) {
+    for (const Op& op : ops) {
+        TRY(check_is_here(holder_of(copy_.state(), context.keyspace, op.key)));
+    }
+    return scratch_.run(context, ops, watched);
+}
 
 Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
                                        std::vector<model::Watched> watched) {
     if (is_scratch(context.level)) {
-        co_return scratch_.run(context, ops, watched);
+        co_return run_in_scratch(context, ops, watched);
     }
     auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
@@ -95,7 +80,9 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         }
         keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     }
-    context.keyspace = *keyspace;
+    context.keyspace = families_.has_children(*keyspace, context)
+                           ? CO_TRY(holder_of(copy_.state(), *keyspace, ops, watched))
+                           : *keyspace;
     co_return co_await coordinator_.execute(
         {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
@@ -103,11 +90,18 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
 std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
                                                      std::span<const Op> ops) {
     if (is_scratch(context.level)) {
-        return scratch_.run(context, ops);
+        return run_in_scratch(context, ops);
     }
-    const auto keyspace = databases_.known(context.keyspace);
+    auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return std::nullopt;
+    }
+    if (families_.has_children(*keyspace, context)) {
+        const Result<KeyspaceId> holder = holder_of(copy_.state(), *keyspace, ops);
+        if (!holder) {
+            return std::nullopt;
+        }
+        keyspace = *holder;
     }
     return *keyspace == context.keyspace
                ? coordinator_.read_now(context, ops)
@@ -119,9 +113,12 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
     if (is_scratch(context.level)) {
         return std::nullopt;
     }
-    const auto keyspace = databases_.known(context.keyspace);
+    auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return std::nullopt;
+    }
+    if (families_.has_children(*keyspace, context)) {
+        keyspace = holder_of(copy_.state(), *keyspace, key);
     }
     return *keyspace == context.keyspace
                ? coordinator_.get_now(context, slot, key)
@@ -131,14 +128,16 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
 Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context context,
                                                                std::span<const Op> ops) {
     if (is_scratch(context.level)) {
-        return each_in_scratch(scratch_, std::move(context), ops);
+        return each_of(run_in_scratch(context, ops), ops);
     }
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return run_each_in_new(std::move(context), ops);
     }
     context.keyspace = *keyspace;
-    return coordinator_.execute_each(std::move(context), ops);
+    return families_.has_children(*keyspace, context)
+               ? families_.run_each(std::move(context), ops)
+               : coordinator_.execute_each(std::move(context), ops);
 }
 
 Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Context context) {
@@ -153,11 +152,13 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
     }
     time::Hlc as_of = std::max(now(), context.seen);
     // With commit-wait, every write that has been answered is stamped below the true time.
-    if (const directory::Keyspace* const found = copy_.state().find(keyspace);
-        found != nullptr && found->commit_wait) {
+    const auto waits = [this](KeyspaceId id) {
+        return copy_.state().find(id) != nullptr && copy_.state().find(id)->commit_wait;
+    };
+    if (waits(keyspace) || std::ranges::any_of(children(keyspace), waits)) {
         as_of = std::max(as_of, CO_TRY(txn_.partitions.replicas.commit_wait().floor()));
     }
-    co_return std::make_unique<ServedSnapshot>(txn_, keyspace, as_of);
+    co_return std::make_unique<ServedSnapshot>(txn_, copy_.state(), keyspace, as_of);
 }
 
 Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,
@@ -169,7 +170,7 @@ Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, ba
     if (!keyspace) {
         co_return model::PastPage();
     }
-    context.keyspace = *keyspace;
+    context.keyspace = holder_of(copy_.state(), *keyspace, key);
     co_return co_await coordinator_.versions(context, std::move(key), until, versions_max);
 }
 
@@ -195,7 +196,7 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
         co_return std::vector<Result<model::Done>>(ops.size(), std::unexpected(keyspace.error()));
     }
     context.keyspace = **keyspace;
-    co_return co_await coordinator_.execute_each(std::move(context), ops);
+    co_return co_await run_each(std::move(context), ops);
 }
 
 Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
@@ -211,18 +212,7 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
         co_return service::ScanPage{};
     }
     context.keyspace = *keyspace;
-    auto scan = from.is_anywhere ? coordinator_.scan_around(
-                                       context, {world_.rng().below(model::kSlots)}, from.keys_max)
-                                 : coordinator_.scan(context, {from.cursor}, from.keys_max,
-                                                     from.hidden, from.is_for_copy);
-    model::ScanPage found = CO_TRY(co_await std::move(scan));
-    service::ScanPage page{
-        .next = found.next.value_or(model::ScanPlace()).word, .keys = {}, .at = found.at};
-    page.keys.reserve(found.keys.size());
-    for (model::ScannedKey& each : found.keys) {
-        page.keys.push_back({.key = std::move(each.key), .type = each.type});
-    }
-    co_return page;
+    co_return co_await families_.scan(std::move(context), from);
 }
 
 Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
@@ -238,7 +228,7 @@ Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey
         co_return time::Hlc{};
     }
     context.keyspace = *keyspace;
-    co_return co_await coordinator_.walk_keys(std::move(context), std::move(take));
+    co_return co_await families_.walk_keys(std::move(context), std::move(take));
 }
 
 Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) {
@@ -250,7 +240,7 @@ Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) 
         co_return model::KeyCount();
     }
     context.keyspace = *keyspace;
-    co_return co_await coordinator_.count_keys(std::move(context));
+    co_return co_await families_.count_keys(std::move(context));
 }
 
 Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
@@ -259,7 +249,7 @@ Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
         co_return time::Hlc{};
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
-    co_return keyspace ? co_await coordinator_.clear(in_keyspace(std::move(context), *keyspace))
+    co_return keyspace ? co_await families_.flush(in_keyspace(std::move(context), *keyspace))
                        : time::Hlc{};
 }
 
@@ -355,6 +345,9 @@ std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
         return 1;
     }
     std::uint64_t copies = directory::kReplicationFactorMax;
+    for (const KeyspaceId child : children(chosen)) {
+        copies = std::min(copies, copies_certain(child));
+    }
     const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
     for (const base::GroupId group : copy_.state().branches_in(keyspace)) {
         copies = std::min(copies, copies_in(*copy_.state().find(group)));

@@ -4,6 +4,7 @@
 
 #include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
+#include "node/clients/children.h"
 #include "node/clients/databases.h"
 #include "node/clients/scratch.h"
 #include "node/settings/client_networks.h"
@@ -54,6 +55,11 @@ public:
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
     world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    std::vector<model::KeyspaceId> children(model::KeyspaceId keyspace) override;
+    std::string home_of(model::KeyspaceId keyspace, base::ByteView key) override;
+    base::Result<void> check_is_here(model::KeyspaceId keyspace) override {
+        return coordinator_.border().check_here(keyspace);
+    }
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
 
@@ -82,6 +88,9 @@ public:
 
 private:
     [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
+    base::Result<model::Reply> run_in_scratch(const model::Context& context,
+                                              std::span<const model::Op> ops,
+                                              std::span<const model::Watched> watched = {});
     world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
     world::Task<base::Result<void>> catch_up(time::Budget budget);
     world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(
@@ -97,6 +106,7 @@ private:
     Databases databases_;
     ClientNetworks networks_;
     Scratch scratch_{world_};
+    Families families_{world_, coordinator_, copy_.state()};
 };
 
 }  // namespace distkv::node

@@ -79,6 +79,7 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
         policy = other->policy();
     }
     policy.access = model::Access::kClosed;
+    policy.source = view.start.keyspace;
     policy.view = view.encode();
     if (policy.view.size() > directory::kViewBytesMax) {
         return base::fail(Errc::kInvalid,

@@ -194,6 +194,9 @@ Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t t
         }
     }
     next.wanted = choose_standbys(acknowledge, followers);
+    if (next.wanted.empty() && directory.find(home.keyspace)->needs_standby()) {
+        co_return Result<void>();  // Writes wait for the one that it has.
+    }
     CHECK(std::ranges::is_sorted(next.wanted), "standbys are found by binary search");
     if (next.wanted == home.standbys.wanted && next.confirms.empty()) {
         co_return Result<void>();

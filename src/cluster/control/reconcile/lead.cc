@@ -48,8 +48,7 @@ void add_primary_settings(const directory::Keyspace& keyspace, const directory::
     state.is_global = keyspace.is_global() && keyspace.regions.empty();
     state.versions_behind = state.has_branches ? keyspace.versions_behind : 0;
     state.has_standbys = !branch.standbys.wanted.empty();
-    state.needs_standby =
-        state.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+    state.needs_standby = state.has_branches && keyspace.needs_standby();
     state.standbys_version = branch.standbys.version;
     state.standbys = branch.standbys.wanted;
     state.was_active = branch.mode_changes > 0;
@@ -208,7 +207,8 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         .after = branch->after,
         .home_since = now.home_since,
         .limit = keyspace.limit,
-        .access = keyspace.access};
+        .access = keyspace.access,
+        .prefixes = client_.state().prefixes_of(keyspace)};
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }

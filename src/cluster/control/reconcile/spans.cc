@@ -72,6 +72,12 @@ public:
         }
     }
 
+    void reach_goal(KeyspaceId id) {
+        if (auto step = directory::step_to_goal(state_, id)) {
+            steps_.emplace_back(*std::move(step));
+        }
+    }
+
     // Brings the voters of a region's branches back into it.
     void gather(KeyspaceId id, const directory::Keyspace& keyspace, RegionId region) {
         const std::vector<GroupId> groups = state_.branches_in(id, region);
@@ -176,6 +182,7 @@ std::vector<directory::Command> next_span_steps(const State& state, const Probes
         if (keyspace.is_global()) {
             steps.span(id, keyspace);
         }
+        steps.reach_goal(id);
         for (const RegionId region : keyspace.regions) {
             steps.gather(id, keyspace, region);
         }

@@ -48,7 +48,11 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     const auto needs_more = [&state] {
         return state.journal_ms > 0 || state.access != model::Access::kReadWrite;
     };
-    const auto version = f.version(state.is_global ? 3 : needs_more() ? 2 : 1, 3);
+    const auto version = f.version(state.prefixes.is_set() ? 4
+                                   : state.is_global       ? 3
+                                   : needs_more()          ? 2
+                                                           : 1,
+                                   4);
     f.derive(state.is_global, version == 3);
     f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
     f(state.policy_version, state.lineage, state.epoch);
@@ -82,7 +86,14 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     if (version >= 2) {
         f(state.journal_ms);
         f.choice(state.access, model::Access::kClosed, "access");
-        f.check(needs_more() || state.is_global, "version 2 has a journal or limited access");
+        f.check(needs_more() || version > 2, "version 2 has a journal or limited access");
+    }
+    if (version == 4) {
+        constexpr base::BytesUpTo kPrefix{model::kPrefixBytesMax};
+        f(state.is_global);
+        kPrefix(f, state.prefixes.own);
+        f.list(state.prefixes.ceded, model::kChildrenMax, "prefix", kPrefix);
+        f.check(state.prefixes.is_set(), "version 4 has prefixes");
     }
 }
 

@@ -1,7 +1,7 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version: 3 if it is global, 2 with a journal or limited access, else 1
+//     byte    version: 4 with prefixes, 3 if global, 2 with a journal or limited access, else 1
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -14,6 +14,7 @@
 //             that has been active 128
 //     byte    only if it is active: 1 paused, else 0; then bytes merge
 //     varint  from version 2: the reach of the journal in milliseconds; byte the access
+//     byte    in version 4: 1 global, else 0; bytes own prefix; a count, and each ceded prefix
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@
 #include "model/access.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
+#include "model/prefixes.h"
 #include "time/hlc.h"
 
 namespace distkv::partition {
@@ -65,7 +67,8 @@ struct GroupState {
     bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
     std::uint64_t journal_ms = 0;  // Invariant: if 0, the replica has no rows of a journal.
     model::Access access = model::Access::kReadWrite;
-    bool is_global = false;  // Every majority of its voters reaches into two regions.
+    bool is_global = false;         // Every majority of its voters reaches into two regions.
+    model::Prefixes prefixes = {};  // Clients may use only the keys that these let pass.
 
     bool operator==(const GroupState&) const = default;
 

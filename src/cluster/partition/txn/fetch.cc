@@ -49,6 +49,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     const GroupState& state = home.record().state;
     for (const auto& [key, wanted] : fetch.keys) {
         TRY(check_slot(state, model::slot_of(key)));
+        TRY(check_prefix(state, key));
     }
     if (fetch.keys.empty()) {
         return Attempt{Answered{}};  // The driver only wants to know that this owner answers.
@@ -129,6 +130,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
     time::Hlc shown = fetch.as_of;
     for (const auto& [key, wanted] : fetch.keys) {
         TRY(check_slot(home.record().state, model::slot_of(key)));
+        TRY(check_prefix(home.record().state, key));
         if (auto waits = reads_.find_lock_as_of(home.id, home.record(), key, fetch.as_of)) {
             return *std::move(waits);
         }

@@ -31,6 +31,14 @@ Outcome outcome_of(const TxnCall& call, std::vector<TxnStep> steps) {
     return {.hints = {.is_strong = call.is_strong}, .steps = std::move(steps)};
 }
 
+// A prefix may have been ceded since the keys were locked.
+Result<void> check_prefixes(const GroupState& state, const WrittenKeys& keys) {
+    for (const WrittenKeys::Key& key : keys.all) {
+        TRY(check_prefix(state, key.name));
+    }
+    return {};
+}
+
 }  // namespace
 
 Locks::Holder* Participant::Home::holder(const AttemptId& attempt, const Hold& hold) const {
@@ -135,6 +143,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     if (!prepare.intent) {
         return confirm(home, call, prepare);
     }
+    TRY(check_prefixes(home.record().state, prepare.intent->keys));
     const std::size_t bytes = prepare.intent->bytes();
     if (auto waits = TRY(check_room(home, prepare.needs_room, bytes))) {
         return *std::move(waits);
@@ -235,6 +244,7 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
             return base::fail(Errc::kRetry, "a retry of the request has run meanwhile");
         }
     }
+    TRY(check_prefixes(home.record().state, decide.keys));
     if (auto waits = TRY(check_room(home, decide.needs_room, decision.bytes()))) {
         return *std::move(waits);
     }

@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "model/slot.h"
+#include "partition/route.h"
 #include "storage/packed_state.h"
 
 namespace distkv::partition {
@@ -115,7 +116,9 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
         static_cast<void>(keys_.open(watched.key));
     }
     for (const model::Op& op : request.ops) {
-        static_cast<void>(keys_.open(op.key));
+        if (!state_.prefixes.is_set() || !has_key_for_slot(op)) {
+            static_cast<void>(keys_.open(op.key));
+        }
     }
     if (is_complete()) {
         TRY(keys_.check_unspoiled());
@@ -147,6 +150,11 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
         }
         if (is_complete()) {
             TRY(add_answer(TRY(std::move(answer)), bytes, reply));
+        }
+    }
+    if (obeys_prefixes(state_, request)) {  // A script may use keys that it has not named.
+        for (const auto& [name, key] : keys_.keys()) {
+            TRY(check_prefix(state_, name));
         }
     }
     return is_complete();

@@ -131,7 +131,8 @@ time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here
 
 Result<void> Writes::check_standby(const GroupState& state) {
     if (state.needs_standby && !state.has_standbys) {
-        return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
+        return base::fail(Errc::kRetry,
+                          "the keyspace is sync or has tags, and no second region has it yet");
     }
     return {};
 }

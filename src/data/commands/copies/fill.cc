@@ -143,8 +143,10 @@ Result<model::Op> fill_partition(ByteView name, const Fill& fill) {
         }
     }
     call.words[1] = std::to_string(call.words.size() - 2);
+    // A transaction locks its first key, and a child has no key without its prefix.
+    Bytes first(call.words.size() > 3 && !model::is_hidden(call.words[3]) ? call.words[3] : name);
     call.words.push_back(base::to_bytes(fill));
-    return model::Op{Bytes(name), std::move(call)};
+    return model::Op{std::move(first), std::move(call)};
 }
 
 bool is_fill(const model::Op& op) {

@@ -56,9 +56,11 @@ struct KeyspaceInfo {
     std::optional<Quorums> quorums;
     std::optional<SafetyInfo> safety;
     std::optional<std::uint64_t> backup_age_s = {};
+    std::vector<base::NodeId> pinning = {};
+    bool sun_paused = false;
     Fields fields() {
         return {{"name", name},
-                {"state", state, "active or dropping."},
+                {"state", state, "opening, active or dropping."},
                 {"mode", mode},
                 {"changing", changing, "The partitions that do not have that mode yet."},
                 {"home", home},
@@ -70,7 +72,9 @@ struct KeyspaceInfo {
                 inlined({"replication", policy}),
                 {"quorums", quorums},
                 inlined({"protection", safety}),
-                {"backup_age_s", backup_age_s, "Null if it has never been backed up."}};
+                {"backup_age_s", backup_age_s, "Null if it has never been backed up."},
+                {"pinning", pinning, "The nodes that have not confirmed the pin yet."},
+                {"sun_paused", sun_paused, "An operator has moved the home. Set `sun` again."}};
     }
 };
 

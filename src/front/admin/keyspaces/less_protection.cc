@@ -9,6 +9,10 @@ namespace distkv::admin {
 
 namespace {
 
+constexpr const char* kLostByActive =
+    " would lose the last writes of a region that dies, and refuse strong reads, transactions over "
+    "partitions, locks and consumer groups";
+
 std::string lost_by(const directory::State& state, const directory::SetPolicy& command) {
     using directory::Acknowledge;
     using directory::FailoverRule;
@@ -16,8 +20,16 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
     const directory::Protection& before = keyspace.protection;
     const directory::Protection& after = command.policy.protection;
     const std::string name = "'" + keyspace.name + "'";
-    if (keyspace.is_global() && !command.policy.is_global() && !command.policy.is_active) {
+    if (const directory::Pin& pin = command.policy.pin;
+        keyspace.pin.is_set() &&
+        (!pin.is_set() || !std::ranges::includes(keyspace.pin.regions, pin.regions))) {
+        return name + " could be read and copied in regions that its pin now forbids";
+    }
+    if (keyspace.is_global() && command.policy.mode() == "primary") {
         return name + " would acknowledge writes that only its home has, if no region keeps up";
+    }
+    if (command.policy.goal == directory::ModeGoal::kActive && keyspace.mode() != "active") {
+        return name + kLostByActive;
     }
     if (command.policy.replication_factor < keyspace.replication_factor) {
         return fmt::format("{} would have fewer replicas{}, {} instead of {}", name,
@@ -33,8 +45,7 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
         return name + (keyspace.is_active
                            ? " would take writes only in its home, and refuse escrow counters, "
                              "flags and remove-wins sets"
-                           : " would lose the last writes of a region that dies, and refuse strong "
-                             "reads, transactions over partitions, locks and consumer groups");
+                           : kLostByActive);
     }
     if (keyspace.regions.size() < 2 || keyspace.is_active) {
         return "";

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/keyspaces/history_text.h"
+#include "admin/keyspaces/places_text.h"
 #include "base/check.h"
 #include "base/format.h"
 #include "commands/active/siblings.h"
@@ -55,11 +56,14 @@ Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
     if (std::ranges::count(kAcknowledge, mode) > 0) {
         return fail(Errc::kInvalid, fmt::format("'{}' is a value of 'acknowledge'", mode));
     }
+    if (mode == "pinned") {
+        return fail(Errc::kInvalid, "any mode can be pinned: name its regions in 'allow'");
+    }
+    draft.policy.goal = directory::ModeGoal::kNone;
     draft.policy.is_active = mode == "active";
     draft.is_global = mode == "global";
     return require(mode == "primary" || mode == "active" || mode == "global",
-                   fmt::format("'{}' is {}; use 'primary', 'active' or 'global'", mode,
-                               mode == "pinned" ? "not supported yet" : "unknown"));
+                   fmt::format("'{}' is unknown; use 'primary', 'active' or 'global'", mode));
 }
 
 Result<void> check_code_length(const std::string& text) {
@@ -110,6 +114,35 @@ constexpr Setting kKeyspaceSettings[] = {
      .help = "Who decides on a write: with primary the home, with active every region, with global "
              "a majority of regions.",
      .parse = parse_mode},
+    {.name = "allow", .type = kList, .example = "us-east,eu-west",
+     .by_default = "`any`; for a child that of its parent",
+     .help = "Pins it: no key or value leaves these regions. any lifts the pin.",
+     .parse = parse_allow, .show = show_allow},
+    {.name = "parent", .example = "default", .by_default = "none",
+     .help = "The keyspace whose keys with `prefix` live in this one.", .is_fixed = true,
+     .parse = parse_parent, .show = show_parent},
+    {.name = "prefix", .example = "eu:", .by_default = "none",
+     .help = "How those keys begin. The parent must have none yet.", .is_fixed = true,
+     .parse = parse_prefix,
+     .show = [](const Policy& policy, const State&) { return Json(policy.prefix); }},
+    {.name = "tags", .example = "acme/eu-west", .by_default = "`none`",
+     .help = "Gives the partition of each {hash tag} its home in that region.",
+     .parse = parse_tags, .show = show_tags},
+    {.name = "sun", .example = "08:00/eu-west,14:00/us-east", .by_default = "`off`",
+     .help = "Moves the home at these times in UTC, or with load to where the writes come from.",
+     .parse = parse_sun, .show = show_sun},
+    {.name = "sun_patience", .example = "5m", .by_default = "`5m`",
+     .help = "How long a region must have kept up, and been the better home, before the sun moves.",
+     .parse = parse_sun_patience,
+     .show = [](const Policy& policy, const State&) {
+         return Json(history_text(policy.sun.patience_ms));
+     }},
+    {.name = "sun_dry_run", .type = kFlag, .example = "true", .by_default = "`false`",
+     .help = "Whether the sun only logs the moves that it would make.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kFlagValues, draft.policy.sun.is_dry_run);
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.sun.is_dry_run); }},
     {.name = "merge", .example = "last-writer", .by_default = "`last-writer`",
      .help = "What concurrent values of an active string become: last-writer, siblings, lua:FILE.",
      .parse = parse_merge,

@@ -24,6 +24,7 @@ struct KeyspaceDraft {
     directory::RegionId home = {};
     std::optional<std::uint64_t> partitions = {};
     bool is_global = policy.is_global();  // Policy::span follows from this and the regions.
+    std::vector<directory::RegionId> allowed = {};  // The regions of the pin, as they were named.
 };
 
 struct Setting {

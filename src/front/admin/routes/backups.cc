@@ -7,9 +7,9 @@
 
 #include "access/users.h"
 #include "admin/routes/handlers.h"
-#include "admin/status/region_info.h"
 #include "base/format.h"
 #include "base/log.h"
+#include "directory/places/pins.h"
 #include "http/caller.h"
 #include "service/last_backup.h"
 
@@ -34,10 +34,7 @@ std::vector<std::string> words_for(const directory::State& state,
                                    const directory::Keyspace& keyspace) {
     std::vector<std::string> words{fmt::format("mode={}", keyspace.mode()),
                                    fmt::format("partitions={}", keyspace.partitions)};
-    std::string regions;
-    for (const std::string& name : region_names(state, keyspace.places())) {
-        regions += (regions.empty() ? "" : ",") + name;
-    }
+    const std::string regions = directory::list_of(state, keyspace.places());
     if (!regions.empty() && !keyspace.spreads) {
         words.push_back("regions=" + regions);
     } else if (!regions.empty() && !keyspace.is_active) {
@@ -53,6 +50,12 @@ std::vector<std::string> words_for(const directory::State& state,
     if (!keyspace.compensation.empty()) {
         policy.values["orphans"] = "saga:" + keyspace.compensation;
     }
+    if (keyspace.prefix.empty()) {
+        policy.values.erase("parent");
+        policy.values.erase("prefix");
+    }
+    policy.values["allow"] =
+        keyspace.pin.is_set() ? directory::list_of(state, keyspace.pin.regions) : "any";
     for (const auto& [name, value] : policy.values) {
         words.push_back(fmt::format("{}={}", name, policy.text(name)));
     }
@@ -67,6 +70,9 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
                                              Call& call) {
     static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
     const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
+    if (parts.state().find(id)->state != directory::KeyspaceState::kActive) {
+        co_return base::fail(base::Errc::kNotFound, "'" + request.name + "' is being dropped");
+    }
     co_return SettingWords{words_for(parts.state(), *parts.state().find(id))};
 }
 

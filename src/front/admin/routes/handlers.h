@@ -19,6 +19,7 @@ Routes failover_routes(const Parts& parts);
 Routes orphan_routes(const Parts& parts);
 Routes conflict_routes(const Parts& parts);
 Routes hot_routes(const Parts& parts);
+Routes residency_routes(const Parts& parts);
 Routes transaction_routes(const Parts& parts);
 Routes audit_routes(const Parts& parts);
 Routes backup_routes(const Parts& parts);

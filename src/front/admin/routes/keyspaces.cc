@@ -7,16 +7,14 @@
 
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
+#include "admin/keyspaces/plan.h"
+#include "admin/keyspaces/prefix_search.h"
 #include "admin/routes/handlers.h"
-#include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
-#include "commands/active/siblings.h"
 #include "directory/global.h"
 #include "directory/overview.h"
-#include "lua/interpreter.h"
-#include "orphans/list.h"
-#include "service/database.h"
+#include "directory/places/pins.h"
 
 namespace distkv::admin {
 
@@ -24,7 +22,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using directory::KeyspaceId;
-using directory::RegionId;
 using directory::State;
 using world::Task;
 
@@ -32,14 +29,13 @@ namespace {
 
 // ---- Describing keyspaces
 
-// Counts the partitions whose home is still moving to the first region.
+// Counts the partitions whose home is still moving to where it is wanted.
 std::uint64_t moving_of(const State& state, KeyspaceId id) {
     const std::vector<directory::GroupId> homes = state.branches_in(id);
     return static_cast<std::uint64_t>(
         std::ranges::count_if(homes, [&state](directory::GroupId home) {
             const directory::Branch& branch = *state.find(home);
-            const auto& regions = state.find(branch.keyspace)->regions;
-            return !regions.empty() && regions.front() != branch.region;
+            return state.region_wanted(branch) != branch.region;
         }));
 }
 
@@ -68,14 +64,18 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
                       .paused = region_names(state, keyspace.paused),
                       .partitions = keyspace.partitions,
                       .policy = SettingValues::of(keyspace.policy(), state),
-                      .backup_age_s = backup_age_s(parts, id)};
-    if (keyspace.is_active) {
-        info.mode = "active";
-    } else if (keyspace.is_global()) {
-        info.mode = "global";
+                      .backup_age_s = backup_age_s(parts, id),
+                      .pinning = directory::unconfirmed_nodes(state, keyspace),
+                      .sun_paused = keyspace.sun.is_paused};
+    if (keyspace.is_opening && keyspace.state == directory::KeyspaceState::kActive) {
+        info.state = "opening";
+    }
+    if (!keyspace.places().empty()) {
+        info.mode = keyspace.mode();
+    }
+    if (keyspace.is_global()) {
         info.home = state.cluster().regions.at(keyspace.span.front()).name;
-    } else if (!keyspace.regions.empty()) {
-        info.mode = "primary";
+    } else if (info.mode && !keyspace.is_active) {
         info.home = state.cluster().regions.at(actual_home(state, id)).name;
     }
     const std::vector<directory::GroupId> homes = state.branches_in(id);
@@ -139,83 +139,6 @@ Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const Keyspa
 
 // ---- Changing keyspaces
 
-// Moves the home to the front, if one is named.
-Result<std::vector<RegionId>> home_first(std::vector<RegionId> regions, RegionId home) {
-    const auto place = std::ranges::find(regions, home);
-    if (place != regions.end()) {
-        std::rotate(regions.begin(), place, place + 1);
-    } else if (home != RegionId{}) {
-        return fail(Errc::kInvalid,
-                    "home: must be one of the keyspace's regions; add it to 'regions' first");
-    }
-    return regions;
-}
-
-Result<void> check_sync(const directory::Policy& policy, const std::vector<RegionId>& regions) {
-    if (policy.protection.acknowledge == directory::Acknowledge::kSync && regions.size() < 2 &&
-        !policy.is_global()) {
-        return fail(Errc::kInvalid,
-                    "a sync keyspace needs at least two regions; name them in 'regions', or choose "
-                    "another 'acknowledge'");
-    }
-    return {};
-}
-
-Result<void> check_clock_bounds(const Parts& parts) {
-    const std::string missing = missing_clock_bounds(gather_status(parts.state(), parts.probes));
-    return missing.empty() ? Result<void>() : fail(Errc::kInvalid, "commit_wait: " + missing);
-}
-
-Result<void> check_scripts(const Parts& parts, const directory::Policy& policy) {
-    lua::Interpreter lua([&parts] { return parts.world.mono_now(); });
-    if (policy.merge.starts_with(commands::kLuaMerge)) {
-        TRY(commands::check_merge_function(lua, policy.merge.substr(commands::kLuaMerge.size())));
-    }
-    return policy.compensation.empty() ? Result<void>() : lua.check(policy.compensation);
-}
-
-Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request) {
-    NewKeyspace wanted{.name = request.name};
-    KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
-    TRY(request.settings.apply_to(draft));
-    if (draft.policy.is_active) {  // It has other defaults.
-        draft.policy.protection.acknowledge = directory::Acknowledge::kAsync;
-        draft.policy.level = model::Level::kSession;
-        draft.policy.level_is_named = true;
-        draft.regions.clear();
-        TRY(request.settings.apply_to(draft));
-    } else if (draft.is_global) {
-        draft.policy.protection.acknowledge = directory::Acknowledge::kSync;
-        draft.regions.clear();
-        TRY(request.settings.apply_to(draft));
-    }
-    wanted.is_global = draft.is_global;
-    TRY(check_keyspace_name(wanted.name));
-    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
-    wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
-    if (is_database && wanted.partitions != 1) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("partitions: '{}' is a Redis database, which has one", wanted.name));
-    }
-    wanted.replication = draft.policy.replication_factor;
-    if (draft.regions.empty()) {
-        wanted.home = draft.home;
-    } else {
-        wanted.regions = TRY(home_first(draft.regions, draft.home));
-    }
-    auto command = TRY(planned(std::move(wanted), parts.clock, parts.state(), parts.probes));
-    draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
-    draft.policy.span = command.policy.span;
-    command.policy = draft.policy;
-    TRY(check_sync(command.policy, command.regions));
-    TRY(check_scripts(parts, command.policy));
-    if (command.policy.commit_wait) {
-        TRY(check_clock_bounds(parts));
-    }
-    return Commands{std::move(command)};
-}
-
 // Waits some seconds until all regions serve a new active keyspace. They need each other until
 // then.
 Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
@@ -238,11 +161,62 @@ Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
     }
 }
 
+std::unexpected<base::Error> prefix_has_keys(const CreateKeyspace& request) {
+    return fail(Errc::kInvalid,
+                fmt::format("prefix: '{}' has keys that begin with it, and no key moves; delete "
+                            "them first, or choose another prefix",
+                            request.settings.text("parent")));
+}
+
+// Keys that the parent has would be out of reach until the second search had found them.
+Task<Result<void>> check_prefix_is_free(const Parts& parts, const CreateKeyspace& request,
+                                        Call& call) {
+    static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
+    std::string parent = request.settings.text("parent");
+    CO_TRY(call.authorize({{"name", parent}}, access::KeyUse::kReadWrite));
+    directory::CreateKeyspace command = CO_TRY(command_for(parts, request));
+    static_cast<void>(CO_TRY(State(parts.state()).apply(command)));
+    const bool has_keys = CO_TRY(co_await has_key_with(
+        parts.world, parts.coordinator, command.policy.parent, command.policy.prefix));
+    co_return has_keys ? prefix_has_keys(request) : Result<void>();
+}
+
+Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& request,
+                                 time::Budget budget) {
+    using namespace std::chrono_literals;
+    for (bool is_current = false; budget.left(parts.world.mono_now()) > 200ms;
+         co_await parts.world.sleep_for(20ms)) {
+        is_current = is_current || (co_await parts.directory.catch_up(budget)).has_value();
+        const auto id = parts.state().keyspace_named(request.name);
+        if (is_current &&
+            (!id || parts.state().find(*id)->state != directory::KeyspaceState::kActive)) {
+            co_return prefix_has_keys(request);
+        }
+        if (is_current && !parts.state().find(*id)->is_opening) {
+            co_return Result<void>();
+        }
+    }
+    co_return fail(
+        Errc::kUnknown,
+        "the parent is still being searched for the prefix; `distkv keyspace list` shows "
+        "whether the keyspace opens, or is dropped");
+}
+
 // Answers when the keyspace is protected.
 Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& request,
                                       Call& call) {
-    const Changed done =
-        CO_TRY(co_await submit(parts, call, [&] { return plan_keyspace(parts, request); }));
+    const auto parent = request.settings.values.find("parent");
+    const bool is_child = parent != request.settings.values.end() && parent->second &&
+                          !request.settings.text("parent").empty();
+    if (is_child) {
+        CO_TRY(co_await check_prefix_is_free(parts, request, call));
+    }
+    const Changed done = CO_TRY(co_await submit(parts, call, [&]() -> Result<Commands> {
+        return Commands{TRY(command_for(parts, request))};
+    }));
+    if (is_child) {
+        CO_TRY(co_await await_opening(parts, request, call.turn.budget));
+    }
     co_await await_standbys(parts.world, parts.state(), parts.probes, request.name,
                             call.turn.budget);
     if (const auto id = parts.state().keyspace_named(request.name);
@@ -257,66 +231,6 @@ Result<Commands> drop_keyspace(const Parts& parts, const KeyspaceRequest& reques
         return fail(Errc::kInvalid, "keyspace 'default' cannot be dropped; FLUSHDB empties it");
     }
     return Commands{directory::DropKeyspace{TRY(find_keyspace(parts.state(), request.name))}};
-}
-
-// Returns the command for a keyspace that is global, or is to be. Each mode has its own defaults.
-Result<directory::Command> command_for_global(KeyspaceId id, KeyspaceDraft draft) {
-    const directory::Keyspace& keyspace = *draft.state.find(id);
-    directory::Policy& policy = draft.policy;
-    if (!draft.is_global) {
-        policy.span.clear();
-        policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
-    } else if (!keyspace.is_global()) {
-        policy.span = keyspace.regions;
-        policy.protection.acknowledge = directory::Acknowledge::kSync;
-        TRY(draft.state.check_span(policy));
-    } else {
-        policy.span =
-            TRY(home_first(draft.regions.empty() ? policy.span : draft.regions, draft.home));
-    }
-    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
-}
-
-Result<directory::Command> command_for(const State& state, const ChangeSetting& request) {
-    const KeyspaceId id = TRY(find_keyspace(state, request.name));
-    const directory::Keyspace& keyspace = *state.find(id);
-    if (orphans::listed_by(keyspace)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("'{}' is a list of orphans, which has no settings of its own",
-                                keyspace.name));
-    }
-    KeyspaceDraft draft{state, keyspace.policy()};
-    TRY(request.values.apply_to(draft));
-    if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
-        return fail(Errc::kInvalid,
-                    "access: a view is closed until it is built, and then read-only");
-    }
-    if (draft.is_global || keyspace.is_global()) {
-        return command_for_global(id, std::move(draft));
-    }
-    if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
-        draft.policy.protection.acknowledge =
-            keyspace.is_active ? directory::Acknowledge::kSemiSync : directory::Acknowledge::kAsync;
-        draft.policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
-    }
-    if (!keyspace.has_primary() && draft.home != RegionId{}) {
-        return fail(Errc::kInvalid, keyspace.is_active
-                                        ? "home: an active keyspace has none; set 'regions'"
-                                        : "home: wait until the keyspace has become primary");
-    }
-    if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
-        keyspace.has_active() && stays != draft.regions.end()) {
-        draft.home = *stays;  // The directory wants such a region first.
-    }
-    const bool keeps_regions = draft.regions.empty();
-    std::vector<RegionId> regions =
-        TRY(home_first(keeps_regions ? keyspace.regions : draft.regions, draft.home));
-    TRY(check_sync(draft.policy, regions));
-    if (keeps_regions && draft.home == RegionId{}) {
-        return directory::SetPolicy{id, keyspace.policy_version, draft.policy};
-    }
-    return directory::SetRegions{id, keyspace.policy_version, std::move(regions),
-                                 keeps_regions && keyspace.spreads};
 }
 
 // While a home is dead, only its standbys are sure to have all acknowledged writes. So a standby
@@ -376,16 +290,10 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         CO_TRY(co_await check_no_sagas(parts, *id, call.turn.budget));
     }
     const Result<Changed> done = co_await submit(parts, call, [&]() -> Result<Commands> {
-        directory::Command command = TRY(command_for(parts.state(), request));
+        directory::Command command = TRY(command_for(parts, request));
         if (auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
             regions->kept_until = kept_by_survivors(parts.state(), *regions, answered);
-        }
-        if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
-            TRY(check_scripts(parts, set->policy));
-            if (set->policy.commit_wait && !parts.state().find(set->keyspace)->commit_wait) {
-                TRY(check_clock_bounds(parts));
-            }
         }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {

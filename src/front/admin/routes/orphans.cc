@@ -98,6 +98,7 @@ Task<Result<std::vector<orphans::List>>> lists_of(const Parts& parts,
     std::vector<orphans::List> lists = orphans::List::all(parts.orphans);
     if (keyspace) {
         const auto id = CO_TRY(find_keyspace(parts.state(), *keyspace));
+        CO_TRY(parts.coordinator.border().check_here(id));
         std::erase_if(lists, [id](const orphans::List& list) { return list.keyspace() != id; });
     }
     co_return lists;

@@ -76,7 +76,7 @@ KeyspaceHealth keyspace_health(const directory::State& directory,
             .replication = keyspace.replication_factor,
             .history = history_text(keyspace.history_ms),
             .level = std::string(model::name_of(keyspace.level)),
-            .regions = region_names(directory, keyspace.regions),
+            .regions = region_names(directory, keyspace.places()),
             .changing = overview.changing,
             .short_of_replicas = overview.short_of,
             .lost_majority = overview.lost_majority};

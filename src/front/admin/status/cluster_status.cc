@@ -8,6 +8,8 @@
 #include "base/format.h"
 #include "directory/branch.h"
 #include "directory/global.h"
+#include "directory/overview.h"
+#include "directory/places/pins.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
 
@@ -468,6 +470,12 @@ Verdict verdict_on(const ClusterStatus& status) {
                                        : "; " + many(changing, "partition") +
                                              (changing == 1 ? " is" : " are") + " moving";
     moving += modes.empty() ? "" : "; " + modes;
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (!keyspace.unconfirmed.empty() && keyspace.state == directory::KeyspaceState::kActive &&
+            !directory::unconfirmed_nodes(status.directory, keyspace).empty()) {
+            moving += "; keyspace '" + keyspace.name + "' is pinning";
+        }
+    }
     return {.healthy = true,
             .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
 }

@@ -40,7 +40,9 @@ RegionInfo region_info(const directory::State& directory, RegionId id,
     }
     info.healthy = info.nodes_up > 0;
     for (const auto& [keyspace, its] : directory.contents().keyspaces) {
-        if (actual_home(directory, keyspace) == id && has_safety(its)) {
+        const auto is_here = [id](const auto& tag) { return tag.second == id; };
+        if ((actual_home(directory, keyspace) == id || std::ranges::any_of(its.tags, is_here)) &&
+            has_safety(its)) {
             info.home_of.push_back(its.name);
         }
     }

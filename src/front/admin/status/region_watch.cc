@@ -6,6 +6,7 @@
 #include "admin/status/held_keys.h"
 #include "base/overloaded.h"
 #include "directory/next_change.h"
+#include "directory/places/pins.h"
 #include "directory/voters.h"
 #include "partition/state/entry.h"
 #include "world/scope.h"
@@ -26,6 +27,7 @@ constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
 constexpr const char* kLocksQuestion = "\x03";
 constexpr const char* kHeatQuestion = "\x04";
+constexpr const char* kLedgerQuestion = "\x05";
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
@@ -88,18 +90,41 @@ std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId sp
     return sum;
 }
 
+std::string way_of(peer::Service service) {
+    switch (service) {
+        case peer::Service::kPartitions:
+            return "requests";
+        case peer::Service::kChains:
+            return "audit";
+        case peer::Service::kComparisons:
+            return "comparisons";
+        case peer::Service::kCopies:
+        case peer::Service::kDifferences:
+            return "copies";
+        case peer::Service::kRelays:
+            return "relays";
+        default:
+            return "stream";
+    }
+}
+
 }  // namespace
 
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
         peer::Service::kRegions,
-        [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
+        [this](world::Address from, base::Bytes question,
+               time::Budget) -> Task<Result<base::Bytes>> {
             if (question.starts_with(kLocksQuestion)) {
                 const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
-                co_return to_json(own_transactions(asked)).line();
+                co_return to_json(own_transactions(asked, from.node)).line();
             }
             if (question == kHeatQuestion) {
-                co_return to_json(own_heat()).line();
+                co_return to_json(own_heat(from.node)).line();
+            }
+            if (question.starts_with(kLedgerQuestion)) {
+                const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
+                co_return to_json(own_ledger(asked)).line();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -297,8 +322,16 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
     co_return reports;
 }
 
-TransactionList RegionWatch::own_transactions(const ListTransactions& asked) {
-    return transactions_at(parts_.partitions.replicas, parts_.copy.state(), asked);
+TransactionList RegionWatch::own_transactions(const ListTransactions& asked, NodeId asker) {
+    TransactionList list = transactions_at(parts_.partitions.replicas, parts_.copy.state(), asked);
+    for (TransactionInfo& one : list.transactions) {
+        for (TransactionPart& part : one.partitions) {
+            const model::KeyspaceId keyspace =
+                parts_.store.find(part.partition)->now().state.keyspace;
+            part.keys.resize(parts_.border.admits(asker, keyspace) ? part.keys.size() : 0);
+        }
+    }
+    return list;
 }
 
 Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
@@ -308,7 +341,7 @@ Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
     std::map<NodeId, base::Bytes> answers =
         co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
-    std::vector<TransactionList> lists{own_transactions(asked)};
+    std::vector<TransactionList> lists{own_transactions(asked, parts_.world.node())};
     for (const NodeId node : nodes) {
         if (node != parts_.world.node()) {
             lists.push_back(from_json<TransactionList>(answers[node])
@@ -318,7 +351,7 @@ Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
     co_return joined(std::move(lists), asked.limit);
 }
 
-HotList RegionWatch::own_heat() const {
+HotList RegionWatch::own_heat(NodeId asker) const {
     using coordinator::Heat;
     const directory::State& state = parts_.copy.state();
     const auto add = [&](std::vector<HotSpot>& spots, Heat::Partition partition, Heat::Uses uses) {
@@ -340,7 +373,7 @@ HotList RegionWatch::own_heat() const {
         add(list.partitions, partition, uses);
     }
     for (const auto& [name, uses] : rates.keys) {
-        if (add(list.keys, name.first, uses)) {
+        if (parts_.border.admits(asker, name.first.first) && add(list.keys, name.first, uses)) {
             show_bytes(name.second, list.keys.back().key, list.keys.back().key_base64);
         }
     }
@@ -355,7 +388,7 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
     HotList all;
     for (const NodeId node : nodes) {
         if (auto one =
-                node == parts_.world.node() ? own_heat() : from_json<HotList>(answers[node])) {
+                node == parts_.world.node() ? own_heat(node) : from_json<HotList>(answers[node])) {
             std::ranges::move(one->partitions, std::back_inserter(all.partitions));
             std::ranges::move(one->keys, std::back_inserter(all.keys));
         } else {
@@ -365,13 +398,64 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
     co_return all;
 }
 
+NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {
+    const directory::State& state = parts_.copy.state();
+    const auto concerns = [&](model::KeyspaceId id) {
+        return state.find(id) != nullptr && (id == keyspace || state.find(id)->source == keyspace);
+    };
+    const NodeId here = parts_.world.node();
+    const directory::Member* const member = state.find(here);
+    NodeLedger own{.node = here,
+                   .region = member == nullptr ? "" : directory::list_of(state, {member->region}),
+                   .inside = parts_.border.admits(here, keyspace)};
+    for (const auto& [group, machine] : parts_.store.machines()) {
+        own.replicas += concerns(machine->now().state.keyspace) ? 1 : 0;
+    }
+    for (const auto& [way, sum] : parts_.border.ledger()) {
+        if (const auto& [id, service, region] = way; concerns(id)) {
+            own.lines.push_back({state.find(id)->name, way_of(service),
+                                 directory::list_of(state, {region}), sum.calls, sum.sent_bytes,
+                                 sum.received_bytes, sum.refused});
+        }
+    }
+    return own;
+}
+
+Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
+                                        time::Budget budget) {
+    std::set<NodeId> nodes;
+    for (const auto& [node, member] : parts_.copy.state().contents().members) {
+        if (!member.is_removed()) {
+            nodes.insert(node);
+        }
+    }
+    std::map<NodeId, base::Bytes> answers =
+        co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
+                            std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    for (const NodeId node : nodes) {
+        if (auto one = node == parts_.world.node() ? own_ledger(keyspace)
+                                                   : from_json<NodeLedger>(answers[node])) {
+            into.nodes.push_back(*std::move(one));
+        } else {
+            into.unanswered.push_back(node);
+        }
+    }
+}
+
 Task<std::map<NodeId, base::Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes,
                                                             base::Bytes question,
                                                             time::Duration timeout) {
     std::map<NodeId, base::Bytes> answers;
+    // A detour might lead these keys out of their pin.
+    const bool names_keys =
+        (question.starts_with(kLocksQuestion) || question == kHeatQuestion) &&
+        std::ranges::any_of(parts_.copy.state().contents().keyspaces,
+                            [](const auto& at) { return at.second.pin.is_set(); });
     const auto ask_one = [&](NodeId node) -> Task<void> {
-        auto answer = co_await parts_.calls.ask(world::control_address(node),
-                                                peer::Service::kRegions, question, timeout);
+        const world::Address to = world::control_address(node);
+        auto answer = co_await (
+            names_keys ? parts_.calls.ask_directly(to, peer::Service::kRegions, question, timeout)
+                       : parts_.calls.ask(to, peer::Service::kRegions, question, timeout));
         if (answer) {
             answers[node] = *std::move(answer);
         }

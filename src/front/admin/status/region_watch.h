@@ -1,17 +1,20 @@
 // Collects the region reports (region_report.h) of all nodes, and serves this node's own.
 //
 // The same service tells who holds locks. That question is byte 3 and a ListTransactions, and the
-// answer is a TransactionList, both in JSON. Byte 4 asks for a HotList.
+// answer is a TransactionList, both in JSON. Byte 4 asks for a HotList. Byte 5 and the id of a
+// keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
 #pragma once
 
 #include <set>
 
 #include "admin/api/hot.h"
+#include "admin/api/residency.h"
 #include "admin/api/transactions.h"
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
 #include "control/failover/failovers.h"
 #include "control/probes/probes.h"
+#include "coordinator/border.h"
 #include "coordinator/heat.h"
 #include "replication/replicator.h"
 
@@ -30,6 +33,7 @@ public:
         const control::Probes& probes;
         const control::Failovers& failovers;
         coordinator::Heat& heat;
+        const coordinator::Border& border;
     };
     explicit RegionWatch(const Parts& parts);
 
@@ -47,6 +51,10 @@ public:
     // Returns the spots of all nodes that answer within a second, side by side.
     world::Task<HotList> ask_for_heat(time::Budget budget);
 
+    // Adds the nodes that answer within a second, and names the others.
+    world::Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
+                                      time::Budget budget);
+
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
 
@@ -61,8 +69,9 @@ private:
     world::Task<std::map<base::NodeId, base::Bytes>> answers_of(std::set<base::NodeId> nodes,
                                                                 base::Bytes question,
                                                                 time::Duration timeout);
-    [[nodiscard]] HotList own_heat() const;
-    TransactionList own_transactions(const ListTransactions& asked);
+    [[nodiscard]] HotList own_heat(base::NodeId asker) const;
+    TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
+    [[nodiscard]] NodeLedger own_ledger(model::KeyspaceId keyspace) const;
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                             partition::Progress progress,

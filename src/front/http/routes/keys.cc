@@ -22,7 +22,8 @@ Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consi
     said = TRY(http_consistency(target));
     const auto after = TRY(http_number(target, "after", {}));
     const auto limit = TRY(http_number(target, "limit", {.min = 1, .max = kKeysMax}));
-    return service::ScanFrom{.cursor = after.value_or(0), .keys_max = limit.value_or(kKeysUsual)};
+    return service::ScanFrom{
+        .cursor = after.value_or(0), .keys_max = limit.value_or(kKeysUsual), .may_leave_out = true};
 }
 
 Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
@@ -41,6 +42,7 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
     const model::Context asked = *context;  // A page need not be as recent as the one before.
     const std::size_t wanted = from->keys_max;
     Json::Array keys;
+    Json::Array left_out;
     // A page from the cluster may be empty without being the last, or have only hidden keys.
     const time::MonoTime due =
         turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
@@ -58,16 +60,21 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
             Json::Object key;
             add_bytes(key, "key", each.key);
             key.emplace_back("type", commands::type_name(each.type));
+            if (std::string home = service.cluster().home_of(asked.keyspace, each.key);
+                !home.empty()) {
+                key.emplace_back("home", std::move(home));
+            }
             keys.emplace_back(std::move(key));
         }
+        left_out.insert(left_out.end(), page->left_out.begin(), page->left_out.end());
         from->cursor = page->next;
     } while (from->cursor != 0 && keys.size() < wanted && service.world().mono_now() < due);
-    HttpReply reply = http_json(
-        Json(
-            Json::Object{{"keys", std::move(keys)},
-                         {"next", from->cursor == 0 ? Json() : Json(std::to_string(from->cursor))}})
-            .line() +
-        '\n');
+    Json::Object answer{{"keys", std::move(keys)},
+                        {"next", from->cursor == 0 ? Json() : Json(std::to_string(from->cursor))}};
+    if (!left_out.empty()) {
+        answer.emplace_back("left_out", std::move(left_out));
+    }
+    HttpReply reply = http_json(Json(std::move(answer)).line() + '\n');
     add_session(reply, service, *context);
     co_return reply;
 }

@@ -31,6 +31,9 @@ struct ScanWords {
 Result<ScanWords> scan_words(wire::RespArguments words) {
     ScanWords scan;
     scan.from.cursor = TRY(commands::cursor_in(words[1]));
+    // The other options come in pairs.
+    scan.from.may_leave_out = words.size() % 2 == 1 && says(words.back(), "WITHHOMES");
+    words = words.first(words.size() - (scan.from.may_leave_out ? 1 : 0));
     scan.options = TRY(commands::scan_options_in(words.subspan(2), true));
     scan.from.keys_max = scan.options.count.value_or(scan.from.keys_max);
     return scan;
@@ -161,13 +164,21 @@ Task<void> scan(Turn& turn) {
     }
     hide_keys(turn.client, *page);
     note_seen(turn, page->at);
-    turn.out.array(2);
+    std::erase_if(page->keys, [&](const auto& each) { return !fits(scan->options, each); });
+    const bool with_homes = scan->from.may_leave_out;
+    turn.out.array(with_homes ? 3 : 2);
     turn.out.bulk(std::to_string(page->next));
-    turn.out.array(std::ranges::count_if(
-        page->keys, [&](const auto& each) { return fits(scan->options, each); }));
+    turn.out.array(page->keys.size() * (with_homes ? 2 : 1));
     for (const service::ScannedKey& each : page->keys) {
-        if (fits(scan->options, each)) {
-            turn.out.bulk(each.key);
+        turn.out.bulk(each.key);
+        if (with_homes) {
+            turn.out.bulk(turn.service.cluster().home_of(context->keyspace, each.key));
+        }
+    }
+    if (with_homes) {
+        turn.out.array(page->left_out.size());
+        for (const Bytes& prefix : page->left_out) {
+            turn.out.bulk(prefix);
         }
     }
 }

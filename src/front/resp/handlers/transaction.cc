@@ -95,7 +95,9 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
 base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
     const bool is_info = turn.command.name == "info";
     const auto keyspace = keyspace_of(turn);
-    if (!is_info && keyspace && turn.service.cluster().partitions(*keyspace).size() > 1) {
+    service::Cluster& cluster = turn.service.cluster();
+    if (!is_info && keyspace &&
+        (cluster.partitions(*keyspace).size() > 1 || !cluster.children(*keyspace).empty())) {
         return commands::needs_one_partition();
     }
     model::Op& op = queued.plan.ops.emplace_back(

@@ -268,7 +268,18 @@ Task<void> write_beside_the_probe(node::Running& running) {
         {{"{probe}beside", model::Increment{1}}}, {}));
 }
 
-std::string matrix_of(Acknowledge acknowledge) {
+// A semi-sync keyspace may get another mode, or a tag, some time before the fault.
+using Arrange = void (*)(directory::Policy& policy, const std::vector<model::RegionId>& regions);
+
+Task<void> rearrange(node::Running& running, Arrange arrange) {
+    const directory::Keyspace& keyspace = *running.directory.state().find(model::KeyspaceId{1});
+    directory::SetPolicy command{{1}, keyspace.policy_version, keyspace};
+    arrange(command.policy, keyspace.regions);
+    co_await ThreeNodes::submit(running, std::move(command));
+}
+
+std::string matrix_of(Acknowledge acknowledge, Arrange arrange = nullptr) {
+    const time::Duration struck_at = kStruckAt + (arrange == nullptr ? 0s : 15s);
     const std::pair<std::string, void (*)(Protected&)> faults[] = {
         {"home dead", [](Protected& its) { its.planet().node({1}).crash(); }},
         {"home cut off", [](Protected& its) { its.cut_off(1); }},
@@ -281,15 +292,19 @@ std::string matrix_of(Acknowledge acknowledge) {
         "|\n|---|---|---|---|---|---|---|---|---|---|---|---|---|---|\n";
     for (const auto& [name, strike] : faults) {
         std::map<std::uint64_t, std::string> rows;
-        Protected planet(1, acknowledge, 28s);
-        planet.spawn_at(kStruckAt - 2s, 1, write_beside_the_probe);
-        planet.at(kStruckAt, [&](ThreeNodes&) {
+        Protected planet(1, acknowledge, struck_at - kStruckAt + 28s);
+        if (arrange != nullptr) {
+            planet.spawn_at(kStruckAt, 1,
+                            [arrange](node::Running& here) { return rearrange(here, arrange); });
+        }
+        planet.spawn_at(struck_at - 2s, 1, write_beside_the_probe);
+        planet.at(struck_at, [&](ThreeNodes&) {
             strike(planet);
             if (planet.planet().node({1}).up()) {
                 planet.spawn(1, write_beside_the_probe(*planet.running(1)));
             }
         });
-        planet.at(kStruckAt + 10s, [&](ThreeNodes&) {
+        planet.at(struck_at + 10s, [&](ThreeNodes&) {
             for (const std::uint64_t node : {1, 3}) {
                 if (planet.running(node) != nullptr) {
                     planet.spawn(node, probe(*planet.running(node), rows[node]));
@@ -313,6 +328,20 @@ TEST(FailoverLong, ThePageAboutAvailabilityIsTrue) {
         const std::string section =
             (each == Acknowledge::kAsync ? "## Async\n" : "## Semi-sync and sync\n") +
             matrix_of(each);
+        EXPECT_TRUE(page.str().contains(section)) << "the page should say:\n" << section;
+    }
+    const std::pair<std::string, Arrange> others[] = {
+        {"## Global\n",
+         [](directory::Policy& policy, const auto& regions) {
+             policy.span = regions;
+             policy.protection.acknowledge = Acknowledge::kSync;
+         }},
+        {"## A tag with its home in the far region\n",
+         [](directory::Policy& policy, const auto& regions) {
+             policy.tags["probe"] = regions.back();
+         }}};
+    for (const auto& [title, arrange] : others) {
+        const std::string section = title + matrix_of(Acknowledge::kSemiSync, arrange);
         EXPECT_TRUE(page.str().contains(section)) << "the page should say:\n" << section;
     }
 }

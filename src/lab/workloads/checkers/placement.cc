@@ -121,7 +121,9 @@ private:
                                       region, replica.node));
             }
         }
-        if (branch.is_home()) {
+        // An active branch is only as current as its news of the other regions.
+        if (branch.is_home() ||
+            (state.find(branch.keyspace)->has_active() && !bed_.dead().empty())) {
             return;
         }
         std::optional<time::Duration> age;

@@ -56,6 +56,13 @@ private:
         });
     }
 
+    // The voter on a removed node protects nothing, so it may go before its successor comes.
+    static bool has_dropped_a_lost_voter(node::Running& running, const raft::Membership& members) {
+        return members.voters.size() == 2 &&
+               std::ranges::any_of(running.directory.state().contents().members,
+                                   [](const auto& at) { return at.second.is_removed(); });
+    }
+
     void check_voters(node::Running& running, GroupId group, const partition::GroupState& state) {
         const raft::Membership& members = running.host.find(group)->core.membership();
         Seen& seen = seen_[{running.world.node(), group}];
@@ -65,7 +72,8 @@ private:
         became_global_ += state.is_global && !seen.is_global ? 1 : 0;
         seen.members = members;
         seen.is_global = state.is_global;
-        if (state.is_global && !survives_any_region(running, group, members)) {
+        if (state.is_global && !survives_any_region(running, group, members) &&
+            !has_dropped_a_lost_voter(running, members)) {
             bed_.violate(fmt::format("global group {} would not survive each region: {}", group,
                                      to_string(members)));
         }

@@ -1,5 +1,6 @@
-// Says whether a keyspace has a journal, and else what would give it one.
+// Says what a keyspace has beside its keys: a journal, a view, children and homes.
 #include "base/format.h"
+#include "model/slot.h"
 #include "node/clients/served_cluster.h"
 
 namespace distkv::node {
@@ -30,6 +31,31 @@ Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
                                         keyspace->name));
     }
     return journal;
+}
+
+std::vector<KeyspaceId> ServedCluster::children(KeyspaceId chosen) {
+    std::vector<KeyspaceId> here;
+    if (const auto* const parent = copy_.state().find(databases_.known(chosen).value_or(chosen))) {
+        for (const auto& [number, child] : parent->children) {
+            if (coordinator_.border().admits(world_.node(), child)) {
+                here.push_back(child);
+            }
+        }
+    }
+    return here;
+}
+
+std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
+    const directory::State& state = copy_.state();
+    const KeyspaceId id = holder_of(state, databases_.known(chosen).value_or(chosen), key);
+    const auto group = state.branch_of(id, model::slot_of(key));
+    if (!group || state.find(*group)->is_active || state.find(id)->places().empty()) {
+        return {};
+    }
+    const directory::Keyspace& keyspace = *state.find(id);
+    const auto region =
+        keyspace.regions.empty() ? keyspace.span.front() : state.find(*group)->region;
+    return state.cluster().regions.at(region).name;
 }
 
 base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {

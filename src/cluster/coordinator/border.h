@@ -1,0 +1,43 @@
+// Keeps the keys and values of pinned keyspaces inside their regions (decision 51). It guards this
+// node's calls, and keeps the *ledger*: what they have carried of each pinned keyspace, and where.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <tuple>
+
+#include "directory/state.h"
+#include "peer/calls.h"
+
+namespace distkv::coordinator {
+
+class Border {
+public:
+    Border(base::NodeId here, peer::Calls& calls,
+           std::function<const directory::State&()> directory);
+    Border(const Border&) = delete;
+    Border& operator=(const Border&) = delete;
+
+    // Whether that node may see keys and values of the keyspace. An unknown one has no pin.
+    [[nodiscard]] bool admits(base::NodeId node, model::KeyspaceId keyspace) const;
+
+    // For a client's request. kInvalid begins with PINNED, and names the nodes that serve it.
+    base::Result<void> check_here(model::KeyspaceId keyspace);
+
+    // Counts since the node started. The region is that of the other node, or this node's own if it
+    // was outside itself. A call that carries several keyspaces counts in full for each.
+    using Way = std::tuple<model::KeyspaceId, peer::Service, model::RegionId>;
+    [[nodiscard]] const std::map<Way, peer::Traffic>& ledger() const { return ledger_; }
+
+private:
+    [[nodiscard]] std::vector<model::KeyspaceId> pinned_among(peer::About about) const;
+    [[nodiscard]] base::Result<void> check(base::NodeId node, model::KeyspaceId keyspace) const;
+    void note(base::NodeId other, peer::Service service, model::KeyspaceId keyspace,
+              const peer::Traffic& more);
+
+    base::NodeId here_;
+    std::function<const directory::State&()> directory_;
+    std::map<Way, peer::Traffic> ledger_;
+};
+
+}  // namespace distkv::coordinator

@@ -1,0 +1,240 @@
+#include "admin/keyspaces/plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "admin/keyspaces/new_keyspace.h"
+#include "admin/routes/handlers.h"
+#include "admin/status/cluster_status.h"
+#include "base/format.h"
+#include "commands/active/siblings.h"
+#include "directory/spread.h"
+#include "lua/interpreter.h"
+#include "orphans/list.h"
+#include "service/database.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using directory::KeyspaceId;
+using directory::RegionId;
+using directory::State;
+
+namespace {
+
+// Moves the home to the front, if one is named.
+Result<std::vector<RegionId>> home_first(std::vector<RegionId> regions, RegionId home) {
+    const auto place = std::ranges::find(regions, home);
+    if (place != regions.end()) {
+        std::rotate(regions.begin(), place, place + 1);
+    } else if (home != RegionId{}) {
+        return fail(Errc::kInvalid,
+                    "home: must be one of the keyspace's regions; add it to 'regions' first");
+    }
+    return regions;
+}
+
+Result<void> check_sync(const directory::Policy& policy, const std::vector<RegionId>& regions) {
+    if (policy.protection.acknowledge == directory::Acknowledge::kSync && regions.size() < 2 &&
+        !policy.is_global()) {
+        return fail(Errc::kInvalid,
+                    "a sync keyspace needs at least two regions; name them in 'regions', or choose "
+                    "another 'acknowledge'");
+    }
+    return {};
+}
+
+Result<void> check_clock_bounds(const Parts& parts) {
+    const std::string missing = missing_clock_bounds(gather_status(parts.state(), parts.probes));
+    return missing.empty() ? Result<void>() : fail(Errc::kInvalid, "commit_wait: " + missing);
+}
+
+Result<void> check_scripts(const Parts& parts, const directory::Policy& policy) {
+    lua::Interpreter lua([&parts] { return parts.world.mono_now(); });
+    if (policy.merge.starts_with(commands::kLuaMerge)) {
+        TRY(commands::check_merge_function(lua, policy.merge.substr(commands::kLuaMerge.size())));
+    }
+    return policy.compensation.empty() ? Result<void>() : lua.check(policy.compensation);
+}
+
+// Every node listens to the channels of the databases.
+Result<void> stamp_pin(const Parts& parts, const std::string& name, directory::Pin& pin) {
+    if (service::database_named(name) && pin.is_set()) {
+        return fail(Errc::kInvalid,
+                    fmt::format("allow: every node serves '{}'; pin a keyspace of another name, or "
+                                "a child with a prefix of this one",
+                                name));
+    }
+    pin.since = time::Hlc::at(parts.clock.stamping_wall());
+    return {};
+}
+
+// A new keyspace with a pin lies in the allowed regions that take data, unless others are named.
+Result<void> place_inside_pin(const Parts& parts, const CreateKeyspace& request,
+                              KeyspaceDraft& draft) {
+    const auto allow = request.settings.values.find("allow");
+    if (const directory::Keyspace* const parent = draft.state.find(draft.policy.parent);
+        parent != nullptr && (allow == request.settings.values.end() || !allow->second)) {
+        draft.allowed = draft.policy.pin.regions = parent->pin.regions;
+    }
+    if (!draft.policy.pin.is_set()) {
+        return {};
+    }
+    if (draft.regions.empty()) {
+        const std::vector<RegionId> with_data = directory::regions_with_data(draft.state);
+        std::ranges::copy_if(draft.allowed, std::back_inserter(draft.regions),
+                             [&](RegionId one) { return std::ranges::count(with_data, one) > 0; });
+    }
+    return draft.regions.empty()
+               ? fail(Errc::kInvalid, "allow: none of these regions has a node that takes data")
+               : stamp_pin(parts, request.name, draft.policy.pin);
+}
+
+// Returns the first of two commands for a keyspace that changes between active and global.
+directory::Command command_by_way_of_primary(KeyspaceId id, KeyspaceDraft draft) {
+    const directory::Keyspace& keyspace = *draft.state.find(id);
+    directory::Policy& policy = draft.policy;
+    policy.goal = draft.is_global ? directory::ModeGoal::kGlobal : directory::ModeGoal::kActive;
+    policy.is_active = false;
+    policy.span.clear();
+    policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
+    policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
+    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
+}
+
+// Returns the command for a keyspace that is global, or is to be. Each mode has its own defaults.
+Result<directory::Command> command_for_global(KeyspaceId id, KeyspaceDraft draft) {
+    const directory::Keyspace& keyspace = *draft.state.find(id);
+    directory::Policy& policy = draft.policy;
+    if (!draft.is_global) {
+        policy.span.clear();
+        policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
+    } else if (!keyspace.is_global()) {
+        policy.span = keyspace.regions;
+        policy.protection.acknowledge = directory::Acknowledge::kSync;
+        TRY(draft.state.check_span(policy));
+    } else {
+        policy.span =
+            TRY(home_first(draft.regions.empty() ? policy.span : draft.regions, draft.home));
+        if (draft.home != RegionId{} || policy.span.front() != keyspace.span.front()) {
+            policy.sun.pause();
+        }
+    }
+    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
+}
+
+Result<directory::Command> unchecked_command_for(const Parts& parts, const ChangeSetting& request) {
+    const State& state = parts.state();
+    const KeyspaceId id = TRY(find_keyspace(state, request.name));
+    const directory::Keyspace& keyspace = *state.find(id);
+    if (orphans::listed_by(keyspace)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("'{}' is a list of orphans, which has no settings of its own",
+                                keyspace.name));
+    }
+    KeyspaceDraft draft{state, keyspace.policy()};
+    TRY(request.values.apply_to(draft));
+    if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
+        return fail(Errc::kInvalid,
+                    "access: a view is closed until it is built, and then read-only");
+    }
+    if (draft.policy.pin.regions != keyspace.pin.regions) {
+        TRY(stamp_pin(parts, keyspace.name, draft.policy.pin));
+    }
+    if (draft.is_global ? keyspace.is_active || keyspace.has_active()
+                        : draft.policy.is_active && keyspace.is_global()) {
+        return command_by_way_of_primary(id, std::move(draft));
+    }
+    if (draft.is_global || keyspace.is_global()) {
+        return command_for_global(id, std::move(draft));
+    }
+    if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
+        draft.policy.protection.acknowledge =
+            keyspace.is_active ? directory::Acknowledge::kSemiSync : directory::Acknowledge::kAsync;
+        draft.policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
+    }
+    if (!keyspace.has_primary() && draft.home != RegionId{}) {
+        return fail(Errc::kInvalid, keyspace.is_active
+                                        ? "home: an active keyspace has none; set 'regions'"
+                                        : "home: wait until the keyspace has become primary");
+    }
+    if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
+        keyspace.has_active() && stays != draft.regions.end()) {
+        draft.home = *stays;  // The directory wants such a region first.
+    }
+    const bool keeps_regions = draft.regions.empty();
+    std::vector<RegionId> regions =
+        TRY(home_first(keeps_regions ? keyspace.regions : draft.regions, draft.home));
+    TRY(check_sync(draft.policy, regions));
+    if (keeps_regions && draft.home == RegionId{}) {
+        return directory::SetPolicy{id, keyspace.policy_version, draft.policy};
+    }
+    const bool names_home =
+        draft.home != RegionId{} ||
+        (!keyspace.regions.empty() && regions.front() != keyspace.regions.front());
+    return directory::SetRegions{.keyspace = id,
+                                 .expected_version = keyspace.policy_version,
+                                 .regions = std::move(regions),
+                                 .spreads = keeps_regions && keyspace.spreads,
+                                 .pauses_sun = names_home};
+}
+
+}  // namespace
+
+Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request) {
+    NewKeyspace wanted{.name = request.name};
+    KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
+    TRY(request.settings.apply_to(draft));
+    if (draft.policy.is_active) {  // It has other defaults.
+        draft.policy.protection.acknowledge = directory::Acknowledge::kAsync;
+        draft.policy.level = model::Level::kSession;
+        draft.policy.level_is_named = true;
+        draft.regions.clear();
+        TRY(request.settings.apply_to(draft));
+    } else if (draft.is_global) {
+        draft.policy.protection.acknowledge = directory::Acknowledge::kSync;
+        draft.regions.clear();
+        TRY(request.settings.apply_to(draft));
+    }
+    TRY(place_inside_pin(parts, request, draft));
+    wanted.is_global = draft.is_global;
+    TRY(check_keyspace_name(wanted.name));
+    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
+    wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
+    if (is_database && wanted.partitions != 1) {
+        return fail(
+            Errc::kInvalid,
+            fmt::format("partitions: '{}' is a Redis database, which has one", wanted.name));
+    }
+    wanted.replication = draft.policy.replication_factor;
+    if (draft.regions.empty()) {
+        wanted.home = draft.home;
+    } else {
+        wanted.regions = TRY(home_first(draft.regions, draft.home));
+    }
+    auto command = TRY(planned(std::move(wanted), parts.clock, parts.state(), parts.probes));
+    draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
+    draft.policy.span = command.policy.span;
+    command.policy = draft.policy;
+    TRY(check_sync(command.policy, command.regions));
+    TRY(check_scripts(parts, command.policy));
+    if (command.policy.commit_wait) {
+        TRY(check_clock_bounds(parts));
+    }
+    return command;
+}
+
+Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& request) {
+    directory::Command command = TRY(unchecked_command_for(parts, request));
+    if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
+        TRY(check_scripts(parts, set->policy));
+        if (set->policy.commit_wait && !parts.state().find(set->keyspace)->commit_wait) {
+            TRY(check_clock_bounds(parts));
+        }
+    }
+    return command;
+}
+
+}  // namespace distkv::admin

@@ -1,0 +1,71 @@
+// An operator changes a keyspace from any mode to any other, as the admin API would, also before
+// the last change has ended. In the end it must be primary, with all its keys.
+#include "directory/global.h"
+#include "workloads/support/depositing.h"
+#include "workloads/support/merged_keyspace.h"
+
+namespace distkv::workloads {
+
+using directory::Acknowledge;
+using directory::ModeGoal;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::string_view kWanderers = "wanderers";
+
+directory::Policy first_step(const directory::Keyspace& keyspace, ModeGoal goal) {
+    directory::Policy policy = keyspace.policy();
+    policy.is_active = false;
+    policy.span.clear();
+    policy.protection.acknowledge = Acknowledge::kSemiSync;
+    policy.goal = goal;
+    const bool is_direct =
+        goal != ModeGoal::kNone && keyspace.mode() == "primary" && !keyspace.has_active();
+    return is_direct ? directory::at_its_goal(policy, keyspace.regions) : policy;
+}
+
+class Wanderers final : public Depositing {
+public:
+    explicit Wanderers(Testbed& bed) : Depositing(bed, std::string(kWanderers)) {}
+
+    void check_settled(const node::Running& leader) override {
+        const directory::State& state = leader.directory.state();
+        const auto id = state.keyspace_named(kWanderers);
+        if (id && bed_.dead().empty() && !waits_for_stamps(bed_) &&
+            directory::changing_partitions(state, *id) > 0) {
+            bed_.miss("not all wanderers have the mode of their keyspace");
+        }
+    }
+
+private:
+    [[nodiscard]] std::string prefix() const override { return "w"; }
+
+    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+        const directory::State& state = running.directory.state();
+        const directory::Keyspace& keyspace = *state.find(id);
+        const bool has_arrived = directory::changing_partitions(state, id) == 0;
+        if (has_arrived && std::exchange(reached_, keyspace.mode()) != keyspace.mode()) {
+            ++bed_.counter(fmt::format("keyspaces that became {}", reached_));
+        }
+        if (is_late() ? keyspace.mode() == "primary"
+                      : running.world.rng().below(has_arrived ? 2 : 10) != 0) {
+            co_return;
+        }
+        const auto goal = static_cast<ModeGoal>(is_late() ? 0 : running.world.rng().below(3));
+        co_await submit(
+            running, directory::SetPolicy{id, keyspace.policy_version, first_step(keyspace, goal)},
+            3s);
+    }
+
+    std::string_view reached_ = "primary";
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_wanderers(Testbed& bed) {
+    return std::make_unique<Wanderers>(bed);
+}
+
+}  // namespace distkv::workloads

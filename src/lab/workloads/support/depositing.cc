@@ -1,0 +1,120 @@
+#include "workloads/support/depositing.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "admin/keyspaces/new_keyspace.h"
+
+namespace distkv::workloads {
+
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+// A pin, a prefix and the mode may each refuse a write.
+Outcome outcome_of_deposit(const base::Result<wire::RespValue>& reply) {
+    return !reply && outcome_of(reply) == Outcome::kAnswered ? Outcome::kRefused
+                                                             : outcome_of(reply);
+}
+
+}  // namespace
+
+void Depositing::start_on_server(world::Scope& tasks, node::Running& running) {
+    tasks.spawn("tend", tend(running));
+}
+
+void Depositing::start_on_client(world::Scope& tasks, World& world) {
+    tasks.spawn("deposit", deposit(world));
+    tasks.spawn("read_back", read_back(world));
+}
+
+// An active keyspace loses the last writes of a region that dies.
+bool Depositing::is_excused() const {
+    return !bed_.dead().empty() || bed_.facts.disk_was_restored;
+}
+
+base::Result<directory::CreateKeyspace> Depositing::plan(node::Running& running, std::string name,
+                                                         std::size_t home) const {
+    const directory::State& state = running.directory.state();
+    admin::NewKeyspace wanted{
+        .name = std::move(name), .partitions = 2, .replication = bed_.layout.replicas};
+    for (std::size_t i = 0; i < run_.regions.size(); ++i) {
+        wanted.regions.push_back(state.region_named(run_.regions[(home + i) % run_.regions.size()])
+                                     .value_or(model::RegionId{}));
+    }
+    return admin::planned(std::move(wanted), running.clock, state, running.probes);
+}
+
+Task<void> Depositing::tend(node::Running& running) {
+    for (;; co_await running.world.sleep_for(200ms + up_to(running.world.rng(), 2s))) {
+        if (running.directory.leads_in_term() == 0 || bed_.joined.size() < run_.nodes) {
+            continue;
+        }
+        if (const auto id = running.directory.state().keyspace_named(keyspace_)) {
+            co_await operate(running, *id);
+        } else if (auto command = plan(running, keyspace_, 0); command && !is_late()) {
+            co_await submit(running, *std::move(command), 3s);
+        }
+    }
+}
+
+Task<void> Depositing::deposit(World& world) {
+    RespClient client(world);
+    for (; !bed_.is_quiet(); co_await pause(world, 800ms)) {
+        if (!client.is_connected() || world.rng().below(4) == 0) {
+            client.hang_up();
+            const std::vector<Words> select{{"SELECT", keyspace_}};
+            if (!co_await connect(client, world.rng().next(), select)) {
+                continue;
+            }
+        }
+        const bool is_pair = world.rng().below(3) == 0;
+        Words names;
+        std::vector<Words> requests;
+        while (names.size() < (is_pair ? 2U : 1U)) {
+            names.push_back(fmt::format("{}{}", prefix(), keys_.size()));
+            keys_[names.back()] = Outcome::kUnknown;
+            requests.push_back({"SET", names.back(), names.back()});
+        }
+        if (is_pair) {
+            requests.insert(requests.begin(), {"MULTI"});
+            requests.push_back({"EXEC"});
+        }
+        const Outcome outcome =
+            outcome_of_deposit((co_await ask(client, std::move(requests))).back());
+        for (const std::string& name : names) {
+            keys_[name] = outcome;
+        }
+    }
+}
+
+Task<void> Depositing::read_back(World& world) {
+    co_await until_settled(world);
+    for (RespClient client(world); !keys_.empty(); co_await pause(world, 300ms)) {
+        Words read{"WITH", "strong", "MGET"};
+        std::ranges::copy(std::views::keys(keys_), std::back_inserter(read));
+        std::vector<Words> requests{{"SELECT", keyspace_}, std::move(read)};
+        client.hang_up();
+        if (!co_await connect(client, world.rng().next())) {
+            continue;
+        }
+        const Replies replies = co_await ask(client, std::move(requests));
+        if (!replies.front() || !replies.back()) {
+            continue;
+        }
+        auto value = replies.back()->items.begin();
+        for (const auto& [key, outcome] : keys_) {
+            const bool is_there = (value++)->text == key;
+            if (outcome != Outcome::kUnknown && is_there != (outcome == Outcome::kAnswered)) {
+                violate(key + (is_there ? " was refused, and is there"
+                                        : " was acknowledged, and is lost"));
+            }
+            count("deposits found", is_there ? 1 : 0);
+        }
+        break;
+    }
+}
+
+}  // namespace distkv::workloads

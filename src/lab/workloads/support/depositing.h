@@ -1,0 +1,40 @@
+// The base of workloads in which an operator does something to a keyspace of its own. Meanwhile
+// clients at all nodes write each key once, alone or in a transaction. In the end one reads them
+// all: each acknowledged key must be there, and no refused one.
+#pragma once
+
+#include "workloads/support/application.h"
+
+namespace distkv::workloads {
+
+class Depositing : public Application {
+public:
+    Depositing(Testbed& bed, std::string keyspace)
+        : Application(bed), keyspace_(std::move(keyspace)) {}
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override;
+    void start_on_client(world::Scope& tasks, world::World& world) override;
+
+protected:
+    // Called now and then at the leader of the directory, once the keyspace exists.
+    virtual world::Task<void> operate(node::Running& running, model::KeyspaceId id) = 0;
+    // Returns how the next key begins. Its value is the same as its name.
+    [[nodiscard]] virtual std::string prefix() const = 0;
+
+    // Plans a keyspace in all regions, with its home in the given one.
+    [[nodiscard]] base::Result<directory::CreateKeyspace> plan(node::Running& running,
+                                                               std::string name,
+                                                               std::size_t home) const;
+    [[nodiscard]] bool is_late() const { return bed_.now() > run_.length * 3 / 5; }
+    [[nodiscard]] bool is_excused() const override;
+
+private:
+    world::Task<void> tend(node::Running& running);
+    world::Task<void> deposit(world::World& world);
+    world::Task<void> read_back(world::World& world);
+
+    std::string keyspace_;
+    std::map<std::string, Outcome> keys_;
+};
+
+}  // namespace distkv::workloads

@@ -1,0 +1,219 @@
+#include "node/clients/children.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "commands/table.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+using base::Result;
+using model::KeyspaceId;
+using model::Op;
+using world::Task;
+
+namespace {
+
+model::Context for_member(model::Context context, KeyspaceId keyspace) {
+    context.keyspace = keyspace;
+    return context;
+}
+
+service::ScanPage served_page(model::ScanPage found) {
+    service::ScanPage page{.keys = {}, .at = found.at};
+    page.keys.reserve(found.keys.size());
+    for (model::ScannedKey& each : found.keys) {
+        page.keys.push_back({.key = std::move(each.key), .type = each.type});
+    }
+    return page;
+}
+
+}  // namespace
+
+KeyspaceId holder_of(const directory::State& state, KeyspaceId keyspace, base::ByteView key) {
+    if (const directory::Keyspace* const parent = state.find(keyspace)) {
+        for (const auto& [number, child] : parent->children) {
+            if (model::placing_name(key).starts_with(state.find(child)->prefix)) {
+                return child;
+            }
+        }
+    }
+    return keyspace;
+}
+
+Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
+                             std::span<const Op> ops, std::span<const model::Watched> watched) {
+    std::optional<KeyspaceId> holder;
+    const auto is_elsewhere = [&](base::ByteView key) {
+        if (model::placing_name(key).empty()) {
+            return false;
+        }
+        const KeyspaceId its = holder_of(state, keyspace, key);
+        return std::exchange(holder, its).value_or(its) != its;
+    };
+    const auto leaves = [&](const Op& op) {
+        return is_elsewhere(op.key) ||
+               (model::is_wide(op) &&
+                std::ranges::any_of(commands::keys_named_by(op), is_elsewhere));
+    };
+    if (std::ranges::any_of(ops, leaves) ||
+        std::ranges::any_of(watched, is_elsewhere, &model::Watched::key)) {
+        return model::crosses_prefixes();
+    }
+    return holder.value_or(keyspace);
+}
+
+std::optional<Families::Member> Families::member_from(const model::Context& context,
+                                                      std::uint64_t number) const {
+    if (number == 0) {
+        return Member{0, context.keyspace};
+    }
+    if (!has_children(context.keyspace, context)) {
+        return std::nullopt;
+    }
+    const auto& children = state_.find(context.keyspace)->children;
+    const auto next = children.lower_bound(number);
+    return next == children.end() ? std::nullopt : std::optional(Member{next->first, next->second});
+}
+
+Task<void> Families::run_part(model::Context context, std::span<const Op> ops,
+                              std::vector<std::size_t> places, Outcomes& done) {
+    std::vector<Op> own;
+    own.reserve(places.size());
+    for (const std::size_t place : places) {
+        own.push_back(ops[place]);
+    }
+    Outcomes outcomes = co_await coordinator_.execute_each(std::move(context), own);
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        done[places[i]] = std::move(outcomes[i]);
+    }
+}
+
+// No snapshot covers two keyspaces. At the levels that have one, each run of operations with the
+// same holder waits for the run before it, and then shows at least what that has shown.
+Task<Families::Outcomes> Families::run_each(model::Context context, std::span<const Op> ops) {
+    const bool is_in_order = consistency::need_of(context).is_snapshot;
+    Outcomes done(ops.size());
+    std::vector<std::pair<KeyspaceId, std::vector<std::size_t>>> parts;
+    for (std::size_t i = 0; i < ops.size(); ++i) {
+        const Result<KeyspaceId> holder = holder_of(state_, context.keyspace, ops.subspan(i, 1));
+        if (!holder) {
+            done[i] = std::unexpected(holder.error());
+            continue;
+        }
+        const auto from = is_in_order && !parts.empty() ? parts.end() - 1 : parts.begin();
+        const auto same = std::find_if(from, parts.end(),
+                                       [&](const auto& part) { return part.first == *holder; });
+        (same != parts.end() ? *same : parts.emplace_back(*holder, std::vector<std::size_t>()))
+            .second.push_back(i);
+    }
+    world::Scope tasks(world_.scheduler());
+    for (const auto& [holder, places] : parts) {
+        tasks.spawn("child", run_part(for_member(context, holder), ops, places, done));
+        if (is_in_order) {
+            co_await tasks.join();
+            for (const std::size_t i : places) {
+                context.seen = std::max(context.seen, done[i] ? done[i]->at : time::Hlc{});
+            }
+        }
+    }
+    co_await tasks.join();
+    co_return done;
+}
+
+// It begins at a member that is drawn, and goes on while those are empty or pinned elsewhere.
+Task<Result<service::ScanPage>> Families::scan_anywhere(model::Context context,
+                                                        std::size_t keys_max) {
+    std::vector<KeyspaceId> members{context.keyspace};
+    for (auto one = member_from(context, 1); one; one = member_from(context, one->number + 1)) {
+        if (coordinator_.border().admits(world_.node(), one->keyspace)) {
+            members.push_back(one->keyspace);
+        }
+    }
+    const std::size_t first = members.size() == 1 ? 0 : world_.rng().below(members.size());
+    model::ScanPage found;
+    for (std::size_t i = 0; i < members.size() && found.keys.empty(); ++i) {
+        found = CO_TRY(co_await coordinator_.scan_around(
+            for_member(context, members[(first + i) % members.size()]),
+            {world_.rng().below(model::kSlots)}, keys_max));
+    }
+    co_return served_page(std::move(found));
+}
+
+Task<Result<service::ScanPage>> Families::scan(model::Context context, service::ScanFrom from) {
+    if (from.is_anywhere) {
+        co_return co_await scan_anywhere(std::move(context), from.keys_max);
+    }
+    constexpr std::uint64_t kChildBits = model::kChildrenMax << model::kChildShift;
+    const std::uint64_t number = (from.cursor & kChildBits) >> model::kChildShift;
+    const std::optional<Member> member = member_from(context, number);
+    service::ScanPage page;
+    if (!member) {  // It has been dropped.
+        co_return page;
+    }
+    if (member->number > 0 && from.may_leave_out &&
+        !coordinator_.border().admits(world_.node(), member->keyspace)) {
+        page.left_out = {state_.find(member->keyspace)->prefix};
+    } else {
+        const model::ScanPlace place{member->number == number ? from.cursor & ~kChildBits : 0};
+        model::ScanPage found =
+            CO_TRY(co_await coordinator_.scan(for_member(context, member->keyspace), place,
+                                              from.keys_max, from.hidden, from.is_for_copy));
+        const std::optional<model::ScanPlace> next = found.next;
+        page = served_page(std::move(found));
+        if (next) {
+            page.next = next->word | member->number << model::kChildShift;
+            co_return page;
+        }
+    }
+    if (const auto later = member_from(context, member->number + 1); later && !from.is_for_copy) {
+        page.next = later->number << model::kChildShift;
+    }
+    co_return page;
+}
+
+Task<Result<time::Hlc>> Families::walk_keys(model::Context context,
+                                            service::Cluster::TakeKey take) {
+    time::Hlc newest;
+    for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
+        const time::Hlc at =
+            CO_TRY(co_await coordinator_.walk_keys(for_member(context, one->keyspace), take));
+        newest = std::max(newest, at);
+    }
+    co_return newest;
+}
+
+Task<Result<model::KeyCount>> Families::count_keys(model::Context context) {
+    model::KeyCount sum;
+    for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
+        const model::KeyCount count =
+            CO_TRY(co_await coordinator_.count_keys(for_member(context, one->keyspace)));
+        sum.keys += count.keys;
+        sum.at = std::max(sum.at, count.at);
+        sum.usage.expiring += count.usage.expiring;
+        sum.usage.bytes += count.usage.bytes;
+        sum.usage.evicted += count.usage.evicted;
+    }
+    co_return sum;
+}
+
+Task<Result<time::Hlc>> Families::flush(model::Context context) {
+    for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
+        CO_TRY(coordinator_.border().check_here(one->keyspace));
+    }
+    time::Hlc newest;
+    for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
+        const Result<time::Hlc> at =
+            co_await coordinator_.clear(for_member(context, one->keyspace));
+        if (!at && one->number > 0) {
+            co_return base::fail(base::Errc::kUnknown,
+                                 "some keys were deleted; " + at.error().detail);
+        }
+        newest = std::max(newest, CO_TRY(at));
+    }
+    co_return newest;
+}
+
+}  // namespace distkv::node

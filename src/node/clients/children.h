@@ -1,0 +1,62 @@
+// Lets clients see a keyspace and its children as one (decision 52).
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "coordinator/coordinator.h"
+#include "service/cluster.h"
+
+namespace distkv::node {
+
+// Returns the child that has the key, or else the keyspace itself.
+[[nodiscard]] model::KeyspaceId holder_of(const directory::State& state, model::KeyspaceId keyspace,
+                                          base::ByteView key);
+// The same for all keys that a request names. kInvalid: they have several holders.
+base::Result<model::KeyspaceId> holder_of(const directory::State& state, model::KeyspaceId keyspace,
+                                          std::span<const model::Op> ops,
+                                          std::span<const model::Watched> watched = {});
+
+// Does what the functions of service::Cluster with these names say, for the context's keyspace and
+// its children. A context that passes a closed keyspace is for that one alone.
+class Families {
+public:
+    Families(world::World& world, coordinator::Coordinator& coordinator,
+             const directory::State& state)
+        : world_(world), coordinator_(coordinator), state_(state) {}
+
+    [[nodiscard]] bool has_children(model::KeyspaceId keyspace,
+                                    const model::Context& context) const {
+        const directory::Keyspace* const found = state_.find(keyspace);
+        return found != nullptr && !found->children.empty() && !context.passes_closed;
+    }
+
+    using Outcomes = std::vector<base::Result<model::Done>>;
+    world::Task<Outcomes> run_each(model::Context context, std::span<const model::Op> ops);
+    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
+                                                      service::ScanFrom from);
+    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
+                                                   service::Cluster::TakeKey take);
+    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context);
+    world::Task<base::Result<time::Hlc>> flush(model::Context context);
+
+private:
+    struct Member {
+        std::uint64_t number = 0;  // 0: the parent.
+        model::KeyspaceId keyspace;
+    };
+    // Returns the first member whose number is at least that. The directory may change between two
+    // calls. The parent comes first, so its answer has told this node of all children.
+    [[nodiscard]] std::optional<Member> member_from(const model::Context& context,
+                                                    std::uint64_t number) const;
+    world::Task<base::Result<service::ScanPage>> scan_anywhere(model::Context context,
+                                                               std::size_t keys_max);
+    world::Task<void> run_part(model::Context context, std::span<const model::Op> ops,
+                               std::vector<std::size_t> places, Outcomes& done);
+
+    world::World& world_;
+    coordinator::Coordinator& coordinator_;
+    const directory::State& state_;
+};
+
+}  // namespace distkv::node

@@ -1,0 +1,77 @@
+#include "node/places/sundial.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::node {
+namespace {
+
+using model::RegionId;
+using namespace std::chrono_literals;
+
+constexpr RegionId kEast{1};
+constexpr RegionId kWest{2};
+
+// Both regions keep up, and are 80 ms apart. It begins at midnight.
+struct SunDay {
+    // Returns how long it took until a move was due; nullopt if none was.
+    std::optional<time::Duration> wait(time::Duration longest) {
+        for (time::Duration waited{}; waited <= longest; waited += 1s) {
+            if (const auto to = sundial.look(keyspace, seen)) {
+                EXPECT_NE(*to, keyspace.regions.front());
+                std::ranges::reverse(keyspace.regions);
+                keyspace.sun_moved = seen.wall;
+                return waited;
+            }
+            seen.now += 1s;
+            seen.wall = seen.wall.ahead_by(1s);
+        }
+        return std::nullopt;
+    }
+
+    directory::Keyspace keyspace{.regions = {kEast, kWest}};
+    Daylight seen{.wall = time::Hlc::at(time::WallTime(20'000 * 24h)),
+                  .keeping_up = {kEast, kWest},
+                  .round_trips_us = {{{kEast, kWest}, 80'000}}};
+    Sundial sundial;
+};
+
+TEST(Sundial, TheLastStopOfTheDayLastsPastMidnight) {
+    SunDay day;
+    day.keyspace.sun.schedule = {{60, kEast}, {120, kWest}};
+    EXPECT_EQ(day.wait(3h), 5min);
+    EXPECT_EQ(day.wait(3h), 55min);
+    EXPECT_EQ(day.wait(3h), 60min);
+}
+
+TEST(Sundial, ARegionThatWasMissingBeginsAgain) {
+    SunDay day;
+    day.keyspace.sun.schedule = {{0, kWest}};
+    EXPECT_FALSE(day.wait(4min));
+    day.seen.keeping_up = {kEast};
+    EXPECT_FALSE(day.wait(10s));
+    day.seen.keeping_up = {kEast, kWest};
+    EXPECT_EQ(day.wait(1h), 5min);
+}
+
+TEST(Sundial, LoadMustSaveEnoughForLongEnough) {
+    SunDay day;
+    day.keyspace.sun.follows_load = true;
+    EXPECT_FALSE(day.wait(10min));
+    day.seen.writes_per_s = {{kEast, 75}, {kWest, 100}};
+    EXPECT_FALSE(day.wait(10min));
+    day.seen.writes_per_s[kEast] = 65;
+    EXPECT_EQ(day.wait(10min), 5min);
+}
+
+TEST(Sundial, ANewLeaderRestsAfterTheLastMoveToo) {
+    SunDay day;
+    day.keyspace.sun.follows_load = true;
+    day.seen.writes_per_s = {{kWest, 100}};
+    EXPECT_EQ(day.wait(10min), 5min);
+    day.sundial = {};
+    day.seen.writes_per_s = {{kEast, 100}};
+    EXPECT_EQ(day.wait(2h), 1h);
+}
+
+}  // namespace
+}  // namespace distkv::node
