@@ -25,6 +25,7 @@ STEPS=(
     "unit_tests    | cores | unit tests that only compute                      | tests"
     "swarm         | cores | a short swarm of each kind                        | release"
     "os_tests      | waits | unit tests with real sockets, disks and servers   | tests"
+    "patterns      | waits | docs/guide/patterns.md, to the letter             | release"
     "wan           | waits | three continents of real nodes in trouble         | release"
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
@@ -39,6 +40,8 @@ STEPS=(
     "regions       | waits | docs/operate/regions.md, to the letter            | release"
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "global        | waits | docs/guide/global.md, to the letter               | release"
+    "places        | waits | docs/guide/places.md, to the letter               | release"
+    "residency     | waits | no frame or file outside a pin has its keys       | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "audit         | waits | docs/guide/audit.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md, to the letter               | release"
@@ -170,7 +173,7 @@ step_swarm() {
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
-    swarm short-global 2 cluster --global --regions 3 --nodes-per-region 1 --disasters
+    swarm short-places 3 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
 }
@@ -188,7 +191,7 @@ step_cluster_swarm() {
 step_txn_swarm() {
     swarm txn "$TXN_SEEDS" cluster --transactions
     swarm txn-events "$PLANET_SEEDS" cluster --transactions --feeds --event-streams --regions 3 --disasters
-    swarm txn-global "$PLANET_SEEDS" cluster --transactions --global --regions 3 --disasters
+    swarm txn-places $((PLANET_SEEDS * 3 / 2)) cluster --transactions --global --places --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
 }
@@ -438,6 +441,15 @@ step_coordination() {
 
 step_global() {
     timeout 180 tests/system/try_page.sh docs/guide/global.md
+}
+step_places() {
+    timeout 180 tests/system/try_page.sh docs/guide/places.md
+}
+step_patterns() {
+    timeout 300 tests/system/try_page.sh docs/guide/patterns.md
+}
+step_residency() {
+    timeout 240 tests/system/residency.py
 }
 step_views() {
     timeout 180 tests/system/try_page.sh docs/guide/views.md
