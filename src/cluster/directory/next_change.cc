@@ -148,8 +148,10 @@ std::optional<raft::Change> next_change(const State& state, GroupId group,
         goal.at_once = !MUTANT(directory_spans_one_by_one);
         goal.keeps_voters =
             keyspace.regions.empty() && !survives_any_region(state, wanted_nodes(*branch));
-    } else {
-        goal.at_once = has_outliers(state, *branch);
+    } else if (has_outliers(state, *branch)) {
+        // If it has lost all voters in its region, they leave, and the outliers wait for new ones.
+        goal.at_once = wanted_voters(*branch) > 0;
+        goal.voters_min = goal.at_once ? goal.voters_min : kReplicationFactorMax;
     }
     for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted()) {

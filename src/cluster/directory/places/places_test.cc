@@ -1,7 +1,9 @@
-// Commands about pins, children and the sun, when they come twice or late.
+// The directory's part in places, above all when a command comes twice or late.
 #include <gtest/gtest.h>
 
+#include "directory/branch.h"
 #include "directory/history_test.h"
+#include "directory/next_change.h"
 #include "directory/places/pins.h"
 
 namespace distkv::directory::test {
@@ -67,6 +69,29 @@ TEST(DirectoryChildren, OnlyTheFirstSearchCounts) {
     done_once(state, DropKeyspace{child});
     done_once(state, OpenChild{done(state, create).keyspace, true});
     EXPECT_TRUE(state.find(kPlaced)->children.empty());
+}
+
+// Until the lost voter has left, the directory takes the group for lost, and plans nothing for it.
+TEST(DirectorySpans, AGroupThatGathersDropsItsOnlyWantedVoterWhenThatIsLost) {
+    State state = two_of_three_regions();
+    const GroupId home = state.branches_in(kPlaced).front();
+    Contents contents = state.contents();
+    contents.branches.at(home).reported_index = 5;
+    auto& replicas = contents.branches.at(home).replicas;
+    const ReplicaId lost = replicas.begin()->first;
+    raft::Membership now;
+    for (const std::uint64_t node : {1, 2, 3}) {
+        const ReplicaId id = node == 1 ? lost : ReplicaId{50 + node};
+        replicas[id] = {NodeId{node}, Wanted::kGone, 1, Role::kVoter, id == lost};
+        now.voters.push_back({.id = id});
+    }
+    contents.cluster.next_replica = ReplicaId{100};
+    const auto gathering = State::decode(contents.encode());
+    ASSERT_TRUE(gathering.has_value()) << to_string(gathering.error());
+    EXPECT_TRUE(has_lost_majority(*gathering->find(home)));
+    const auto change = next_change(*gathering, home, now, [](ReplicaId) { return true; });
+    ASSERT_TRUE(change.has_value());
+    EXPECT_EQ(change->remove, std::vector{lost});
 }
 
 TEST(DirectorySun, AFormerLeaderMovesNothing) {
