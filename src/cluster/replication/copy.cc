@@ -16,7 +16,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kCopyAgainAfter = 100ms;
-constexpr time::Duration kCopyTimeout = 30s;
+// A lost piece holds up its copy, and in sync mode the writes, so a small one gets less time.
+constexpr time::Duration kPieceTimeout = 10s;
+constexpr time::Duration kTimeForFullPiece = 20s;          // On top of that.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
 constexpr int kCopiesMax = 16;
 
@@ -110,9 +112,13 @@ Task<Result<void>> Replicator::send(Piece piece) {
     if (leader == NodeId{}) {
         co_return base::fail(Errc::kRetry, "the branch has no known leader");
     }
-    static_cast<void>(CO_TRY(
-        co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
-                                  packer_.pack(encode(piece)), kCopyTimeout, {&piece.group, 1})));
+    const base::Bytes bytes = encode(piece);
+    const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));
+    const time::Duration timeout =
+        kPieceTimeout + kTimeForFullPiece * size / static_cast<std::int64_t>(kPieceBytes);
+    static_cast<void>(
+        CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
+                                         packer_.pack(bytes), timeout, {&piece.group, 1})));
     co_return Result<void>();
 }
 
