@@ -81,7 +81,12 @@ private:
     // The only node of an active region trusts its own clock if too few other nodes answer.
     [[nodiscard]] bool has_guessed_wrong(node::Running& running) const {
         const time::WallTime truth = sim::true_wall(bed_.planet.stage().now());
-        return run_.active && running.clock.standing() == time::Standing::kAlone &&
+        const directory::State& state = running.directory.state();
+        const bool has_active =
+            run_.active ||
+            std::ranges::any_of(state.branches_on(running.world.node()),
+                                [&](GroupId id) { return state.find(id)->is_active; });
+        return has_active && running.clock.standing() == time::Standing::kAlone &&
                std::chrono::abs(running.clock.stamping_wall() - truth) > kRightWithin;
     }
 
