@@ -88,6 +88,7 @@ DEEP_STEPS=(
     "backup_faults | waits | backups while they, a node and a region die       | release"
     "backup_memory | waits | a backup of 2 GB takes the memory of 200 MB       | release"
     "backup_s3     | fetch | backups to a real S3 server                       | release"
+    "monitoring    | fetch | alerts and dashboard, with a real Prometheus      | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "compose       | fetch | docs/operate/compose.md, with podman              | release"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
@@ -275,6 +276,13 @@ step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }
     timeout 900 tests/system/backup.py s3
+}
+
+# Installing Prometheus would start a service. Newer Debians have a package of its own for promtool.
+step_monitoring() {
+    command -v prometheus >/dev/null && command -v promtool >/dev/null ||
+        unpack prometheus $(apt-cache pkgnames promtool)
+    timeout 300 tests/system/monitoring.py
 }
 
 step_regions() {
