@@ -10,10 +10,6 @@
 
 namespace distkv::cli {
 
-namespace {
-
-using Millis = std::optional<double>;  // nullopt: not measured.
-
 Millis round_trip_ms(const admin::RegionList& planet, const std::string& one,
                      const std::string& other) {
     for (const admin::RoundTrip& trip : planet.round_trips) {
@@ -24,7 +20,6 @@ Millis round_trip_ms(const admin::RegionList& planet, const std::string& one,
     return one == other ? Millis(0) : std::nullopt;
 }
 
-// Returns how long the home waits for other regions.
 Millis commit_ms(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
     const std::string acknowledge = keyspace.policy.text("acknowledge");
     const std::vector<std::string>& regions = keyspace.regions;
@@ -48,6 +43,12 @@ Millis commit_ms(const admin::KeyspaceInfo& keyspace, const admin::RegionList& p
     return is_global ? ways[ways.size() / 2] : acknowledge == "sync" ? ways.back() : ways[1];
 }
 
+bool waits_for_operator(const admin::KeyspaceInfo& keyspace) {
+    const std::string rule = keyspace.policy.text("failover");
+    return rule == "manual" ||
+           (rule == "lossless" && keyspace.policy.text("acknowledge") == "async");
+}
+
 std::string survival_of(const admin::KeyspaceInfo& keyspace) {
     if (keyspace.regions.size() == 1) {
         return fmt::format("It does not survive the loss of {}.", shown(keyspace.regions));
@@ -58,15 +59,11 @@ std::string survival_of(const admin::KeyspaceInfo& keyspace) {
     if (keyspace.mode == "global") {
         return "If a region dies, writes go on after one election, and none is lost.";
     }
-    const std::string rule = keyspace.policy.text("failover");
     const bool loses = keyspace.policy.text("acknowledge") == "async";
-    const bool waits = rule == "manual" || (loses && rule == "lossless");
     return fmt::format("If {} dies, writes go on after {}, and {} lost.", shown(keyspace.home),
-                       waits ? "`distkv failover run`" : "a failover",
+                       waits_for_operator(keyspace) ? "`distkv failover run`" : "a failover",
                        loses ? "the last ones are" : "none is");
 }
-
-}  // namespace
 
 std::string outlook_of(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
     if (keyspace.regions.empty()) {
