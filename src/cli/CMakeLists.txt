@@ -1,4 +1,5 @@
-distkv_module(cli LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads edit)
+distkv_module(cli TEST_DEPS metrics
+  LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads edit)
 
 # Tests that start processes start the program that users run.
 if(TARGET cli_test)

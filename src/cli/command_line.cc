@@ -9,6 +9,7 @@
 #include "base/suggestion.h"
 #include "base/version.h"
 #include "cli/admin/verbs.h"
+#include "cli/advise/verbs.h"
 #include "cli/arguments.h"
 #include "cli/bench/check_kv.h"
 #include "cli/bench/load.h"
@@ -54,7 +55,8 @@ public:
               add_backup_verbs, add_restore_verb,      add_feed_verb,     add_hot_verb,
               add_txn_verbs,    add_idempotency_verbs, add_lock_verbs,    add_reservation_verbs,
               add_id_verbs,     add_saga_verbs,        add_stream_verbs,  add_view_verbs,
-              add_index_verbs,  add_migrate_verbs,     add_audit_verbs,   add_residency_verb}) {
+              add_index_verbs,  add_migrate_verbs,     add_audit_verbs,   add_residency_verb,
+              advise::add_verbs}) {
             add(admin_verbs_);
         }
         sim_verbs_.add_to(app_, actions_);

@@ -1,0 +1,59 @@
+// Places a keyspace among its users, and says how far their requests travel.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/keyspaces.h"
+#include "cli/advise/needs.h"
+#include "geo/geography.h"
+
+namespace distkv::cli::advise {
+
+struct Users {
+    std::string place;
+    double share = 0;    // Of all requests; the shares add up to 1.
+    std::string region;  // The nearest one of the keyspace. They connect to it.
+    double region_ms = 0;
+};
+
+struct Plan {
+    admin::KeyspaceInfo keyspace;  // As the cluster describes it, or would describe it.
+    admin::RegionList planet;      // Its regions. Each has a place, and each pair a round trip.
+    std::vector<Users> users;
+    std::size_t cluster_regions = 0;  // A failover needs a majority of these.
+    std::string command;              // Creates the keyspace; empty if it exists.
+};
+
+struct Places {
+    std::string users;    // "london=3,tokyo"; empty: the same share in each region.
+    std::string regions;  // "us-east,eu-west"; empty: those of the cluster, or else of the users.
+    double route_factor = 1;
+};
+
+// Returns a plan without a keyspace. `cluster` may be empty; its round trips win over distances.
+base::Result<Plan> survey(const Places& places, const admin::RegionList& cluster);
+
+struct Wishes {
+    std::string name;
+    std::string history;
+    std::uint64_t nodes = 1;  // In each region.
+};
+
+// Adds the keyspace, with the home that makes the mean write fastest.
+Plan with_keyspace(Plan plan, const Choice& choice, const Wishes& wishes);
+
+geo::Coordinates place_of(const Plan& plan, const std::string& region);
+double expected_round_trip_ms(geo::Coordinates one, geo::Coordinates other, double route_factor);
+
+bool reads_at_home(const admin::KeyspaceInfo& keyspace);
+
+struct Way {
+    double ms = 0;
+    std::string formula;  // "12 to eu-west + 80 to us-east + 80 to commit"
+};
+Way read_way(const Plan& plan, const Users& users);
+Way write_way(const Plan& plan, const Users& users);
+double mean_ms(const Plan& plan, Way (*way)(const Plan&, const Users&));
+
+}  // namespace distkv::cli::advise
