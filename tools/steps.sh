@@ -41,6 +41,7 @@ STEPS=(
     "active        | waits | docs/guide/active.md, to the letter               | release"
     "global        | waits | docs/guide/global.md, to the letter               | release"
     "places        | waits | docs/guide/places.md, to the letter               | release"
+    "advise        | waits | docs/guide/advise.md, to the letter               | release"
     "residency     | waits | no frame or file outside a pin has its keys       | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "audit         | waits | docs/guide/audit.md, to the letter                | release"
@@ -455,6 +456,9 @@ step_places() {
 }
 step_patterns() {
     timeout 300 tests/system/try_page.sh docs/guide/patterns.md
+}
+step_advise() {
+    timeout 180 tests/system/try_page.sh docs/guide/advise.md
 }
 step_residency() {
     timeout 240 tests/system/residency.py
