@@ -30,6 +30,7 @@ STEPS=(
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
     "applications  | waits | BullMQ and others work, a node is killed          | release npm"
+    "examples      | waits | examples/ keep their promises while the home dies | release"
     "queues        | waits | RQ, Celery and Sidekiq work in database 0         | release"
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
     "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
@@ -82,6 +83,7 @@ DEEP_STEPS=(
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "delivery      | waits | messages take effect once while the home dies     | release"
+    "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_faults | waits | an import follows Redis while regions die         | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
@@ -109,7 +111,7 @@ DEEP_STEPS=(
 
 step_rules() { tools/lint/tidy.py; }
 step_layout() { verb_fmt --check; }
-step_python() { flake8 tests tools; }
+step_python() { flake8 examples tests tools; }
 step_fixtures() {
     configure lint
     tests/rules/run.py --counts "$COUNTS"
@@ -410,6 +412,8 @@ step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py ${DEEP:+all}; }
+step_examples() { timeout 400 tests/system/examples.py; }
+step_auction_12() { timeout 600 tests/system/examples.py twelve; }
 step_queues() { timeout 300 tests/system/queues.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
