@@ -112,6 +112,7 @@
     X(partition_takes_listed_requests, "a late retry takes effect although it is an orphan")       \
     X(orphans_repair_under_a_new_id, "an interrupted resolution writes a second time")             \
     X(partition_joins_past_the_cutoff, "a branch with lost writes goes on without a copy")         \
+    X(partition_lets_join_a_lone_log, "a new branch replays what a home wrote without branches")   \
     X(partition_forgets_former_promises, "a new home stamps below what the former one closed")     \
     X(partition_follows_over_gaps, "what comes after a gap is taken for the continuation")         \
     X(partition_moves_the_cursor_alone, "a branch counts as taken what its engine refused")        \

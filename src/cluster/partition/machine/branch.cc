@@ -54,6 +54,11 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
                             .inherited = staged.seen.newest(),
                             .above = configure.state.after});
     }
+    // A write of a home without branches does not name the write before it. A branch would take
+    // that for another history. So no later branch may join this log at its start: it gets a copy.
+    if (!configure.state.has_branches && !MUTANT(partition_lets_join_a_lone_log)) {
+        staged.state->home_since = 0;
+    }
     return {};
 }
 

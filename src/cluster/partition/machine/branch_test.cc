@@ -183,6 +183,7 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
         GroupState home = elsewhere;
         home.follows = {};
         home.epoch += 1;
+        home.has_branches = true;
         two.take(Configure{home});
         EXPECT_EQ(two.branch->now().state.home_since, two.log.last());
         two.take(Configure{home});

@@ -30,6 +30,33 @@ TEST(Global, TheModeChangesUnderLoadAndIsNeverUnprotected) {
     EXPECT_EQ(change_modes(1), 0U);
 }
 
+// The home moves while the keyspace is empty, so an empty branch has all that the new home began
+// with. Then the home writes without branches, and gets new ones. Returns whether all is well.
+bool gets_branches_again(const char* setting, const char* without, const char* with) {
+    Globe globe(1);
+    bool is_well = false;
+    globe.tell(3, [&](Globetrotter& here) -> Task<void> {
+        const auto set = [&here](std::string name, std::string json) -> Task<void> {
+            EXPECT_EQ(co_await here.try_set(name, json, "x"), "OK");
+            co_await here.node.world.sleep_for(25s);
+        };
+        EXPECT_EQ(co_await here.create(R"("name":"x")"), "OK");
+        co_await set("home", R"("eu-west")");
+        co_await set(setting, without);
+        EXPECT_EQ(co_await here.at(2, "SELECT x,SET a first,SET a last"), "OK");
+        co_await set(setting, with);
+        is_well = co_await here.at(3, "SELECT x,WITH strong GET a") == "last" &&
+                  here.state().find(*here.state().keyspace_named("x"))->failovers.empty();
+    });
+    globe.play();
+    return is_well;
+}
+
+TEST(Global, NewBranchesLoseNothingOfAHomeThatMovedWhileEmpty) {
+    EXPECT_TRUE(gets_branches_again("mode", R"("global")", R"("primary")"));
+    EXPECT_TRUE(gets_branches_again("regions", R"(["eu-west"])", R"(["eu-west","us-east"])"));
+}
+
 // Two nodes crash in turn while the change is under way.
 TEST(GlobalLong, ItChangesFromActiveAndBackWhileLeadersCrash) {
     Globe globe(1);
@@ -88,6 +115,11 @@ TEST(PlantedBugsLong, OfGlobalKeyspacesAreFound) {
     for (const char* name : {"directory_drops_branches_early", "directory_gathers_early"}) {
         const base::PlantedBug bug(name);
         EXPECT_GT(change_modes(1), 0U) << name;
+    }
+    {
+        const base::PlantedBug bug("partition_lets_join_a_lone_log");
+        EXPECT_FALSE(gets_branches_again("mode", R"("global")", R"("primary")"));
+        EXPECT_FALSE(gets_branches_again("regions", R"(["eu-west"])", R"(["eu-west","us-east"])"));
     }
     const base::PlantedBug bug("directory_spans_one_by_one");
     EXPECT_GT(change_voters(), 0U);
