@@ -3,6 +3,19 @@
 
 namespace distkv::workloads {
 
+namespace {
+
+bool has_wanderers(const ClusterRun& run) {
+    return run.places && run.seed / 3 % 3 == 2;
+}
+
+// A global group does not notice an old disk, and an active keyspace then needs an operator.
+bool has_old_disks(const ClusterRun& run) {
+    return run.disasters && !run.global && !has_wanderers(run);
+}
+
+}  // namespace
+
 // Each workload, and the runs that it takes part in. NAME.cc defines make_NAME(). They are set up,
 // started and checked in this order. Each task draws from the seed when it starts, so a workload
 // changes the course of the seeds that it takes part in.
@@ -13,7 +26,7 @@ namespace distkv::workloads {
     X(replacement, true)                             \
     X(audit, true)                                   \
     X(regions, run.branches)                         \
-    X(old_disks, run.disasters && !run.global)       \
+    X(old_disks, has_old_disks(run))                 \
     X(region_loss, run.disasters)                    \
     X(disasters, run.disasters)                      \
     X(durability, run.disasters)                     \
@@ -35,7 +48,7 @@ namespace distkv::workloads {
     X(daylight, run.places)                          \
     X(residents, run.places&& run.seed / 3 % 3 == 0) \
     X(heirs, run.places&& run.seed / 3 % 3 == 1)     \
-    X(wanderers, run.places&& run.seed / 3 % 3 == 2) \
+    X(wanderers, has_wanderers(run))                 \
     X(appends, run.transactions)                     \
     X(bank, run.transactions)                        \
     X(hoppers, run.transactions)                     \

@@ -26,6 +26,8 @@ TEST(PlantedBugsLong, OfPlacesAreFoundByTheSwarm) {
     expect_caught("node_confirms_a_pin_uncleaned", "is outside the pin", 20, residents);
     expect_caught("child_opens_without_a_search", "was acknowledged, and is lost", 40,
                   [](std::uint64_t number) { return with_places(1, number); });
+    expect_caught("partition_lets_join_a_lone_log", "a branch contradicts its home", 20,
+                  [](std::uint64_t number) { return with_places(2, (2 * number) - 1); });
     expect_caught("directory_spans_one_by_one", "would not survive", 20, [](std::uint64_t seed) {
         return run_cluster({.seed = 3 * seed,
                             .nodes = 9,

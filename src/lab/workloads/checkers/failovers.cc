@@ -2,6 +2,8 @@
 //
 //  - A home has lost its permission before its successor begins.
 //  - No home is deposed for an old disk unless a disk has gone back to a backup.
+#include <algorithm>
+
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -45,7 +47,10 @@ private:
         revision_seen_ = state.revision();
         for (const directory::Failover& failover : state.find(kDefaultKeyspace)->failovers) {
             bed_.facts.failovers[{failover.id, failover.from}] = failover;
-            if (failover.cause == directory::FailoverCause::kOldDisk &&
+        }
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            if (std::ranges::count(keyspace.failovers, directory::FailoverCause::kOldDisk,
+                                   &directory::Failover::cause) > 0 &&
                 !bed_.facts.disk_was_restored) {
                 bed_.violate(
                     "a branch contradicts its home, but no disk was restored from a backup");

@@ -1,5 +1,8 @@
 // An operator changes a keyspace from any mode to any other, as the admin API would, also before
-// the last change has ended. In the end it must be primary, with all its keys.
+// the last change has ended. In the end it must be primary, with all its keys. In half of the runs
+// its home first moves while it is empty.
+#include <algorithm>
+
 #include "directory/global.h"
 #include "workloads/support/depositing.h"
 #include "workloads/support/merged_keyspace.h"
@@ -28,7 +31,9 @@ directory::Policy first_step(const directory::Keyspace& keyspace, ModeGoal goal)
 
 class Wanderers final : public Depositing {
 public:
-    explicit Wanderers(Testbed& bed) : Depositing(bed, std::string(kWanderers)) {}
+    explicit Wanderers(Testbed& bed) : Depositing(bed, std::string(kWanderers)) {
+        stays_empty_ = run_.seed % 2 == 1;
+    }
 
     void check_settled(const node::Running& leader) override {
         const directory::State& state = leader.directory.state();
@@ -45,6 +50,9 @@ private:
     Task<void> operate(node::Running& running, model::KeyspaceId id) override {
         const directory::State& state = running.directory.state();
         const directory::Keyspace& keyspace = *state.find(id);
+        if (stays_empty_) {
+            co_return co_await move_home(running, id);
+        }
         const bool has_arrived = directory::changing_partitions(state, id) == 0;
         if (has_arrived && std::exchange(reached_, keyspace.mode()) != keyspace.mode()) {
             ++bed_.counter(fmt::format("keyspaces that became {}", reached_));
@@ -57,6 +65,20 @@ private:
         co_await submit(
             running, directory::SetPolicy{id, keyspace.policy_version, first_step(keyspace, goal)},
             3s);
+    }
+
+    Task<void> move_home(node::Running& running, model::KeyspaceId id) {
+        const directory::State& state = running.directory.state();
+        const directory::Keyspace& keyspace = *state.find(id);
+        stays_empty_ = !is_late() && std::ranges::any_of(state.branches_in(id), [&](auto home) {
+            return state.find(home)->epoch == 1;
+        });
+        if (stays_empty_ && keyspace.regions.front() == state.region_named(run_.regions[0])) {
+            std::vector regions = keyspace.regions;
+            std::swap(regions[0], regions[1]);
+            co_await submit(running, directory::SetRegions{id, keyspace.policy_version, regions},
+                            3s);
+        }
     }
 
     std::string_view reached_ = "primary";

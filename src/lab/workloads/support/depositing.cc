@@ -63,6 +63,9 @@ Task<void> Depositing::tend(node::Running& running) {
 Task<void> Depositing::deposit(World& world) {
     RespClient client(world);
     for (; !bed_.is_quiet(); co_await pause(world, 800ms)) {
+        if (stays_empty_) {
+            continue;
+        }
         if (!client.is_connected() || world.rng().below(4) == 0) {
             client.hang_up();
             const std::vector<Words> select{{"SELECT", keyspace_}};

@@ -28,6 +28,8 @@ protected:
     [[nodiscard]] bool is_late() const { return bed_.now() > run_.length * 3 / 5; }
     [[nodiscard]] bool is_excused() const override;
 
+    bool stays_empty_ = false;  // While this is set, clients write nothing.
+
 private:
     world::Task<void> tend(node::Running& running);
     world::Task<void> deposit(world::World& world);
