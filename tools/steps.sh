@@ -274,7 +274,7 @@ step_backup() {
     timeout 180 tests/system/try_page.sh docs/operate/backup.md
     echo "1 0 0" >"$COUNTS"
 }
-step_backup_faults() { timeout 600 tests/system/backup.py killed archived under_load whole_cluster; }
+step_backup_faults() { timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned; }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }

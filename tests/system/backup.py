@@ -363,6 +363,27 @@ def start_seaweed(stack, folder):
     return plain, tls
 
 
+def pinned(stack, folder):
+    """A parent and its pinned child go into a new cluster, while a client tries the child's prefix."""
+    with contextlib.ExitStack() as first:
+        (folder / "old").mkdir()
+        node, *_ = start_regions(first, folder / "old", 1)
+        distkv(at(node), "keyspace create shop partitions=2")
+        distkv(at(node), "keyspace create eu parent=shop prefix=eu: allow=eu-west,us-east partitions=2")
+        ask_all(connect(node, "shop"), [["SET", "eu:anna", "Berlin"], ["SET", "note", "hello"]])
+        done(f"backup run {folder / 'place'} --region us-east", node)
+    node, *_ = start_regions(stack, folder, 1)
+    restoring = start(f"restore {folder / 'place'}", node)
+    client = connect(node, "shop")
+    while client.ask(["SET", "eu:ben", "Paris"]) != "+OK":  # Without a pause: the gap was short.
+        must(restoring.poll() in (None, 0), "the restore has failed")
+    must("error" not in (answer := finish(restoring)), f"the restore has failed: {answer}")
+    expect("the child has both keys", set(dump(node, "eu")) == {"eu:anna", "eu:ben"})
+    distkv(at(node), "keyspace create wide partitions=2 allow=us-east,asia-pac")
+    expect("a wider pin is refused", "pin it within" in
+           tried(f"restore {folder / 'place'} --keyspace eu --as wide", node).get("error", ""))
+
+
 def s3(stack, folder):
     plain, tls = start_seaweed(stack, folder)
 
@@ -429,7 +450,7 @@ def memory(stack, folder):
            all(large <= small * 1.25 for small, large in zip(*peaks)))
 
 
-CASES = {case.__name__: case for case in (under_load, killed, archived, whole_cluster, s3, memory)}
+CASES = {case.__name__: case for case in (under_load, killed, archived, whole_cluster, pinned, s3, memory)}
 
 
 def main():

@@ -41,7 +41,12 @@ Settings without(Settings settings, const Names& names) {
     return with(std::move(settings), names, false);
 }
 
-// The restore of one keyspace. Clients cannot use it from the first step until the last.
+// Whether a setting of names and commas has that name.
+bool lists(std::string_view names, std::string_view name) {
+    return fmt::format(",{},", names).contains(fmt::format(",{},", name));
+}
+
+// The restore of one keyspace. Clients cannot use it from run() until open().
 class KeyspaceRestore {
 public:
     KeyspaceRestore(Calls& calls, Plan plan, std::string name, bool is_of_cluster,
@@ -61,7 +66,8 @@ public:
 
     Task<Result<Restored>> run() {
         const State state = CO_TRY(co_await inspect());
-        if (state == State::kDone) {
+        was_done_ = state == State::kDone;
+        if (was_done_) {
             note("was restored from this backup before, and stays as it is.");
             co_return Restored{name_, plan_.moment};
         }
@@ -80,8 +86,11 @@ public:
         // These come last: a limit would evict during the fill, and a journal would double it.
         CO_TRY(co_await settle(without(settings, {"partitions", "regions", "home", "replication",
                                                   "access", "allow", "parent", "prefix"})));
-        CO_TRY(co_await calls_.set(name_, "access=readwrite"));
         co_return Restored{name_, plan_.moment};
+    }
+
+    Task<Result<void>> open() {
+        co_return was_done_ ? Result<void>() : co_await calls_.set(name_, "access=readwrite");
     }
 
 private:
@@ -101,11 +110,7 @@ private:
             co_return State::kAbsent;
         }
         access_ = value_in(CO_TRY(settings), "access");
-        if (const std::string allow = value_in(plan_.manifest.settings, "allow");
-            !allow.empty() && allow != "any" && value_in(*settings, "allow") == "any") {
-            co_return refuse("is not pinned, and the backup is pinned to " + allow +
-                             "; first give it a pin with allow=");
-        }
+        CO_TRY(co_await check_pin(value_in(*settings, "allow")));
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         const bool is_ours = cursor.run == plan_.run();
         if (is_ours && access_ == "closed") {
@@ -131,6 +136,28 @@ private:
                                "--moment, or drop the keyspace"
                              : "is not empty, and a restore overwrites nothing; restore it with "
                                "--keyspace and --as under another name, or drop it");
+    }
+
+    // A cluster that has no region of the backup's pin has other names for them. There, any pin
+    // that the operator has set will do.
+    Task<Result<void>> check_pin(std::string allow) {
+        const std::string pin = value_in(plan_.manifest.settings, "allow");
+        if (pin.empty() || pin == "any") {
+            co_return Result<void>();
+        }
+        const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
+        bool knows_the_pin = false;
+        bool is_wider = false;
+        for (const auto& region : all.regions) {
+            knows_the_pin = knows_the_pin || lists(pin, region.name);
+            is_wider = is_wider || (lists(allow, region.name) && !lists(pin, region.name));
+        }
+        if (allow == "any" || (knows_the_pin && is_wider)) {
+            co_return refuse(fmt::format(
+                "has allow={}, and the backup is pinned to {}; first pin it within those regions",
+                allow, pin));
+        }
+        co_return Result<void>();
     }
 
     // A client may have written between the first look and the closing.
@@ -253,7 +280,8 @@ private:
     const std::string name_;
     const bool is_of_cluster_;  // Then a keyspace that exists also gets the regions of the backup.
     const Teller& teller_;
-    std::string access_;  // As inspect() has found it.
+    std::string access_;     // As inspect() has found it.
+    bool was_done_ = false;  // An earlier restore has opened it.
 };
 
 // Returns the cluster as the last run before the moment saw it, or else the first.
@@ -328,6 +356,10 @@ Task<Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive
     std::vector<Restored> all;
     for (KeyspaceRestore& one : each) {
         all.push_back(CO_TRY(co_await one.run()));
+    }
+    // A parent that opened before its child exists would take the child's keys.
+    for (KeyspaceRestore& one : each) {
+        CO_TRY(co_await one.open());
     }
     for (std::size_t i = 0; is_cluster && i < whole.settings.size(); ++i) {
         CO_TRY(co_await add_view(calls, whole.settings[i], teller));
