@@ -2,13 +2,36 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
+#include "geo/geography.h"
 
 namespace distkv::cli {
+
+namespace {
+
+// The server takes the named region, or else the nearest on the map. That need not be the fastest.
+std::string standby_of(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
+    const auto place_of = [&planet](const std::string& name) -> std::optional<geo::Coordinates> {
+        const auto at = std::ranges::find(planet.regions, name, &admin::RegionInfo::name);
+        if (at == planet.regions.end() || !at->latitude || !at->longitude) {
+            return std::nullopt;
+        }
+        return geo::Coordinates{*at->latitude, *at->longitude};
+    };
+    const auto home = place_of(*keyspace.home);
+    return std::ranges::min(keyspace.regions, {}, [&](const std::string& region) {
+        const auto place = place_of(region);
+        return std::tuple(region == *keyspace.home, region != keyspace.policy.text("standby"),
+                          home && place ? geo::light_floor(*home, *place) : time::Duration::max());
+    });
+}
+
+}  // namespace
 
 Millis round_trip_ms(const admin::RegionList& planet, const std::string& one,
                      const std::string& other) {
@@ -26,9 +49,8 @@ Millis commit_ms(const admin::KeyspaceInfo& keyspace, const admin::RegionList& p
     if (acknowledge == "async" || regions.size() == 1) {
         return 0;
     }
-    if (const std::string standby = keyspace.policy.text("standby");
-        acknowledge == "semi-sync" && standby != admin::kNearest && standby != *keyspace.home) {
-        return round_trip_ms(planet, *keyspace.home, standby);
+    if (acknowledge == "semi-sync") {
+        return round_trip_ms(planet, *keyspace.home, standby_of(keyspace, planet));
     }
     const bool is_global = keyspace.mode == "global" && keyspace.quorums;
     std::vector<double> ways;  // To each voter, or to each region.
@@ -40,7 +62,7 @@ Millis commit_ms(const admin::KeyspaceInfo& keyspace, const admin::RegionList& p
         ways.push_back(*way);
     }
     std::ranges::sort(ways);
-    return is_global ? ways[ways.size() / 2] : acknowledge == "sync" ? ways.back() : ways[1];
+    return is_global ? ways[ways.size() / 2] : ways.back();
 }
 
 bool waits_for_operator(const admin::KeyspaceInfo& keyspace) {

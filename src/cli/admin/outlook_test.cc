@@ -17,9 +17,10 @@ std::string outlook_for(std::string mode, std::string acknowledge) {
     keyspace.policy.values["allow"] = wire::Json("any");
     keyspace.policy.values["tags"] = wire::Json("none");
     admin::RegionList planet;
-    for (const std::string& name : keyspace.regions) {
-        planet.regions.emplace_back().name = name;
-    }
+    // On the map, c is nearer to a than b is.
+    planet.regions = {{.name = "a", .latitude = 0, .longitude = 0},
+                      {.name = "b", .latitude = 0, .longitude = 70},
+                      {.name = "c", .latitude = 0, .longitude = -60}};
     planet.round_trips = {{"a", "b", 80, {}}, {"a", "c", 150, {}}, {"b", "c", 200, {}}};
     return outlook_of(keyspace, planet);
 }
@@ -31,6 +32,7 @@ TEST(Outlook, EachModeHasItsFateAndItsRoundTrips) {
     EXPECT_EQ(outlook_for("primary", "sync"),
               "If a dies, writes go on after a failover, and none is lost.\n"
               "A write travels for 150 ms from a, 230 ms from b, 300 ms from c.\n");
+    EXPECT_EQ(outlook_for("primary", "semi-sync"), outlook_for("primary", "sync"));
     EXPECT_EQ(outlook_for("primary", "async"),
               "If a dies, writes go on after `distkv failover run`, and the last ones are lost.\n"
               "A write travels for 0 ms from a, 80 ms from b, 150 ms from c.\n");
