@@ -187,7 +187,7 @@ void add_trace_verb(AdminVerbs& verbs) {
         "or must be active.",
         R"(Try:
   distkv trace greeting
-  distkv trace order:1 stock:tea --keyspace shop --since -1d
+  distkv trace order:1 stock:tea --keyspace shop --since -24h
   distkv trace stock:tea --keyspace shop --cone 2,3)");
     audit::TraceKeys& asked = options.asked;
     verbs.add("trace", "Tell who wrote a key, where, and after what", options, show_trace)
