@@ -43,6 +43,7 @@ STEPS=(
     "global        | waits | docs/guide/global.md, to the letter               | release"
     "places        | waits | docs/guide/places.md, to the letter               | release"
     "advise        | waits | docs/guide/advise.md, to the letter               | release"
+    "explain       | waits | docs/guide/explain.md; traces reach a collector   | release"
     "residency     | waits | no frame or file outside a pin has its keys       | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "audit         | waits | docs/guide/audit.md, to the letter                | release"
@@ -463,6 +464,10 @@ step_patterns() {
 }
 step_advise() {
     timeout 180 tests/system/try_page.sh docs/guide/advise.md
+}
+step_explain() {
+    timeout 180 tests/system/try_page.sh docs/guide/explain.md
+    timeout 120 tests/system/traces.py
 }
 step_residency() {
     timeout 240 tests/system/residency.py

@@ -21,6 +21,7 @@
 #include "node/clients/http_transactions.h"
 #include "node/clients/redirect_clients.h"
 #include "node/clients/served_regions.h"
+#include "node/explain/requests.h"
 #include "node/hang_watch.h"
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
@@ -138,6 +139,7 @@ public:
           const AssemblyOptions& options)
         : running_(running),
           notary_(notary),
+          requests_(running, options.distance_share),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           transactions_(running.service,
@@ -150,6 +152,7 @@ public:
                  .add_metrics =
                      [this, &running, &watch, tls = options.tls](metrics::MetricsText& text) {
                          transactions_.write_metrics(text);
+                         requests_.write_metrics(text);
                          write_expiry(tls, text);
                          write_signing(running, notary_, text);
                          write_places(running, text);
@@ -157,6 +160,7 @@ public:
                      }},
                 routes(running, regions_, watch, options)) {
         running.served.set_networks(options.client_networks);
+        running.served.recorder().set_options(options.trace);
         running.service.set_process(options.process);
         running.service.users().limits = options.client_limits;
         if (options.own_hosts) {
@@ -190,6 +194,7 @@ public:
         cluster_.set_connections_max(most);
         http_.set_connections_max(most);
     }
+    [[nodiscard]] Requests& requests() { return requests_; }
     [[nodiscard]] Ports ports() const {
         return {.peer = 0, .resp = resp_.port(), .http = http_.port(), .cluster = cluster_.port()};
     }
@@ -215,6 +220,7 @@ private:
         std::ranges::move(join_routes({running.world, running.directory, running.service,
                                        options.admission, options.tls}),
                           std::back_inserter(all));
+        all.push_back(requests_.route());
         all.push_back(meet_route(options.meeting, running.directory));
         std::ranges::move(view_routes(running), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
@@ -225,6 +231,7 @@ private:
 
     Running& running_;
     audit::Notary& notary_;
+    Requests requests_;
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
@@ -384,6 +391,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     actors.spawn("reconciler", services.reconciler.run());
     plane.start(actors);
     actors.spawn("room", room.run());
+    actors.spawn("requests", front.requests().run());
     services.start(actors, running);
     actors.spawn("places", keep_places(running, watch));
     if (options.keeps_users) {  // Only such a node has a key.

@@ -57,6 +57,7 @@ struct AssemblyOptions {
     service::Server::Options cluster;
     std::vector<http::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
+    TraceOptions trace = {.per_second = 0};
     service::ClientLimits client_limits;
     std::optional<std::vector<std::string>> own_hosts;  // See service::Service.
     // Whether it keeps the users and the audit log on its disk (node/access). If not, it lets any

@@ -104,7 +104,8 @@ void add_orphans_verbs(AdminVerbs& verbs);
 void add_conflicts_verbs(AdminVerbs& verbs);
 void add_backup_verbs(AdminVerbs& verbs);
 void add_restore_verb(AdminVerbs& verbs);
-void add_audit_verbs(AdminVerbs& verbs);  // With `distkv trace`.
+void add_audit_verbs(AdminVerbs& verbs);    // With `distkv trace`.
+void add_explain_verbs(AdminVerbs& verbs);  // With `distkv requests`.
 void add_feed_verb(AdminVerbs& verbs);
 void add_migrate_verbs(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);

@@ -260,6 +260,7 @@ private:
             assembly.more_routes = options_.more_routes(its_world);
         }
         assembly.client_networks = settings.client_networks;
+        assembly.trace = node::trace_options(settings);
         assembly.client_limits = {settings.reply_bytes, settings.in_flight_bytes};
         assembly.own_hosts = node::own_hosts(settings);
         assembly.read_clock_bound = options_.shares_its_clock
@@ -321,6 +322,7 @@ private:
             running.service.users().limits = {changes.settings.reply_bytes,
                                               changes.settings.in_flight_bytes};
             running.served.set_networks(changes.settings.client_networks);
+            running.served.recorder().set_options(node::trace_options(changes.settings));
             tell(running.world, changes);
         }
     }

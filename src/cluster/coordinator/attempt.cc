@@ -139,7 +139,8 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
     }
     if (auto* explained = std::get_if<Explained>(&answer)) {
         if (model::Explanation* const how = explanation_of(asked)) {
-            how->add(explained->how);
+            how->add_remote(std::move(explained->how),
+                            model::Span::of(now, parts_.world.mono_now()));
         }
         answer = Answer(model::Reply(std::move(explained->reply)));
     }

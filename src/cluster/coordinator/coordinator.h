@@ -207,6 +207,8 @@ private:
                                                     time::Budget budget);
 
     // execute.cc
+    world::Task<base::Result<Answered>> explain_trying(model::SlotId slot, model::Request request);
+    std::optional<base::Result<model::Reply>> explain_read_now(const Route& where);
     void count_request(model::KeyspaceId keyspace, std::span<const model::Op> ops) {
         ++counts_.requests;
         for (const model::Op& op : ops) {

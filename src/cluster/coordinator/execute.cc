@@ -105,7 +105,19 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
             request.id = id_of(*stamp);
         }
     }
-    co_return answer_to<Request>(co_await keep_trying(slot, std::move(request), budget));
+    co_return answer_to<Request>(co_await (request.context.explanation != nullptr
+                                               ? explain_trying(slot, std::move(request))
+                                               : keep_trying(slot, std::move(request), budget)));
+}
+
+// Other parts of the client's request may run meanwhile, so this one collects its own steps.
+Task<Result<Answered>> Coordinator::explain_trying(model::SlotId slot, Request request) {
+    model::Explanation part;
+    model::Explanation& whole = *std::exchange(request.context.explanation, &part);
+    const time::Budget budget = request.context.budget;
+    Result<Answered> answer = co_await keep_trying(slot, std::move(request), budget);
+    whole.add_part(std::move(part));
+    co_return answer;
 }
 
 void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
@@ -180,7 +192,9 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     asked_now_.policy_version = where->policy_version;
     asked_now_.epoch = where->epoch_for(context);
     asked_now_.ops.assign(ops.begin(), ops.end());
-    auto reply = parts_.partitions.reads.read_now(where->group, asked_now_);
+    auto reply = context.explanation == nullptr
+                     ? parts_.partitions.reads.read_now(where->group, asked_now_)
+                     : explain_read_now(*where);
     if (reply && !*reply) {
         return std::nullopt;  // The slow path may still succeed.
     }
@@ -190,6 +204,27 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
         add_region(asked_now_.context, *where, (*reply)->at, (*reply)->vector);
         count_request(context.keyspace, ops);
         ++counts_.local;
+    }
+    return reply;
+}
+
+// A read that has to wait after all leaves no steps here.
+std::optional<Result<Reply>> Coordinator::explain_read_now(const Route& where) {
+    model::Explanation part;
+    model::Explanation& whole = *std::exchange(asked_now_.context.explanation, &part);
+    const time::MonoTime began = parts_.world.mono_now();
+    auto reply = parts_.partitions.reads.read_now(where.group, asked_now_);
+    asked_now_.context.explanation = nullptr;
+    if (reply && *reply) {
+        part.enclose(
+            0, {.node = parts_.world.node(),
+                .group = where.group,
+                .span = model::Span::of(began, parts_.world.mono_now()),
+                .at = (*reply)->at,
+                .asked = parts_.world.node(),
+                .choice = choice_for(consistency::need_of(asked_now_.context), where.is_active()),
+                .age_us = (*reply)->age_us});
+        whole.add_part(std::move(part));
     }
     return reply;
 }

@@ -65,18 +65,6 @@ void note_route(Asked& asked, std::uint64_t policy_version, std::uint64_t epoch)
         asked);
 }
 
-void explain_attempt(const Asked& question, NodeId here, NodeId asked, GroupId group,
-                     const Result<Answered>& answer, time::Duration took) {
-    if (model::Explanation* const how = explanation_of(question)) {
-        how->add({.kind = model::StepKind::kAsked,
-                  .node = here,
-                  .group = group,
-                  .asked = asked,
-                  .error = answer ? "" : to_string(answer.error()),
-                  .took_us = model::micros_since({}, time::MonoTime(took))});
-    }
-}
-
 // Notes in a write that an attempt may have taken effect. Returns whether any has.
 bool note_doubt(Asked& asked, const base::Error& error) {
     if (!writes(asked) || MUTANT(coordinator_forgets_attempts)) {
@@ -270,6 +258,29 @@ struct Coordinator::Errand {
             context->level != level && context->level == model::Level::kEventual ? 1 : 0;
     }
 
+    // Makes the attempt the parent of the steps that the replica has added.
+    void explain(const Route& where, NodeId node, model::Span span,
+                 const Result<Answered>& answer) {
+        model::Step asked{.node = owner.parts_.world.node(),
+                          .group = where.group,
+                          .span = span,
+                          .asked = node,
+                          .choice = choice_for(consistency::need_of(*context), where.is_active())};
+        if (context->level != level && context->level == model::Level::kEventual) {
+            asked.choice = model::Choice::kDowngraded;
+        } else if (asked.choice == model::Choice::kNearest && !is_nearby) {
+            asked.choice = needs_homes ? model::Choice::kHomeLeader : model::Choice::kHomeAfterLag;
+        }
+        if (answer) {
+            asked.at = std::get<model::Reply>(*answer).at;
+            asked.age_us = std::get<model::Reply>(*answer).age_us;
+        } else {
+            asked.error = answer.error();
+        }
+        context->explanation->enclose(steps_explained, std::move(asked));
+        steps_explained = context->explanation->steps.size();
+    }
+
     Coordinator& owner;
     model::Request* const request;         // Null for other questions.
     const partition::TxnCall* const step;  // Likewise.
@@ -281,6 +292,7 @@ struct Coordinator::Errand {
     bool is_nearby = false;    // Else it goes to the home.
     bool is_at_follower = false;
     int failures = 0;
+    std::size_t steps_explained = 0;  // Those of earlier attempts.
     GroupId last_home;
     std::optional<time::MonoTime> home_asked_at;
 };
@@ -312,7 +324,9 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const time::MonoTime began = parts_.world.mono_now();
         Result<Answered> answer = co_await attempt(node, where.group, asked, budget);
         const time::Duration took = parts_.world.mono_now() - began;
-        explain_attempt(asked, parts_.world.node(), node, where.group, answer, took);
+        if (explanation_of(asked) != nullptr) {
+            errand.explain(where, node, model::Span::of(began, began + took), answer);
+        }
         if (answer) {
             errand.note_answer(where, node, *admitted, *answer);
             co_return answer;

@@ -69,6 +69,15 @@ inline model::Explanation* explanation_of(const Asked& asked) {
     return request == nullptr ? nullptr : request->context.explanation;
 }
 
+// Says why the first attempt at a request goes where it does.
+inline model::Choice choice_for(const consistency::Need& need, bool is_active) {
+    using enum model::Choice;
+    return is_active                                        ? kActive
+           : need.who == consistency::Answerer::kHomeLeader ? kHomeLeader
+           : need.needs_home()                              ? kHomeMajority
+                                                            : kNearest;
+}
+
 // Unwraps the outcome of a query of that type.
 template <class Query>
 base::Result<AnswerTo<Query>> answer_to(base::Result<Answered>&& outcome) {

@@ -339,7 +339,7 @@ void LocalReplicas::explain(GroupId id, const model::Context& context, time::Mon
     if (context.explanation != nullptr) {
         step.node = world_.node();
         step.group = id;
-        step.took_us = model::micros_since(began, world_.mono_now());
+        step.span = model::Span::of(began, world_.mono_now());
         context.explanation->add(std::move(step));
     }
 }

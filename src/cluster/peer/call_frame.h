@@ -42,8 +42,9 @@ enum class Service : std::uint8_t {
     kComparisons = 16,
     kKept = 17,
     kChains = 18,
+    kRequests = 19,
 };
-inline constexpr std::size_t kServices = 19;
+inline constexpr std::size_t kServices = 20;
 
 struct Question {
     std::uint64_t number = 0;

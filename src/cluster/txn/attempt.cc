@@ -51,8 +51,8 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
             member->how->add({.kind = model::StepKind::kQueued,
                               .node = parts_.world.node(),
                               .group = group_,
-                              .count = convoy().size(),
-                              .took_us = model::micros_since(member->queued_at, began_)});
+                              .span = model::Span::of(member->queued_at, began_),
+                              .count = convoy().size()});
         }
     }
 }
@@ -75,7 +75,7 @@ Task<std::optional<Failure>> Attempt::decide() {
         co_await confirm_refusal();
     }
     if (failure_) {
-        explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error.detail});
+        explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error});
     }
     co_return failure_;
 }
@@ -250,7 +250,9 @@ Task<Result<void>> Attempt::await_decision() {
     if (!decided) {
         co_return base::fail(Errc::kUnknown, decided.error().detail);
     }
-    explain(began, {.kind = model::StepKind::kDecided, .at = decision_->at});
+    explain(began, {.kind = model::StepKind::kDecided,
+                    .at = decision_->at,
+                    .regions = pending_.reply.replicated_to});
     std::uint64_t regions = pending_.reply.replicated_to;
     for (const SlotId owner : decision_->owners) {
         regions &= owner_at(owner).reply.replicated_to;
@@ -320,7 +322,11 @@ Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
         co_await calls.join();
     }
     if (!owners.empty() && !failure_) {
-        explain(began, {.kind = kind, .count = owners.size()});
+        model::Step step{.kind = kind, .count = owners.size()};
+        for (const Owner* const owner : owners) {
+            step.regions |= owner->reply.replicated_to;
+        }
+        explain(began, std::move(step));
     }
 }
 
@@ -376,7 +382,7 @@ void Attempt::fail_here(base::Error error) {
 void Attempt::explain(time::MonoTime began, model::Step step) {
     step.node = parts_.world.node();
     step.group = group_;
-    step.took_us = model::micros_since(began, parts_.world.mono_now());
+    step.span = model::Span::of(began, parts_.world.mono_now());
     for (Member* const member : convoy()) {
         if (member->how) {
             member->how->add(step);

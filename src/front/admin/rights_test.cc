@@ -186,6 +186,7 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"GET /v1/conflicts/report", "", 403},
             {"POST /v1/conflicts/restore", R"({"id":"0"})", 403},
             {"GET /v1/hot", "", 403},
+            {"GET /v1/kv/default/a?explain=true", "", 403},
             {"GET /v1/transactions?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},
             {"DELETE /v1/keyspaces/default", "", 403}};

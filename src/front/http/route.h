@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "model/explanation.h"
 #include "service/counters.h"
 #include "time/budget.h"
 #include "wire/http/http_request.h"
@@ -49,6 +50,7 @@ struct HttpTurn {
     time::Budget budget;
     base::ByteView peer;  // The client's address.
     HttpCaller* caller = nullptr;
+    model::Explanation* explanation = nullptr;  // Set if the request is explained or traced.
 };
 
 // The session adds the framing fields, Date and Cache-Control.

@@ -35,6 +35,8 @@ constexpr base::ByteView kParameterSchemas = R"json({
   "examples": ["quorum"]},
 "certificate": {"type": "boolean", "description": "The answer says how recent it is.",
   "examples": [true]},
+"explain": {"type": "boolean", "examples": [false], "description":
+  "The answer gets a member explanation, a Waterfall. That replaces a body that is no JSON."},
 "as_of": {"type": "string", "description": "Reads the past: a time, or a duration before now.",
   "examples": ["-1s"]},
 "history": {"type": "boolean", "description": "Lists the versions of the key, as JSON.",

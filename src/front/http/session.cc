@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "http/explain.h"
 #include "http/guards.h"
 #include "http/problem.h"
 #include "http/server.h"
@@ -168,7 +169,9 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
                        route_->permission == Permission::kClusterAdmin)) {
             caller_.note_act(request);
         }
-        reply = co_await route_->answer(turn);
+        reply = co_await (is_recorded(service_, turn, *route_)
+                              ? answer_recorded(service_, turn, *route_)
+                              : route_->answer(turn));
         if (reads && login && route_->permission == Permission::kUser) {
             limit_reply(*reply);
         }

@@ -175,6 +175,7 @@ Result<model::Context> context_of(const Turn& turn) {
     if (client.outer != nullptr) {
         context.budget = client.outer->budget;
         context.certificate = client.outer->certificate;
+        context.explanation = client.outer->explanation;
     }
     client.consistency.apply(context);
     return context;

@@ -96,6 +96,7 @@ struct OuterRequest {
     time::Budget budget;
     time::MonoTime blocks_until;  // A blocking command times out then at the latest.
     model::Certificate* certificate = nullptr;
+    model::Explanation* explanation = nullptr;
 };
 
 struct Connection {

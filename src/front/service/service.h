@@ -10,6 +10,7 @@
 #include "service/cluster.h"
 #include "service/counters.h"
 #include "service/logins.h"
+#include "service/recording.h"
 #include "time/budget.h"
 #include "wire/json.h"
 #include "world/world.h"
@@ -32,6 +33,12 @@ struct TraceQuery {
     std::optional<std::uint64_t> limit = {};
 };
 using AskTrace = std::function<world::Task<base::Result<wire::Json>>(TraceQuery)>;
+
+// Only a whole node explains requests (node/explain/recorder.h).
+struct Explainer {
+    std::function<Told(Recording)> finish = [](const Recording&) { return Told(); };
+    std::function<bool()> exports_traces = [] { return false; };
+};
 
 class Service {
 public:
@@ -56,6 +63,11 @@ public:
     void set_trace(AskTrace ask) { trace_ = std::move(ask); }
     world::Task<base::Result<wire::Json>> trace(TraceQuery query);
 
+    void set_explainer(Explainer explainer) { explainer_ = std::move(explainer); }
+    [[nodiscard]] bool exports_traces() const { return explainer_.exports_traces(); }
+    // Call this when the request has its answer.
+    Told explain(Recording recording) { return explainer_.finish(std::move(recording)); }
+
     void write_access_metrics(metrics::MetricsText& text);
 
     // The names by which HTTP clients without credentials may call this node, besides its addresses
@@ -77,6 +89,7 @@ private:
     HttpCounters http_counters_;
     AskProcess process_;
     AskTrace trace_;
+    Explainer explainer_;
     std::optional<std::vector<std::string>> own_hosts_;
     AuditLog audit_{world_};
     Users users_{world_, cluster_};

@@ -1,27 +1,32 @@
-// A trace of a request, step by step: each layer adds what it did and how long that took. A
-// request carries one only if its client asked for it.
+// The steps of one request: each layer adds what it did, and when. A request carries an explanation
+// only if it is explained or sampled. Steps are data; node/explain/waterfall.h puts them in words.
 //
-// Steps are data; to_string() alone turns them into words.
+// The steps are a tree, parents first. Steps of one depth follow each other in time. Where parts of
+// a request run side by side, only the part that ends last is kept: it decides how long all take.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/id.h"
 #include "base/result.h"
+#include "model/level.h"
+#include "model/origin.h"
 #include "time/hlc.h"
 #include "time/instant.h"
 
 namespace distkv::model {
 
 enum class StepKind : std::uint8_t {
-    kAsked,  // The coordinator made one attempt. All later kinds are steps of a replica.
+    kAsked,   // One attempt of the coordinator. It encloses the steps of the replica.
+    kServed,  // The part of an attempt that ran on another node.
     kConfirmedLeader,
+    kAskedMajority,
     kCaughtUp,
     kFoundInMemory,  // The memory tier had all keys of a read.
     kFoundInStore,
-    kRead,
     kCommitted,
     kReplicated,
     kLoadedKeys,
@@ -32,7 +37,6 @@ enum class StepKind : std::uint8_t {
     kYielded,
     kAwaitedLock,
     kCommitWait,
-    kAskedMajority,
     kQueued,  // These five are the steps of a transaction's driver.
     kFetched,
     kPrepared,
@@ -40,44 +44,84 @@ enum class StepKind : std::uint8_t {
     kAborted,
 };
 
+// Why an attempt went where it did.
+enum class Choice : std::uint8_t {
+    kHomeLeader,
+    kHomeMajority,
+    kNearest,
+    kHomeAfterLag,  // The nearest branch could not meet the level.
+    kDowngraded,    // It could not, or the home was silent, and the client takes any answer then.
+    kActive,
+};
+
+// Microseconds of the monotonic clock.
+struct Span {
+    std::uint64_t from_us = 0;
+    std::uint64_t until_us = 0;
+
+    static Span of(time::MonoTime from, time::MonoTime until);
+    [[nodiscard]] std::uint64_t micros() const {
+        return until_us > from_us ? until_us - from_us : 0;
+    }
+    bool operator==(const Span&) const = default;
+};
+
 struct Step {
     StepKind kind = StepKind::kAsked;
-    base::NodeId node = {};    // Where the step was taken.
-    base::GroupId group = {};  // 0 for kFoundInMemory and kFoundInStore.
-    base::NodeId asked = {};   // For kAsked: where the attempt went,
-    std::string error = {};    // and why it failed; empty if it did not. Also for kAborted.
-    std::uint64_t index = 0;   // For kCommitted: the entry,
-    std::uint64_t term = 0;    // and its term.
-    std::uint64_t count = 0;   // For a driver's step: how many requests or partitions.
-    std::uint64_t took_us = 0;
-    time::Hlc at = {};  // When it took effect; 0: it has no stamp.
+    base::NodeId node = {};  // Where the step was taken.
+    base::GroupId group = {};
+    Span span = {};  // Empty for a step that was not timed.
+    std::uint8_t depth = 0;
+    time::Hlc at = {};                      // When it took effect; 0: it has no stamp.
+    std::optional<base::Error> error = {};  // Its detail may name a key.
+    // For kAsked, the parts that ran beside it. For kCommitted, the index of the entry. For a step
+    // of a driver, its requests or partitions.
+    std::uint64_t count = 0;
+    std::uint64_t regions = 0;  // Bit n: region n acknowledged the write during this step.
+
+    // For kAsked.
+    base::NodeId asked = {};
+    Choice choice = Choice::kHomeLeader;
+    std::optional<std::uint64_t> age_us = {};  // As in Reply.
 
     bool operator==(const Step&) const = default;
 };
 
-class Explanation {
-public:
-    static constexpr std::size_t kStepsMax = 256;
+// What the client has asked for, without its keys and values.
+struct Subject {
+    static constexpr std::size_t kCommandBytesMax = 32;
 
-    // Steps beyond kStepsMax are dropped.
-    void add(Step step) {
-        if (steps_.size() < kStepsMax) {
-            steps_.push_back(std::move(step));
-        }
-    }
-    void add(const Explanation& others);
+    std::string command;  // "SET"; empty if the request has not reached the cluster.
+    bool writes = false;
+    KeyspaceId keyspace = {};
+    Level level = Level::kStrong;
+    WriteLevel write_level = WriteLevel::kKeyspace;
 
-    [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
-    bool operator==(const Explanation&) const = default;
-
-private:
-    std::vector<Step> steps_;
+    bool operator==(const Subject&) const = default;
 };
 
-std::uint64_t micros_since(time::MonoTime began, time::MonoTime now);
+struct Explanation {
+    static constexpr std::size_t kStepsMax = 128;
 
-// "partition: node 2, group 7: ... (1.204 ms)"
-std::string to_string(const Step& step);
+    // Steps beyond kStepsMax are dropped; their time then counts for their parent.
+    void add(Step step);
+    void add(const Explanation& others);
+
+    // Makes `parent` the parent of the steps from position `first` on.
+    void enclose(std::size_t first, Step parent);
+
+    // Adds the steps of another node, whose first step encloses the rest. The clocks of two nodes
+    // cannot be compared, so this assumes that both directions of the call took equally long.
+    void add_remote(Explanation others, Span call);
+
+    // Adds a part of the request that has just ended. It replaces the steps that ran beside it.
+    void add_part(Explanation part);
+
+    Subject subject;
+    std::vector<Step> steps;
+
+    bool operator==(const Explanation&) const = default;
+};
 
 base::Bytes encode(const Explanation& explanation);
 base::Result<Explanation> decode_explanation(base::ByteView bytes);

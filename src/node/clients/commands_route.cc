@@ -249,7 +249,8 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     model::Certificate certificate;
     resp::OuterRequest outer{.budget = turn.budget,
                              .blocks_until = turn.budget.deadline() - left / 10,
-                             .certificate = request->wants_certificate ? &certificate : nullptr};
+                             .certificate = request->wants_certificate ? &certificate : nullptr,
+                             .explanation = turn.explanation};
     BatchStream stream(service.world(), request->batch, turn.peer);
     resp::RespSession session(service, stream);
     resp::Connection& client = session.client();
@@ -287,7 +288,7 @@ http::HttpRoute commands_route(resp::RespService& service) {
         .body_bytes_max = CommandBatch::kBodyBytesMax,
         .name = "runCommands",
         .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition", "write_level",
-                  "certificate"},
+                  "certificate", "explain"},
         .headers = http::guard_headers({"X-DistKV-Certificate"}),
         .body = "CommandRequest",
         .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/version.h"
-#include "directory/region_names.h"
 #include "directory/spread.h"
 #include "directory/views.h"
 #include "node/clients/served_snapshot.h"
@@ -67,6 +66,11 @@ Result<Reply> ServedCluster::run_in_scratch(const model::Context& context, std::
 
 Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
                                        std::vector<model::Watched> watched) {
+    if (context.explanation != nullptr) {
+        note_subject(context, ops);
+    } else if (recorder_.takes(context, ops.size())) {
+        co_return co_await record_run(std::move(context), std::move(ops), std::move(watched));
+    }
     if (is_scratch(context.level)) {
         co_return run_in_scratch(context, ops, watched);
     }
@@ -89,6 +93,11 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
 
 std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
                                                      std::span<const Op> ops) {
+    if (context.explanation != nullptr) {
+        note_subject(context, ops);
+    } else if (recorder_.wants_sample() && !context.client.name.empty()) {
+        return record_read_now(context, ops);
+    }
     if (is_scratch(context.level)) {
         return run_in_scratch(context, ops);
     }
@@ -110,7 +119,7 @@ std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& conte
 
 std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
                                                        model::SlotId slot, base::ByteView key) {
-    if (is_scratch(context.level)) {
+    if (is_scratch(context.level) || recorder_.wants_sample()) {
         return std::nullopt;
     }
     auto keyspace = databases_.known(context.keyspace);
@@ -127,6 +136,11 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
 
 Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context context,
                                                                std::span<const Op> ops) {
+    if (context.explanation != nullptr) {
+        note_subject(context, ops);
+    } else if (recorder_.takes(context, ops.size())) {
+        return record_run_each(std::move(context), ops);
+    }
     if (is_scratch(context.level)) {
         return each_of(run_in_scratch(context, ops), ops);
     }
@@ -471,21 +485,6 @@ Task<Result<model::ProposalId>> ServedCluster::new_id() {
 // Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
 time::Hlc ServedCluster::now() {
     return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
-}
-
-std::string ServedCluster::region_of(NodeId node) {
-    const directory::Member* const member = copy_.state().find(node);
-    return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
-}
-
-Result<service::Region> ServedCluster::find_region(base::ByteView name) {
-    const model::RegionId id = TRY(directory::nearest_region(copy_.state(), name));
-    return service::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
-}
-
-service::Region ServedCluster::region_of_client(base::ByteView address) {
-    const std::string_view name = node::region_of_client(networks_, address);
-    return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
 }
 
 }  // namespace distkv::node

@@ -7,6 +7,7 @@
 #include "node/clients/children.h"
 #include "node/clients/databases.h"
 #include "node/clients/scratch.h"
+#include "node/explain/recorder.h"
 #include "node/settings/client_networks.h"
 #include "service/cluster.h"
 #include "txn/snapshot.h"
@@ -29,6 +30,7 @@ public:
 
     // Applies to clients that connect from now on.
     void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
+    [[nodiscard]] Recorder& recorder() { return recorder_; }
     [[nodiscard]] const Scratch& scratch() const { return scratch_; }
 
     world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
@@ -87,6 +89,16 @@ public:
     service::Region region_of_client(base::ByteView address) override;
 
 private:
+    // served_recordings.cc: these call their namesakes above with an explanation.
+    world::Task<base::Result<model::Reply>> record_run(model::Context context,
+                                                       std::vector<model::Op> ops,
+                                                       std::vector<model::Watched> watched);
+    world::Task<std::vector<base::Result<model::Done>>> record_run_each(
+        model::Context context, std::span<const model::Op> ops);
+    std::optional<base::Result<model::Reply>> record_read_now(model::Context context,
+                                                              std::span<const model::Op> ops);
+    void note_subject(const model::Context& context, std::span<const model::Op> ops);
+
     [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
     base::Result<model::Reply> run_in_scratch(const model::Context& context,
                                               std::span<const model::Op> ops,
@@ -105,6 +117,7 @@ private:
     const control::Probes& probes_;
     Databases databases_;
     ClientNetworks networks_;
+    Recorder recorder_{world_};
     Scratch scratch_{world_};
     Families families_{world_, coordinator_, copy_.state()};
 };

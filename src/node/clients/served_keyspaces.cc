@@ -1,5 +1,6 @@
-// Says what a keyspace has beside its keys: a journal, a view, children and homes.
+// Says what a keyspace has beside its keys: a journal, a view, children, homes and regions.
 #include "base/format.h"
+#include "directory/region_names.h"
 #include "model/slot.h"
 #include "node/clients/served_cluster.h"
 
@@ -61,6 +62,21 @@ std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
 base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {
     const directory::Keyspace* const found = copy_.state().find(keyspace);
     return found == nullptr ? base::ByteView() : found->view;
+}
+
+std::string ServedCluster::region_of(base::NodeId node) {
+    const directory::Member* const member = copy_.state().find(node);
+    return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
+}
+
+Result<service::Region> ServedCluster::find_region(base::ByteView name) {
+    const model::RegionId id = TRY(directory::nearest_region(copy_.state(), name));
+    return service::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
+}
+
+service::Region ServedCluster::region_of_client(base::ByteView address) {
+    const std::string_view name = node::region_of_client(networks_, address);
+    return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
 }
 
 }  // namespace distkv::node

@@ -77,6 +77,9 @@ struct Settings {
     std::uint64_t reply_bytes = std::uint64_t{128} << 20;  // These two: service::ClientLimits.
     std::uint64_t in_flight_bytes = std::uint64_t{1} << 30;
     ClientNetworks client_networks;
+    std::uint64_t trace_per_second = 200;  // These three: node/explain/recorder.h.
+    std::uint64_t trace_slow_ms = 500;
+    std::string trace_otlp;
 
     bool operator==(const Settings&) const = default;
 };

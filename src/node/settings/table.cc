@@ -148,6 +148,10 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"limits.in_flight", When::kAtOnce,
      Size{&S::in_flight_bytes, 64 * kKiB, "smaller ones are never refused"}},
     {"client.networks", When::kAtOnce, Networks{&S::client_networks}},
+    {"trace.per_second", When::kAtOnce, Whole{&S::trace_per_second, 0, 100'000'000}},
+    {"trace.slow_ms", When::kAtOnce, Whole{&S::trace_slow_ms, 1, 60'000}},
+    {"trace.otlp", When::kAtOnce,
+     Text{&S::trace_otlp, is_nothing_or<is_address>, R"(host:port like "127.0.0.1:4318")"}},
 });
 
 // ---- Sizes

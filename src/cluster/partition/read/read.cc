@@ -143,7 +143,6 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     Progress progress{next_seed_++};
     for (int n = 0; n < kAttemptsMax; ++n) {
         const Way way = way_for(id, CO_TRY(replicas_.here(id)), need);
-        const time::MonoTime began = world_.mono_now();
         CO_TRY(co_await prepare(id, request.context, way));
         Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
         if (progress.waits.needs_driver(attempt)) {
@@ -153,8 +152,6 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
                                                  : replicas_.drive(id, request));
         }
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
-            replicas_.explain(id, request.context, began,
-                              {.kind = model::StepKind::kRead, .at = answered->reply.at});
             co_return std::move(answered->reply);
         }
         if (auto* held = std::get_if<HeldBack>(&attempt.result)) {

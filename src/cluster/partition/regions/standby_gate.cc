@@ -267,12 +267,12 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
     // A retry may have found the answer of a transaction, which waits at every level.
     const bool is_protected = level == WriteLevel::kKeyspace || reply.transacted != time::Hlc{};
     const bool waits = level == WriteLevel::kStrong || (is_protected && !state.standbys.empty());
+    const time::MonoTime began =
+        context.explanation != nullptr ? world_.mono_now() : time::MonoTime{};
     if (waits && !MUTANT(partition_acknowledges_alone)) {
-        const time::MonoTime began = world_.mono_now();
         if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
             co_return unknown(held.error().detail);
         }
-        replicas_.explain(id, context, began, {.kind = model::StepKind::kReplicated});
     }
     if (has_promises) {
         if (const Result<void> kept = co_await keep_promises(id, reply); !kept) {
@@ -289,6 +289,10 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
         }
+    }
+    if (context.explanation != nullptr && (waits || has_promises)) {
+        replicas_.explain(id, context, began,
+                          {.kind = model::StepKind::kReplicated, .regions = reply.replicated_to});
     }
     co_return Result<void>();
 }

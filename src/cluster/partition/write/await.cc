@@ -29,11 +29,9 @@ Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context
         const time::MonoTime began = explains ? world_.mono_now() : time::MonoTime{};
         CO_TRY(co_await host_.outcome(id, at));
         if (explains) {
-            replicas_.explain(id, context, began,
-                              {.kind = model::StepKind::kCommitted,
-                               .index = at.index,
-                               .term = at.term,
-                               .at = pending.reply.at});
+            replicas_.explain(
+                id, context, began,
+                {.kind = model::StepKind::kCommitted, .at = pending.reply.at, .count = at.index});
         }
     }
     const Result<LocalReplica> replica = replicas_.here(id);

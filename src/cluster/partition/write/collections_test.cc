@@ -141,7 +141,7 @@ TEST(Collections, TheKeysOfAScriptComeFromTheDiskTogether) {
             Request request = request_of({op});
             request.context.explanation = &how;
             EXPECT_EQ(value_of(co_await run(leader.partitions, request)).integer, 50);
-            EXPECT_LT(how.steps().size(), 20U);  // One for each attempt.
+            EXPECT_LT(how.steps.size(), 20U);  // One for each attempt.
         };
     };
     on_one_node([&](World& world) -> Task<void> {

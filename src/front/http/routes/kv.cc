@@ -342,7 +342,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .measured = service::Measured::kRead,
          .name = "getKey",
          .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                   "certificate", "as_of", "history", "limit"},
+                   "certificate", "explain", "as_of", "history", "limit"},
          .headers = context_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
          .answers = {{200, {"Bytes", "KeyHistory"}, certified}, {304, {}, certified}}},
         {.method = "PUT",
@@ -354,7 +354,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .body_bytes_max = base::limits::kValueBytesMax,
          .measured = service::Measured::kWrite,
          .name = "putKey",
-         .query = {"ttl", "ttl_ms", "write_level", "level", "certificate"},
+         .query = {"ttl", "ttl_ms", "write_level", "level", "certificate", "explain"},
          .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
          .body = "Bytes",
          .answers = {{201, {}, certified}, {204, {}, certified}}},
@@ -365,7 +365,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .permission = Permission::kUser,
          .measured = service::Measured::kWrite,
          .name = "deleteKey",
-         .query = {"write_level", "level", "certificate"},
+         .query = {"write_level", "level", "certificate", "explain"},
          .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
          .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"}}}}};
 }

@@ -90,7 +90,7 @@ HttpReply said(Json::Object members) {
 
 Json source_of(const model::Explanation& how) {
     Json source;
-    for (const model::Step& step : how.steps()) {
+    for (const model::Step& step : how.steps) {
         source = step.kind == model::StepKind::kFoundInMemory  ? Json("cache")
                  : step.kind == model::StepKind::kFoundInStore ? Json("db")
                                                                : std::move(source);
@@ -190,18 +190,23 @@ public:
         if (!view) {
             co_return http_problem(view.error(), false);
         }
-        model::Explanation how;
+        service::Recording own{.began = began};  // The steps say where the value was found.
         model::Certificate certificate;
-        context->explanation = &how;
+        context->explanation = turn.explanation != nullptr ? turn.explanation : &own.how;
         context->certificate = &certificate;
         const auto found =
             co_await http_read(service_, *context, {{key, model::Look{}}, {key, model::Get{}}});
+        Json source = source_of(*context->explanation);
+        if (turn.explanation == nullptr) {
+            own.error = found ? std::nullopt : std::optional(found.error().detail);
+            service_.explain(std::move(own));
+        }
         if (!found) {
             co_return http_failure(service_, *context, found.error(), false);
         }
         note_seen(*context, found->at);
         Json::Object facts{{"region", shown(service_.cluster().region_of(certificate.node))},
-                           {"source", source_of(how)},
+                           {"source", std::move(source)},
                            {"age_ms", age_of(certificate)},
                            {"latency_ms", millis(service_.world().mono_now() - began)}};
         if (view->certificate) {
@@ -248,7 +253,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
              .name = "write",
-             .query = {"write_level", "level", "certificate", "keyspace"},
+             .query = {"write_level", "level", "certificate", "explain", "keyspace"},
              .headers = guard_headers({"X-DistKV-Certificate"}),
              .body = "WriteRequest",
              .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
@@ -262,7 +267,7 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
              .measured = service::Measured::kRead,
              .name = "read",
              .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                       "certificate", "keyspace"},
+                       "certificate", "explain", "keyspace"},
              .headers = context_headers({"X-DistKV-Certificate"}),
              .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
             {.method = "GET",

@@ -155,30 +155,50 @@ Task<void> asof(Turn& turn) {
     co_await answer_after_waiting(inner->turn, inner->plan, *std::move(context));
 }
 
+// EXPLAIN [WITH level ...] command ...
 Task<void> explain(Turn& turn) {
-    base::Bytes answer;
-    wire::RespWriter unsaid(answer, turn.client.version);
-    auto inner = plan_inner(turn, turn.words.subspan(1), false);
-    if (!inner) {
-        turn.out.error(inner.error().detail);
-        co_return;
+    service::Recording recording{.began = turn.service.world().pass_began(),
+                                 .is_asked_for = true,
+                                 .cache = turn.client.tracked ? service::ClientCache::kTracked
+                                                              : service::ClientCache::kNone};
+    auto words = turn.words.subspan(1);
+    Result<service::Consistency> wanted = service::Consistency{};
+    if (words.size() > 1 && says(words[0], "WITH")) {
+        words = words.subspan(1);
+        wanted = service::take_consistency(words);
     }
-    auto context = context_of(turn);
+    auto context = wanted ? context_of(turn) : std::unexpected(wanted.error());
     if (!context) {
         turn.out.error(error_text(context.error(), false));
         co_return;
     }
-    model::Explanation how;
-    context->explanation = &how;
-    Turn quiet{turn.service, turn.client, inner->turn.command, inner->turn.words, unsaid};
-    co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
-    const bool failed = unsaid.errors() > 0;
-    turn.out.array(how.steps().size() + (failed ? 1 : 0));
-    for (const model::Step& step : how.steps()) {
-        turn.out.bulk(to_string(step));
+    auto inner = words.empty() ? refuse("ERR EXPLAIN needs a command, for example: EXPLAIN GET a")
+                               : plan_inner(turn, words, false);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
+        co_return;
     }
-    if (failed) {
-        turn.out.bulk("answer: " + answer.substr(1, answer.find('\r') - 1));
+    if (const auto fits = inner->plan.writes() ? service::check_for_write(*wanted) : Result<void>();
+        !fits) {
+        turn.out.error(error_text(fits.error(), false));
+        co_return;
+    }
+    wanted->apply(*context);
+    context->explanation = &recording.how;
+    base::Bytes answer;
+    wire::RespWriter unsaid(answer, turn.client.version);
+    Turn quiet{turn.service, turn.client, inner->turn.command, words, unsaid};
+    if (!answer_at_once(quiet, inner->plan, *context)) {
+        co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
+    }
+    recording.how.subject.command = commands::upper_case(quiet.command.name);
+    if (unsaid.errors() > 0) {
+        recording.error = answer.substr(1, answer.find('\r') - 1);
+    }
+    const service::Told told = turn.service.explain(std::move(recording));
+    turn.out.array(told.lines.size());
+    for (const std::string& line : told.lines) {
+        turn.out.bulk(line);
     }
 }
 

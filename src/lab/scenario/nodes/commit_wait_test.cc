@@ -183,8 +183,8 @@ TEST(CommitWait, ReplicationCountsTowardsTheWait) {
         request.context.explanation = &how;
         EXPECT_TRUE(co_await nodes.node(3).coordinator.execute(std::move(request)));
         std::map<model::StepKind, std::uint64_t> took_us;
-        for (const model::Step& step : how.steps()) {
-            took_us[step.kind] = step.took_us;
+        for (const model::Step& step : how.steps) {
+            took_us[step.kind] = step.span.micros();
         }
         EXPECT_GT(took_us[model::StepKind::kReplicated], 50'000);
         EXPECT_NEAR(static_cast<double>(took_us[model::StepKind::kCommitted] +

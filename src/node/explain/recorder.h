@@ -1,0 +1,98 @@
+// Chooses the requests whose steps are recorded, and keeps the latest of them (decision 54).
+//
+// A request cannot know that it will be slow. So the node records all that have to wait, up to a
+// number of operations in each second, and keeps those that turn out slow.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/api/requests.h"
+#include "model/context.h"
+#include "service/recording.h"
+#include "world/world.h"
+
+namespace distkv::node {
+
+struct Settings;
+
+struct TraceOptions {
+    std::uint64_t per_second = 0;  // 0: nothing is recorded unless a client asks.
+    time::Duration slow = time::Duration::max();
+    std::string otlp = {};  // The collector's endpoint; empty: none.
+};
+TraceOptions trace_options(const Settings& settings);
+
+struct KeptRequest {
+    service::TraceId id = {};
+    admin::Kept why = admin::Kept::kAsked;
+    base::NodeId node = {};
+    time::Hlc began = {};  // By the wall clock of that node.
+    model::Span span = {};
+    model::Explanation how = {};
+    std::optional<std::string> error = {};
+    service::ClientCache cache = service::ClientCache::kNotKnown;
+    std::optional<service::TraceParent> parent = {};  // Not encoded.
+
+    bool operator==(const KeptRequest&) const = default;
+};
+std::string hex_of(const service::TraceId& id);
+base::Bytes encode(const std::vector<KeptRequest>& requests);
+base::Result<std::vector<KeptRequest>> decode_kept_requests(base::ByteView bytes);
+
+class Recorder {
+public:
+    static constexpr std::size_t kKeptMax = 64;  // For each reason, so samples displace no others.
+    static constexpr std::size_t kUnsentMax = 1024;
+
+    explicit Recorder(world::World& world) : world_(world) {}
+
+    void set_options(TraceOptions options) { options_ = std::move(options); }
+    [[nodiscard]] const TraceOptions& options() const { return options_; }
+
+    void begin_second() {
+        credit_ = options_.per_second;
+        wants_sample_ = credit_ > 0;
+    }
+    // Whether to record a request that has to wait. The node's own have no client.
+    bool takes(const model::Context& context, std::size_t ops) {
+        const bool is_taken = credit_ >= ops && ops > 0 && !context.client.name.empty();
+        credit_ -= is_taken ? ops : 0;
+        return is_taken;
+    }
+    // A read that need not wait is never slow. It is recorded only as the sample.
+    [[nodiscard]] bool wants_sample() const { return wants_sample_; }
+
+    // Keeps the request if there is a reason to, without the texts of its errors: they may name
+    // keys. Returns it whole if its client has asked for that.
+    std::optional<KeptRequest> finish(service::Recording recording);
+
+    [[nodiscard]] std::vector<KeptRequest> find(const admin::ListRequests& wanted) const;
+    // Removes the oldest of those that wait for the collector, and returns them.
+    std::vector<KeptRequest> take_unsent(std::size_t most);
+
+    struct Counts {
+        std::array<std::uint64_t, std::size(admin::kKeptNames)> kept = {};
+        std::uint64_t unsent_dropped = 0;
+    };
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+
+private:
+    void keep(KeptRequest request);
+
+    world::World& world_;
+    TraceOptions options_;
+    std::uint64_t credit_ = 0;  // The operations that may still be recorded in this second.
+    bool wants_sample_ = false;
+    std::array<std::deque<KeptRequest>, std::size(admin::kKeptNames)> kept_;  // Oldest first.
+    std::deque<KeptRequest> unsent_;
+    Counts counts_;
+};
+
+// Puts the newest first, and drops those beyond the limit.
+void keep_newest(std::vector<KeptRequest>& requests, std::uint64_t limit);
+
+}  // namespace distkv::node

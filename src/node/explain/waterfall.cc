@@ -1,0 +1,392 @@
+#include "node/explain/waterfall.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "directory/places/pins.h"
+#include "directory/region_names.h"
+#include "time/duration_text.h"
+
+namespace distkv::node {
+
+namespace {
+
+using admin::WaterfallStep;
+using model::Choice;
+using model::Span;
+using model::Step;
+using model::StepKind;
+
+std::string micros_text(std::uint64_t micros) {
+    constexpr std::uint64_t kMicrosMax = std::uint64_t{1} << 50;  // More would overflow.
+    return time::to_text(std::chrono::microseconds(std::min(micros, kMicrosMax)));
+}
+
+std::string count_text(std::uint64_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string failure_text(const base::Error& error) {
+    if (!error.detail.empty()) {
+        return error.detail;
+    }
+    return error.code == base::Errc::kRedirect  ? "it is not the leader, or it lags"
+           : error.code == base::Errc::kRetry   ? "nothing happened, and a retry may succeed"
+           : error.code == base::Errc::kUnknown ? "no answer came, so the outcome is unknown"
+                                                : std::string(name_of(error.code));
+}
+
+std::string_view reason_for(Choice choice, bool writes) {
+    switch (choice) {
+        case Choice::kHomeLeader:
+            return writes ? "only the leader of the home takes writes"
+                          : "only the leader of the home is sure to know all writes";
+        case Choice::kHomeMajority:
+            return "a majority of the home knows all writes";
+        case Choice::kNearest:
+            return "the level lets the nearest replica answer";
+        case Choice::kHomeAfterLag:
+            return "the nearest region cannot meet the level, so the home answers";
+        case Choice::kDowngraded:
+            return "the level cannot be met, and the client takes an eventual answer then";
+        case Choice::kActive:
+            return "in an active keyspace each region serves its own clients";
+    }
+    std::unreachable();
+}
+
+// The words for a step of a replica or a driver.
+WaterfallStep words_for(const Step& step) {
+    switch (step.kind) {
+        case StepKind::kAsked:
+        case StepKind::kServed:
+            return {"partition", "ran the request"};
+        case StepKind::kConfirmedLeader:
+            return {"raft", "confirmed that it still leads", "by its lease, or else by heartbeats"};
+        case StepKind::kAskedMajority:
+            return {"raft", "caught up with a majority", "this replica does not lead"};
+        case StepKind::kCaughtUp:
+            return {"consistency", "compared its state with the client's session",
+                    "a replica that lags waits briefly"};
+        case StepKind::kFoundInMemory:
+            return {"store", "found the keys in memory"};
+        case StepKind::kFoundInStore:
+            return {"store", "read the keys from the store", "the memory tier did not have them"};
+        case StepKind::kCommitted:
+            return {"raft", fmt::format("committed entry {}", step.count),
+                    "a majority has synced it to its log"};
+        case StepKind::kReplicated:
+            return {"regions", "waited for other regions", "the write must outlive its region"};
+        case StepKind::kLoadedKeys:
+            return {"store", "loaded keys from disk", "they were in no cache"};
+        case StepKind::kAwaitedWrite:
+            return {"conflict", "waited for an earlier write", "it was not committed yet"};
+        case StepKind::kAwaitedCeiling:
+            return {"stamp", "waited for the group to raise its ceiling",
+                    "no later leader may stamp below this answer"};
+        case StepKind::kAwaitedClock:
+            return {"stamp", "waited for the node to raise its clock's ceiling",
+                    "no stamp may come twice after a restart"};
+        case StepKind::kAwaitedStandby:
+            return {"regions", "waited for the standby to have the value",
+                    "a read shows nothing that a failover could lose"};
+        case StepKind::kYielded:
+            return {"partition", "let other requests go first", "this one takes long"};
+        case StepKind::kAwaitedLock:
+            return {"conflict", "waited for a lock", "a transaction holds a key"};
+        case StepKind::kCommitWait:
+            return {"stamp", "waited until true time had passed the stamp", "commit_wait=true"};
+        case StepKind::kQueued:
+            return {"transaction",
+                    fmt::format("began a two-phase commit, in a convoy of {}", step.count),
+                    "the keys lie in several partitions"};
+        case StepKind::kFetched:
+            return {"conflict", "locked and fetched keys of " + count_text(step.count, "partition"),
+                    "no other write may come between"};
+        case StepKind::kPrepared:
+            return {"transaction", "prepared " + count_text(step.count, "partition"),
+                    "each must be able to finish after a crash"};
+        case StepKind::kDecided:
+            return {"transaction", "committed the decision", "all partitions are prepared"};
+        case StepKind::kAborted:
+            return {"conflict", "aborted the attempt", step.error ? failure_text(*step.error) : ""};
+    }
+    std::unreachable();
+}
+
+class WaterfallBuilder {
+public:
+    WaterfallBuilder(const KeptRequest& request, const directory::State& directory, double share)
+        : request_(request),
+          subject_(request.how.subject),
+          steps_(request.how.steps),
+          directory_(directory),
+          share_(share) {}
+
+    admin::Waterfall build() && {
+        Level top{.left = request_.span};
+        add_front(top);
+        add_steps(top, 0);
+        add(top, {"reply", request_.error ? "answered with an error" : "answered the client"},
+            request_.node, top.left);
+        const directory::Keyspace* const keyspace = directory_.find(subject_.keyspace);
+        admin::Waterfall all{.id = hex_of(request_.id),
+                             .command = subject_.command,
+                             .keyspace = keyspace == nullptr ? "" : keyspace->name,
+                             .region = name_of(region_of(request_.node)),
+                             .node = request_.node,
+                             .began = time::to_string(request_.began.physical()),
+                             .kept = request_.why,
+                             .error = request_.error,
+                             .total_us = request_.span.micros()};
+        for (const WaterfallStep& row : rows_) {
+            all.light_us += row.light_us;
+        }
+        all.steps = std::move(rows_);
+        return all;
+    }
+
+private:
+    // The rows of one depth, while they are added.
+    struct Level {
+        Span left;  // What earlier rows have left of their parent's time.
+        std::optional<std::size_t> parent = {};
+    };
+
+    // Adds a row, cut to fit. Returns the level of the rows within it.
+    Level add(Level& level, WaterfallStep row, base::NodeId node, Span span = {},
+              time::Hlc at = {}) {
+        const std::uint64_t end = std::max(level.left.from_us, level.left.until_us);
+        span.from_us = std::clamp(span.from_us, level.left.from_us, end);
+        span.until_us = std::clamp(span.until_us, span.from_us, end);
+        if (!level.parent) {  // It takes the gap before it, which no parent can.
+            span.from_us = level.left.from_us;
+        }
+        level.left.from_us = span.until_us;
+        row.node = node;
+        row.region = name_of(region_of(node));
+        row.start_us = span.from_us - request_.span.from_us;
+        row.took_us = row.own_us = span.micros();
+        row.stamp = at == time::Hlc{} ? std::nullopt : std::optional(to_string(at));
+        if (level.parent) {
+            row.depth = rows_[*level.parent].depth + 1;
+            rows_[*level.parent].own_us -= row.took_us;
+        }
+        rows_.push_back(std::move(row));
+        return {span, rows_.size() - 1};
+    }
+
+    void add_front(Level& top) {
+        if (request_.cache != service::ClientCache::kNotKnown) {
+            add(top,
+                subject_.writes
+                    ? WaterfallStep{"cache", "passed the client's cache", "it is a write"}
+                : request_.cache == service::ClientCache::kNone
+                    ? WaterfallStep{"cache", "no client cache", "the client tracks no keys"}
+                    : WaterfallStep{"cache", "missed the client's cache", "a hit sends no request"},
+                request_.node);
+        }
+        const directory::Keyspace* const keyspace = directory_.find(subject_.keyspace);
+        if (keyspace == nullptr) {
+            return;
+        }
+        const bool by_level = !subject_.writes || subject_.level == model::Level::kNone;
+        const bool is_default = by_level ? subject_.level == keyspace->level
+                                         : subject_.write_level == model::WriteLevel::kKeyspace;
+        const std::string level =
+            by_level ? fmt::format("the level is {}", model::name_of(subject_.level))
+            : subject_.write_level == model::WriteLevel::kQuorum ? "a majority of the home suffices"
+            : is_default ? "the write needs a majority, and any standbys"
+                         : "the write needs a second region";
+        add(top,
+            {"consistency", level,
+             is_default ? fmt::format("the default of the keyspace '{}'", keyspace->name)
+                        : "the client or its session asks for it"},
+            request_.node);
+    }
+
+    // Adds the steps of that depth which come next, with all that lies within them.
+    void add_steps(Level& level, std::size_t depth) {
+        while (next_ < steps_.size() && steps_[next_].depth >= depth) {
+            const Step& step = steps_[next_++];
+            if (step.kind == StepKind::kAsked) {
+                add_attempt(level, step);
+            } else if (step.kind == StepKind::kServed) {
+                add_partition(level, step, step.node);
+            } else if (step.kind == StepKind::kCommitted) {
+                add_entry(level, step);
+            } else {
+                add_plain(level, step);
+            }
+        }
+    }
+
+    void add_attempt(Level& level, const Step& step) {
+        attempt_ = &step;
+        const bool is_here = step.asked == step.node;
+        std::string chosen = is_here ? "chose this node"
+                                     : fmt::format("chose node {} in {}", step.asked,
+                                                   name_of(region_of(step.asked)));
+        if (step.count > 0) {
+            chosen += fmt::format(", for the slowest of {} parts", step.count + 1);
+        }
+        add(level, {"router", chosen, std::string(reason_for(step.choice, subject_.writes))},
+            step.node, {level.left.from_us, step.span.from_us});
+        if (is_here) {
+            add_partition(level, step, step.node);
+            return;
+        }
+        Level within = add(
+            level,
+            {"network", fmt::format("called node {}{}", step.asked, step.error ? " in vain" : ""),
+             step.error ? failure_text(*step.error) : "there and back"},
+            step.node, step.span);
+        add_steps(within, step.depth + 1U);
+        set_light(within, step.error ? 0 : round_trip(step.node, region_of(step.asked)));
+    }
+
+    void add_partition(Level& level, const Step& step, base::NodeId node) {
+        const Step& attempt = attempt_ == nullptr ? step : *attempt_;
+        WaterfallStep row{"partition", fmt::format("group {} {} the request", step.group,
+                                                   step.error ? "failed" : "ran")};
+        if (step.error) {
+            row.reason = failure_text(*step.error);
+        } else if (const directory::Branch* const branch = directory_.find(step.group)) {
+            row.reason = fmt::format("it has the slots {} to {}", branch->slots.from.value,
+                                     branch->slots.until.value - 1);
+            if (attempt.age_us.value_or(0) > 0) {
+                row.reason += ", at most " + micros_text(*attempt.age_us) + " behind";
+            }
+        }
+        met_others_ = false;
+        Level within = add(level, std::move(row), node, step.span, attempt.at);
+        add_steps(within, step.depth + 1U);
+    }
+
+    // A write to one partition takes several decisions in no time, which one entry stands for.
+    void add_entry(Level& level, const Step& step) {
+        const Span before{step.span.from_us, step.span.from_us};
+        const directory::Branch* const branch = directory_.find(step.group);
+        const bool is_active = branch != nullptr && branch->is_active;
+        add(level, {"transaction", "one log entry, without locks", "all keys lie in one partition"},
+            step.node, before);
+        if (is_active) {
+            add(level, {"conflict", "no check", "writes of other regions merge with it later"},
+                step.node, before);
+        } else if (!met_others_) {
+            add(level, {"conflict", "none", "no transaction holds the keys"}, step.node, before);
+        }
+        add(level, {"stamp", "stamped the write", "above all that group and client have seen"},
+            step.node, before, step.at);
+        add_plain(level, step);
+        add(level, {"store", "applied the entry", "the log has it, so the store need not sync"},
+            step.node);
+        const bool waits = next_ < steps_.size() && steps_[next_].kind == StepKind::kReplicated;
+        if (!waits && !attempt_failed() && branch != nullptr &&
+            directory_.find(branch->keyspace)->regions.size() > 1) {
+            add(level, {"regions", "did not wait for other regions", "they get the write later"},
+                step.node);
+        }
+    }
+
+    void add_plain(Level& level, const Step& step) {
+        WaterfallStep row = words_for(step);
+        met_others_ = met_others_ || row.layer == "conflict";
+        std::uint64_t light_us = 0;
+        std::vector<model::RegionId> regions;
+        for (const auto& [id, region] : directory_.cluster().regions) {
+            if ((step.regions >> id.value & 1U) != 0) {
+                regions.push_back(id);
+                light_us = std::max(light_us, round_trip(step.node, id));
+            }
+        }
+        if (!regions.empty()) {
+            row.decision += "; acknowledged by " + directory::list_of(directory_, regions);
+        }
+        if (row.layer == "raft" || row.layer == "transaction") {
+            light_us = std::max(light_us, to_majority(step));
+        }
+        // An abort covers the whole attempt, whose earlier steps have taken their share.
+        set_light(add(level, std::move(row), step.node, step.span, step.at), light_us);
+    }
+
+    // A step that was faster has not crossed that distance: a lease has served, or the regions do
+    // not lie where their names say.
+    void set_light(const Level& within, std::uint64_t light_us) {
+        WaterfallStep& row = rows_[*within.parent];
+        row.light_us = light_us <= row.own_us ? light_us : 0;
+    }
+
+    [[nodiscard]] std::uint64_t round_trip(base::NodeId from, model::RegionId to) const {
+        const auto& regions = directory_.cluster().regions;
+        if (!regions.contains(region_of(from)) || !regions.contains(to)) {
+            return 0;
+        }
+        const auto way = directory::light_floor(regions.at(region_of(from)), regions.at(to));
+        return static_cast<std::uint64_t>(
+            2 * share_ * static_cast<double>(time::to_micros(way.value_or(time::Duration()))));
+    }
+
+    // The round trip to the nearest majority of the group. Only a global one spans regions.
+    [[nodiscard]] std::uint64_t to_majority(const Step& step) const {
+        std::vector<std::uint64_t> trips;
+        if (const directory::Branch* const branch = directory_.find(step.group)) {
+            for (const auto& [id, replica] : branch->replicas) {
+                if (replica.role == directory::Role::kVoter) {
+                    trips.push_back(round_trip(step.node, region_of(replica.node)));
+                }
+            }
+        }
+        std::ranges::sort(trips);
+        return trips.empty() || step.kind == StepKind::kQueued ? 0 : trips[trips.size() / 2];
+    }
+
+    [[nodiscard]] bool attempt_failed() const { return attempt_ != nullptr && attempt_->error; }
+    [[nodiscard]] model::RegionId region_of(base::NodeId node) const {
+        const directory::Member* const member = directory_.find(node);
+        return member == nullptr ? model::RegionId() : member->region;
+    }
+    [[nodiscard]] std::string name_of(model::RegionId region) const {
+        const auto& regions = directory_.cluster().regions;
+        return regions.contains(region) ? regions.at(region).name : "";
+    }
+
+    const KeptRequest& request_;
+    const model::Subject& subject_;
+    const std::vector<Step>& steps_;
+    const directory::State& directory_;
+    double share_;
+    std::size_t next_ = 0;           // In `steps_`.
+    const Step* attempt_ = nullptr;  // The latest.
+    bool met_others_ = false;        // It has waited for a lock or a write.
+    std::vector<WaterfallStep> rows_;
+};
+
+std::string time_text(std::uint64_t micros, std::uint64_t light_us) {
+    return micros_text(micros) + (light_us == 0 ? "" : ", of which light " + micros_text(light_us));
+}
+
+}  // namespace
+
+admin::Waterfall waterfall_of(const KeptRequest& request, const directory::State& directory,
+                              double distance_share) {
+    return WaterfallBuilder(request, directory, distance_share).build();
+}
+
+std::vector<std::string> lines_of(const admin::Waterfall& waterfall) {
+    std::vector<std::string> lines;
+    for (const WaterfallStep& step : waterfall.steps) {
+        lines.push_back(fmt::format(
+            "{}{}, node {} in {}: {}{}{}{} ({})", std::string(2 * step.depth, ' '), step.layer,
+            step.node, step.region, step.decision, step.reason.empty() ? "" : ": ", step.reason,
+            step.stamp ? "; stamp " + *step.stamp : "", time_text(step.own_us, step.light_us)));
+    }
+    lines.push_back("total: " + time_text(waterfall.total_us, waterfall.light_us));
+    if (waterfall.error) {
+        lines.push_back("answer: " + *waterfall.error);
+    }
+    return lines;
+}
+
+}  // namespace distkv::node
