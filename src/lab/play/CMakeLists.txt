@@ -1,0 +1,1 @@
+distkv_module(play PUBLIC own.h scenarios.h stage.h)

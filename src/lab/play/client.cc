@@ -1,0 +1,97 @@
+#include "play/client.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/digits.h"
+
+namespace distkv::play {
+
+using wire::RespValue;
+
+namespace {
+
+constexpr time::Duration kConnectsWithin = 2s;
+
+}  // namespace
+
+Words words_of(std::string_view line) {
+    Words words;
+    for (const auto word : std::views::split(line, ' ')) {
+        words.emplace_back(word.begin(), word.end());
+    }
+    return words;
+}
+
+std::int64_t number_in(const RespValue& value) {
+    return base::to_number<std::int64_t>(value.text).value_or(value.integer);
+}
+
+Task<Result<void>> Client::connect() {
+    std::vector<Server> servers = director_.stage.servers();
+    base::Rng& rng = director_.world.rng();
+    std::ranges::rotate(servers, servers.begin() + rng.between(0, std::ssize(servers) - 1));
+    const auto others = std::ranges::partition(
+        servers, [this](const Server& server) { return server.region == region_; });
+    servers.erase(roams ? others.end() : others.begin(), others.end());
+    std::string problem;
+    for (const Server& server : servers) {
+        const auto connected = co_await link_.connect(server.resp, kConnectsWithin);
+        Words select{"SELECT", keyspace_};
+        const Reply selected = connected ? co_await link_.ask(std::move(select), kPatience)
+                                         : std::unexpected(connected.error());
+        if (selected) {
+            session_ = director_.new_session();
+            co_return Result<void>();
+        }
+        problem = selected.error().detail;
+        link_.hang_up();
+    }
+    co_return base::fail(base::Errc::kRetry, problem);
+}
+
+Task<std::vector<Reply>> Client::ask_all(std::vector<Words> requests, time::Duration patience) {
+    if (!link_.is_connected()) {
+        if (const auto connected = co_await connect(); !connected) {
+            co_return std::vector<Reply>(requests.size(), std::unexpected(connected.error()));
+        }
+    }
+    co_return co_await link_.ask_all(std::move(requests), patience);
+}
+
+Task<Reply> Client::ask(std::string line, time::Duration patience) {
+    co_return std::move((co_await ask_all({words_of(line)}, patience)).front());
+}
+
+Task<Result<Certified>> Client::read(std::string level, std::string key, time::Duration patience) {
+    const time::Duration began = director_.now();
+    const RespValue reply =
+        CO_TRY(co_await ask(fmt::format("WITH {} CERTIFICATE GET {}", level, key), patience));
+    CO_TRY(holds_if(reply.items.size() == 2, "no certificate in " + to_string(reply)));
+    const auto said = [&map = reply.items[1].items](std::string_view name) {
+        const auto found = std::ranges::find(map, name, &RespValue::text);
+        return map.end() - found < 2 ? "" : found[1].text;
+    };
+    co_return Certified{.value = reply.items[0].text,
+                        .level = said("level"),
+                        .region = said("region"),
+                        .node = said("node"),
+                        .took = director_.now() - began};
+}
+
+Task<Result<void>> until_all_agree(Director& director, std::string keyspace, std::string line,
+                                   std::function<bool(const RespValue&)> fits) {
+    co_return co_await director.until([&]() -> Task<Result<void>> {
+        std::optional<RespValue> first;
+        for (const std::string& region : director.regions) {
+            Client client(director, region, keyspace);
+            const RespValue value = CO_TRY(co_await client.ask("WITH eventual " + line));
+            first = first.value_or(value);
+            CO_TRY(holds_if(value == *first && fits(value),
+                            fmt::format("{} answers {} to {}", region, value, line)));
+        }
+        co_return Result<void>();
+    });
+}
+
+}  // namespace distkv::play

@@ -1,0 +1,42 @@
+// A user's own scenario: keyspaces, loads and timed faults. The program reads it from a file.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "play/stage.h"
+
+namespace distkv::play {
+
+class Director;
+
+// What some clients do. Each reads or raises a counter, pauses, and begins again.
+struct Habits {
+    std::vector<std::string> regions = {};  // Empty: all.
+    std::uint64_t clients = 2;              // In each of them.
+    std::uint64_t write_percent = 20;
+    std::string level = "session";                          // Of reads.
+    time::Duration age_max = {};                            // For the level bounded.
+    time::Duration pause = std::chrono::milliseconds(200);  // On average.
+};
+
+struct OwnScenario {
+    struct Load {
+        Habits habits;
+        std::optional<time::Duration> wait_max;  // A client may go this long without an answer.
+    };
+    struct Keyspace {
+        std::string name;
+        std::vector<std::string> settings;  // "acknowledge=async"
+        std::vector<Load> loads = {};
+    };
+    time::Duration length{};
+    std::vector<Keyspace> keyspaces;
+    std::multimap<time::Duration, Fault> faults;  // By the time since the load began.
+};
+
+world::Task<base::Result<void>> play_own(Director& director, OwnScenario own);
+
+}  // namespace distkv::play

@@ -1,0 +1,89 @@
+#include "play/scenarios.h"
+
+#include "admin/api/keyspaces.h"
+#include "play/stories/stories.h"
+
+namespace distkv::play {
+namespace {
+
+Task<Result<std::vector<admin::KeyspaceInfo>>> keyspaces_of_scenarios(Director& director) {
+    auto list = CO_TRY(co_await director.admin.ask(admin::kListKeyspaces, {.rpo = false}));
+    std::erase_if(list.keyspaces,
+                  [](const auto& keyspace) { return !keyspace.name.starts_with("scenario-"); });
+    co_return std::move(list.keyspaces);
+}
+
+Task<Result<void>> drop_earlier_keyspaces(Director& director) {
+    const auto left = CO_TRY(co_await keyspaces_of_scenarios(director));
+    for (const admin::KeyspaceInfo& keyspace : left) {
+        if (keyspace.state != "dropping") {
+            director.note("distkv keyspace drop " + keyspace.name);
+            CO_TRY(co_await director.admin.ask(admin::kDropKeyspace, {keyspace.name}));
+        }
+    }
+    co_return holds_if(left.empty(), "the keyspaces of an earlier run are still there");
+}
+
+Task<Result<void>> play_from_the_start(Director& director, const Scenario& scenario) {
+    CO_TRY(co_await director.stage.cause({Fault::Kind::kHeal}));
+    CO_TRY(co_await director.settle());
+    CO_TRY(co_await director.until([&] { return drop_earlier_keyspaces(director); }));
+    co_return co_await scenario.story(director);
+}
+
+}  // namespace
+
+std::vector<Scenario> scenarios() {
+    std::vector<Region> three;
+    for (const char* name : {kVirginia, kIreland, kTokyo}) {
+        three.push_back({name, geo::find_place(name)->at});
+    }
+    return {
+        {"shop", "A small shop in all regions, without faults: browse, cart, order", play_shop,
+         three},
+        {"prime-day", "Ten times the load, a hot key, a lock storm; a leader and a region die",
+         play_prime_day, three, 3},
+        {"partition", "Regions are cut off: which level is still answered, and where?",
+         play_partition, three},
+        {"split-brain", "Two homes at once: a double charge, an oversold item, diverged counters",
+         play_split_brain, three},
+        {"clock-jump", "The clocks of a region jump by five minutes, and by an hour",
+         play_clock_jump, three},
+        {"pacific-cut", "The Pacific cable is cut for two hours, and then the detour fails too",
+         play_pacific_cut, three},
+        {"rollout", "A keyspace grows from one region to three, in stages and under load",
+         play_rollout, three}};
+}
+
+Result<Scenario> find_scenario(const std::string& name) {
+    std::vector<std::string> known;
+    for (Scenario& scenario : scenarios()) {
+        if (scenario.name == name) {
+            return std::move(scenario);
+        }
+        known.push_back(scenario.name);
+    }
+    return std::unexpected(admin::unknown_name("scenario", name, known));
+}
+
+Task<bool> perform(Stage& stage, const Scenario& scenario) {
+    Director director(stage);
+    if (const Result<void> ended = co_await play_from_the_start(director, scenario); !ended) {
+        director.check(ended, "The scenario plays to its end");
+    }
+    co_return !director.has_failed();
+}
+
+Task<Result<void>> clean_up(Stage& stage) {
+    CO_TRY(co_await stage.cause({Fault::Kind::kHeal}));
+    Director director(stage);
+    const auto keyspaces = CO_TRY(co_await keyspaces_of_scenarios(director));
+    for (const admin::KeyspaceInfo& keyspace : keyspaces) {
+        for (const std::string& region : keyspace.paused) {
+            CO_TRY(co_await director.admin.ask(admin::kResumeRegion, {region, keyspace.name}));
+        }
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::play

@@ -1,0 +1,72 @@
+// The planet on which a scenario is played: a simulated one (simulate.cc), or that of `distkv dev`.
+// A scenario reaches it only as clients and operators do, over RESP and HTTP, and through faults.
+// Clients stand beside the node that they ask, and no fault separates them from a living node.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "admin/api/fields.h"
+#include "time/instant.h"
+#include "world/world.h"
+
+namespace distkv::play {
+
+struct Server {
+    std::string region;
+    std::string resp;
+    std::string http;
+};
+
+struct Fault {
+    enum class Kind : std::uint8_t {
+        kCut,     // The link between two regions, or all links of one.
+        kSlow,    // Adds `by` to the round trip between two regions.
+        kSkew,    // Sets the clocks of a region `by` ahead of the truth.
+        kKill,    // All nodes of a region.
+        kRevive,  // Starts them again, with their disks.
+        kHeal,    // Ends all faults.
+        kCrash,   // Kills one node until kHeal.
+    };
+    Kind kind = Kind::kHeal;
+    std::vector<std::string> regions = {};
+    time::Duration by = {};
+    std::size_t server = 0;  // For kCrash: an index into Stage::servers().
+};
+inline admin::Choices choices_of(Fault::Kind /*any*/) {
+    static constexpr std::string_view kNames[] = {"cut",    "slow", "skew", "kill",
+                                                  "revive", "heal", "crash"};
+    return kNames;
+}
+
+// One line of the time line. A check is `passed` or `failed`.
+struct ScenarioLine {
+    enum class Kind : std::uint8_t { kAct, kFault, kNote, kPassed, kFailed };
+    std::uint64_t at_ms = 0;
+    Kind kind = Kind::kNote;
+    std::string text;
+    admin::Fields fields() {
+        return {{"at_ms", at_ms, "Since the run began."}, {"kind", kind}, {"text", text}};
+    }
+};
+inline admin::Choices choices_of(ScenarioLine::Kind /*any*/) {
+    static constexpr std::string_view kNames[] = {"act", "fault", "note", "passed", "failed"};
+    return kNames;
+}
+
+class Stage {
+public:
+    virtual ~Stage() = default;
+
+    // All clients run in this world, so one clock orders what they see.
+    [[nodiscard]] virtual world::World& world() = 0;
+    [[nodiscard]] virtual const std::vector<Server>& servers() const = 0;
+    // Whether a person waits for each second that passes.
+    [[nodiscard]] virtual bool takes_real_time() const = 0;
+
+    virtual world::Task<base::Result<void>> cause(Fault fault) = 0;
+    virtual void show(ScenarioLine line) = 0;
+};
+
+}  // namespace distkv::play
