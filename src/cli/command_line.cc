@@ -23,6 +23,7 @@
 #include "cli/physics/clock.h"
 #include "cli/physics/cone.h"
 #include "cli/physics/physics.h"
+#include "cli/scenario/verbs.h"
 #include "cli/server/verbs.h"
 #include "cli/shell/shell.h"
 #include "cli/sim/raft_replay.h"
@@ -60,6 +61,7 @@ public:
             add(admin_verbs_);
         }
         sim_verbs_.add_to(app_, actions_);
+        add_scenario_verbs(app_, actions_, scenario_);
         add_physics();
         add_clock();
         add_log();
@@ -105,6 +107,7 @@ private:
     StoreQuestion store_;
     RaftReplay replay_;
     ShellOptions shell_;
+    ScenarioOptions scenario_;
     ServerVerbs server_verbs_;
     SimVerbs sim_verbs_;
     // What to do when this verb is the last one on the line.

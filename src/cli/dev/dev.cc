@@ -11,6 +11,7 @@
 #include "cli/dev/plan.h"
 #include "cli/dev/proxy.h"
 #include "cli/dev/ready.h"
+#include "cli/scenario/host.h"
 #include "cli/text/stopwatch.h"
 
 namespace distkv::cli {
@@ -71,7 +72,9 @@ Result<void> run(const Dev& options, const Output& output) {
     base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
     os::Together together;
     const auto hearer = TRY(hear_signals(together));
-    DevNodes nodes(plan, dial, together);
+    ScenarioHost scenarios;
+    DevNodes nodes(plan, dial, together,
+                   [&scenarios](world::World& world) { return scenarios.routes(world); });
     DevProxy proxy(plan, together);
     const std::vector<os::Fd> beacons = announce_dev(plan);
     Result<void> outcome = nodes.start();
@@ -80,6 +83,9 @@ Result<void> run(const Dev& options, const Output& output) {
     }
     if (outcome) {
         outcome = wait_until_ready(plan, together, is_new);
+    }
+    if (outcome && plan.is_planet()) {
+        outcome = scenarios.start(plan, nodes, together);
     }
     if (outcome) {
         proxy.set_ready();
@@ -96,6 +102,7 @@ Result<void> run(const Dev& options, const Output& output) {
     } else if (!outcome) {
         together.stop();
     }
+    scenarios.join();
     if (const auto ended = proxy.join(); !ended) {
         outcome = ended;
     }

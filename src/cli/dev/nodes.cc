@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <utility>
 
 namespace distkv::cli {
@@ -10,10 +11,11 @@ using base::Result;
 using world::Task;
 using namespace std::chrono_literals;
 
-DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together)
+DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes)
     : plan_(plan),
       dial_(dial),
       together_(together),
+      routes_(std::move(routes)),
       faults_({.kill = [this](std::string_view region) { kill(region); },
                .revive = [this](std::string_view region) { return revive(region); }}),
       nodes_(plan.nodes.size()) {}
@@ -41,7 +43,7 @@ Result<void> DevNodes::join() {
     return in_turn(join_all).get();
 }
 
-std::future<Result<void>> DevNodes::in_turn(std::function<Result<void>()> change) {
+std::future<Result<void>> DevNodes::in_turn(Change change) {
     std::packaged_task<Result<void>()> work(std::move(change));
     auto outcome = work.get_future();
     changes_.push(std::move(work));
@@ -49,9 +51,28 @@ std::future<Result<void>> DevNodes::in_turn(std::function<Result<void>()> change
 }
 
 Task<Result<void>> DevNodes::take(world::World& world, Fault wanted, std::string asked_in) {
-    auto outcome = in_turn([this, wanted = std::move(wanted), asked_in = std::move(asked_in)] {
-        return faults_.take(wanted, asked_in);
+    return await_turn(world, [this, wanted, asked_in]() -> Result<void> {
+        TRY(faults_.take(wanted, asked_in));
+        if (wanted.fault == "heal" && wanted.regions.empty()) {
+            for (const std::string_view region : kDevRegions) {
+                TRY(revive(region));  // It may have a node that has crashed.
+            }
+        }
+        return {};
     });
+}
+
+Task<Result<void>> DevNodes::crash(world::World& world, std::size_t number) {
+    return await_turn(world, [this, number] {
+        if (const auto dying = std::move(nodes_.at(number))) {
+            dying->kill();
+        }
+        return Result<void>();
+    });
+}
+
+Task<Result<void>> DevNodes::await_turn(world::World& world, Change change) {
+    auto outcome = in_turn(std::move(change));
     // The other thread cannot wake this node, which may be dead by then.
     while (outcome.wait_for(0s) != std::future_status::ready) {
         co_await world.sleep_for(2ms);
@@ -65,10 +86,14 @@ Result<void> DevNodes::start_node(std::size_t number) {
     }
     const node::Settings& settings = plan_.nodes[number];
     const auto routes = [this, &settings](world::World& world) {
-        return fault_routes(plan_.is_planet() ? &faults_ : nullptr,
-                            [this, &settings, &world](const Fault& wanted) {
-                                return take(world, wanted, settings.region);
-                            });
+        auto all = fault_routes(plan_.is_planet() ? &faults_ : nullptr,
+                                [this, &settings, &world](const Fault& wanted) {
+                                    return take(world, wanted, settings.region);
+                                });
+        if (plan_.is_planet()) {
+            std::ranges::move(routes_(world), std::back_inserter(all));
+        }
+        return all;
     };
     std::error_code ignored;  // The node says why it has no directory.
     std::filesystem::create_directories(settings.data, ignored);
@@ -99,7 +124,7 @@ void DevNodes::kill(std::string_view region) {
 
 Result<void> DevNodes::revive(std::string_view region) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        if (plan_.nodes[i].region != region) {
+        if (plan_.nodes[i].region != region || nodes_[i]) {
             continue;
         }
         if (const auto started = start_node(i); !started) {

@@ -18,8 +18,11 @@ namespace distkv::cli {
 
 class DevNodes {
 public:
+    // Returns routes that each node of a planet has, beside those of faults.
+    using Routes = std::function<std::vector<http::HttpRoute>(world::World&)>;
+
     // The arguments must outlive it. Signals must be blocked already: see os::NodeOptions.
-    DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together);
+    DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes);
 
     base::Result<void> start();
     // Waits until the nodes have left. They must have been asked to stop.
@@ -27,9 +30,15 @@ public:
 
     [[nodiscard]] const DevFaults& faults() const { return faults_; }
 
-private:
-    std::future<base::Result<void>> in_turn(std::function<base::Result<void>()> change);
+    // Any thread may call these, with its own world. See DevFaults::take().
     world::Task<base::Result<void>> take(world::World& world, Fault wanted, std::string asked_in);
+    // Kills one node of the plan, until all faults are healed or its region is revived.
+    world::Task<base::Result<void>> crash(world::World& world, std::size_t number);
+
+private:
+    using Change = std::function<base::Result<void>()>;
+    std::future<base::Result<void>> in_turn(Change change);
+    world::Task<base::Result<void>> await_turn(world::World& world, Change change);
 
     // These run in turn.
     base::Result<void> start_node(std::size_t number);
@@ -39,6 +48,7 @@ private:
     const DevPlan& plan_;
     base::LogDial& dial_;
     os::Together& together_;
+    Routes routes_;
     DevFaults faults_;
     std::vector<std::unique_ptr<ServerNode>> nodes_;  // As in the plan. Null: it does not run.
     os::Worker changes_;

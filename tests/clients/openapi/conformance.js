@@ -382,10 +382,16 @@ async function disaster() {
                      'listFaults', 'listKeyspaces', 'listRegions'].map((name) => call(name)));
 }
 
+async function scenarios() {
+  assert.equal((await call('startScenario')).body.run.state, 'running');
+  await call('startScenario', {}, 400);
+  assert.equal((await call('stopScenario')).body.run.state, 'stopped');
+}
+
 async function main() {
   await load();
   for (const part of [keys, feeds, imports, commands, transactions, coordination, streams, views,
-                      users, reads, changes, conflicts, disaster]) {
+                      users, reads, changes, conflicts, scenarios, disaster]) {
     await part();
     console.log(`ok: the answers fit their schemas: ${part.name}`);
   }

@@ -1,0 +1,45 @@
+// Plays scenarios on the planet of `distkv dev`, one at a time. They run on a thread of their own,
+// because any node may die in them. Every node starts, stops and shows them, from its own thread.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+#include "cli/dev/nodes.h"
+#include "cli/scenario/api.h"
+#include "os/node.h"
+
+namespace distkv::cli {
+
+class ScenarioHost {
+public:
+    // The host must outlive the nodes that have these.
+    std::vector<http::HttpRoute> routes(world::World& world);
+
+    // A run that was requested earlier begins now. The arguments must live until join() returns.
+    base::Result<void> start(const DevPlan& plan, DevNodes& nodes, os::Together& together);
+    // Returns when the process has been asked to stop.
+    void join();
+
+private:
+    class DevStage;
+
+    world::Task<void> play_each(DevStage& stage);
+    world::Task<ScenarioRun::State> play_one(DevStage& stage, std::string name);
+
+    // Any thread may call these.
+    base::Result<void> begin(const std::string& name);
+    world::Task<void> stop(world::World& world);
+    void add(play::ScenarioLine line);
+    [[nodiscard]] ScenarioList list() const;
+    [[nodiscard]] std::optional<std::string> running() const;
+
+    mutable std::mutex lock_;
+    std::optional<ScenarioRun> run_;       // Guarded by the lock.
+    std::atomic<bool> must_stop_ = false;  // Changed under the lock.
+    std::unique_ptr<os::Node> node_;       // Declared last, so it ends before the members it uses.
+};
+
+}  // namespace distkv::cli

@@ -1,0 +1,180 @@
+#include "cli/scenario/verbs.h"
+
+#include <ostream>
+
+#include <CLI/CLI.hpp>
+
+#include "base/format.h"
+#include "cli/admin/verbs.h"
+#include "cli/scenario/api.h"
+#include "cli/scenario/file.h"
+#include "cli/text/table.h"
+
+namespace distkv::cli {
+
+using base::Result;
+using play::ScenarioLine;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kFollowRunEvery = 250ms;
+
+void print_scenario_line(const ScenarioLine& line, const Output& output) {
+    constexpr std::pair<const char*, Tone> kMarks[] = {{"", Tone::kBold},
+                                                       {"fault", Tone::kWarn},
+                                                       {"", Tone::kPlain},
+                                                       {"ok", Tone::kGood},
+                                                       {"FAILED", Tone::kBad}};
+    if (output.json) {
+        return;
+    }
+    const auto [mark, tone] = kMarks[std::to_underlying(line.kind)];
+    const std::uint64_t ms = line.at_ms;
+    const std::string time =
+        fmt::format("{:3}:{:02}.{}", ms / 60'000, ms / 1000 % 60, ms / 100 % 10);
+    const std::string text = printable(line.text);
+    const bool is_act = line.kind == ScenarioLine::Kind::kAct;
+    output.out << (is_act ? "\n" : "") << painted(time, Tone::kFaint, output.out_colours) << "  "
+               << painted(is_act ? text : fmt::format("{:8}", mark), tone, output.out_colours)
+               << (is_act ? "" : text) << std::endl;
+}
+
+Exit print_scenario_verdict(const ScenarioRun& run, std::optional<std::uint64_t> seed,
+                            const Output& output) {
+    wire::Json::Object json = *admin::to_json(run).members();
+    json.emplace_back("seed", admin::to_json(seed));
+    const bool is_stopped = run.state == ScenarioRun::State::kStopped;
+    output.out << (output.json
+                       ? wire::Json(std::move(json)).line()
+                       : fmt::format("\n{} {}{}.{}", printable(run.name), is_stopped ? "was " : "",
+                                     shown(run.state),
+                                     seed ? fmt::format(" --seed {} replays it.", *seed) : ""))
+               << '\n';
+    return run.state == ScenarioRun::State::kPassed ? Exit::kFine : Exit::kRefused;
+}
+
+// The node that is asked may be one that the scenario kills. admin::Calls waits for its return.
+Task<Result<void>> follow_scenario(const AdminClient& client, ScenarioRun& run,
+                                   const Output& output) {
+    admin::Calls calls = calls_by(client);
+    CO_TRY(co_await calls.ask(kListScenarios, {}));
+    ScenarioList now = CO_TRY(co_await client.ask(kStartScenario, {run.name}));
+    for (run.number = now.run.value_or(run).number;;) {
+        if (!now.run || now.run->number != run.number) {
+            co_return base::fail(base::Errc::kInvalid, "the planet has begun another run");
+        }
+        for (std::size_t i = 0; i < now.run->lines.size(); ++i) {
+            if (now.run->dropped + i >= run.dropped + run.lines.size()) {
+                print_scenario_line(now.run->lines[i], output);
+            }
+        }
+        run = *now.run;
+        if (run.state != ScenarioRun::State::kRunning) {
+            co_return Result<void>();
+        }
+        co_await client.world().sleep_for(kFollowRunEvery);
+        now = CO_TRY(co_await calls.ask(kListScenarios, {}));
+    }
+}
+
+Exit run_scenario(const ScenarioOptions& options, const Output& output) {
+    const bool is_file = options.name.ends_with(".toml");
+    const char* const mistake =
+        options.dev && is_file ? "a file names its own planet, so it is simulated; leave out --dev"
+        : options.dev && options.seed         ? "only the simulator replays a seed; leave out --dev"
+        : !options.dev && !options.at.empty() ? "--at names a planet of `distkv dev`; add --dev"
+                                              : nullptr;
+    if (mistake != nullptr) {
+        return complain(output, Exit::kBadUsage, mistake);
+    }
+    const auto scenario =
+        is_file ? read_scenario_file(options.name) : play::find_scenario(options.name);
+    if (!scenario) {
+        return complain(output, Exit::kBadUsage, scenario.error().detail);
+    }
+    ScenarioRun run{.name = scenario->name};
+    if (options.dev) {
+        const Exit followed = converse(options.at, options.login, output,
+                                       [&run](const AdminClient& client, const Output& to) {
+                                           return follow_scenario(client, run, to);
+                                       });
+        return followed == Exit::kFine ? print_scenario_verdict(run, {}, output) : followed;
+    }
+    const std::uint64_t seed = options.seed.value_or(1);
+    const bool has_passed = play::simulate(*scenario, seed, [&](ScenarioLine line) {
+        print_scenario_line(line, output);
+        run.lines.push_back(std::move(line));
+    });
+    run.state = has_passed ? ScenarioRun::State::kPassed : ScenarioRun::State::kFailed;
+    return print_scenario_verdict(run, seed, output);
+}
+
+void print_scenario_list(const ScenarioList& list, const Output& output) {
+    Table table({{"scenario"}, {"what happens"}});
+    for (const ScenarioSummary& scenario : list.scenarios) {
+        table.row({scenario.name, scenario.summary});
+    }
+    table.print(output.out, output.out_colours);
+}
+
+Task<Result<void>> stop_scenario(const AdminClient& client, const Output& output) {
+    const ScenarioList list = CO_TRY(co_await client.ask(kStopScenario));
+    co_return report(admin::to_json(list), "No scenario runs now.", output);
+}
+
+}  // namespace
+
+ScenarioList list_scenarios() {
+    ScenarioList list;
+    for (const play::Scenario& scenario : play::scenarios()) {
+        list.scenarios.push_back({scenario.name, scenario.summary});
+    }
+    return list;
+}
+
+void add_scenario_verbs(CLI::App& program, Actions& actions, ScenarioOptions& into) {
+    CLI::App& family = add_verb(
+        program, "scenario", "Play a story of load and faults, and judge it",
+        "A scenario is told as a time line, and judged by what its clients saw. It plays in the "
+        "simulator, or on the planet of `distkv dev`.",
+        "Try:\n  distkv scenario list\n  distkv scenario run prime-day");
+    CLI::App& list = add_verb(family, "list", "List the scenarios",
+                              "Lists the built-in ones. `scenario run` also takes a file.",
+                              "Try:\n  distkv scenario list");
+    actions[&list] = [](const Output& output) {
+        static_cast<void>(show(list_scenarios(), print_scenario_list, output));
+        return Exit::kFine;
+    };
+    CLI::App& run = add_verb(
+        family, "run", "Play a scenario",
+        "The exit code is 1 unless the scenario ends and all its checks pass. With --dev it heals "
+        "the planet's faults and drops its keyspaces scenario-* first, and goes on if you "
+        "interrupt this program. docs/guide/scenarios.md describes the file.",
+        "Try:\n  distkv scenario run prime-day\n  distkv scenario run split-brain --seed 7\n"
+        "  distkv scenario run prime-day --dev\n  distkv scenario run mine.toml --json");
+    run.add_option("name", into.name, "A scenario, or a file that ends in .toml")
+        ->type_name("NAME")
+        ->required();
+    add_whole(run, "--seed", into.seed, {})->description("The seed of the simulator (default 1)");
+    add_flag(run, "--dev", into.dev, "Play on a running `distkv dev`, in real time");
+    actions[&run] = [&into](const Output& output) { return run_scenario(into, output); };
+    CLI::App& stop = add_verb(family, "stop", "Stop the scenario on `distkv dev`",
+                              "It also heals all faults. The scenario's keyspaces stay.",
+                              "Try:\n  distkv scenario stop");
+    actions[&stop] = [&into](const Output& output) {
+        return converse(into.at, into.login, output, stop_scenario);
+    };
+    for (CLI::App* const verb : {&run, &stop}) {
+        verb->add_option("--at", into.at,
+                         "The planet: HOST:PORT (DISTKV_AT; default localhost:8009)")
+            ->type_name("URL");
+        add_login_options(*verb, into.login);
+    }
+    for (CLI::App* const verb : {&list, &run, &stop}) {
+        add_flag(*verb, "--json", into.json, "Print one line of JSON");
+    }
+}
+
+}  // namespace distkv::cli
