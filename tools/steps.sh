@@ -30,6 +30,7 @@ STEPS=(
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
     "applications  | waits | BullMQ and others work, a node is killed          | release npm"
+    "scenarios     | waits | scenarios pass, and their checks can fail         | release"
     "examples      | waits | examples/ keep their promises while the home dies | release"
     "queues        | waits | RQ, Celery and Sidekiq work in database 0         | release"
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
@@ -79,11 +80,13 @@ DEEP_STEPS=(
     "planted       | cores | build the program with planted bugs               | tests"
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
+    "scenario_bugs | waits | scenarios catch planted bugs                      | planted"
     "wan_active    | waits | an active keyspace, all links cut for ten minutes | release"
     "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "delivery      | waits | messages take effect once while the home dies     | release"
+    "scenarios_all | waits | all scenarios, with five seeds and on distkv dev  | release"
     "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_faults | waits | an import follows Redis while regions die         | release"
@@ -414,6 +417,17 @@ step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
 step_applications() { timeout 600 tests/system/applications.py ${DEEP:+all}; }
 step_examples() { timeout 400 tests/system/examples.py; }
+step_scenarios() {
+    timeout 400 tests/system/scenarios.py
+    timeout 300 tests/system/try_page.sh docs/guide/scenarios.md
+}
+step_scenarios_all() {
+    timeout 900 tests/system/scenarios.py seeds
+    timeout 900 tests/system/scenarios.py dev
+}
+step_scenario_bugs() {
+    PROGRAM=$PWD/build/release/bin/planted/distkv timeout 600 tests/system/scenarios.py bugs
+}
 step_auction_12() { timeout 600 tests/system/examples.py twelve; }
 step_queues() { timeout 300 tests/system/queues.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
