@@ -2,6 +2,7 @@
 # try_page.sh PAGE...: runs the ```sh blocks of pages in order, in one shell, as a reader would. It
 # stops at the first command that fails. It runs in its own folder, with build/distkv in the PATH.
 # Several pages share the planet of the first: their own line `distkv dev ... &` is left out.
+# A line that ends in `# prints: WORDS` must print those words.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 pages=("${@/#/$PWD/}")
@@ -23,7 +24,7 @@ for page in "${pages[@]}"; do
     awk '/^```/ {inside = $0 == "```sh"; next} inside' "$page" >of_page
     [[ -s of_page ]] || { echo "$page has no commands" >&2 && exit 1; }
     [[ ! -e commands ]] || sed -i '/^distkv dev .*&$/d' of_page
-    cat of_page >>commands
+    sed -E "s/^(.*[^ ]) +# prints: (.*)/said=\$(\1); grep -wF -- '\2' <<<\"\$said\"/" of_page >>commands
 done
 set -x
 source ./commands
