@@ -70,7 +70,8 @@ class Client(redis.commands.CoreCommands):
 
 def is_passing(error):
     """redis-py turns the word LOADING into a class, and in newer versions TRYAGAIN too."""
-    return (str(error).startswith(("TRYAGAIN", "UNKNOWN", "LAGGING"))
+    return (str(error).startswith(("TRYAGAIN", "UNKNOWN", "LAGGING", "Function not found"))
+            or "there is no reducer" in str(error)
             or isinstance(error, (redis.BusyLoadingError, redis.exceptions.TryAgainError)))
 
 
