@@ -26,6 +26,7 @@ STEPS=(
     "swarm         | cores | a short swarm of each kind                        | release"
     "os_tests      | waits | unit tests with real sockets, disks and servers   | tests"
     "patterns      | waits | docs/guide/patterns.md, to the letter             | release"
+    "tutorial      | waits | docs/learn/tutorial.md, to the letter             | release"
     "wan           | waits | three continents of real nodes in trouble         | release"
     "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
     "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
@@ -88,6 +89,7 @@ DEEP_STEPS=(
     "delivery      | waits | messages take effect once while the home dies     | release"
     "scenarios_all | waits | all scenarios, with five seeds and on distkv dev  | release"
     "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
+    "clocks        | waits | docs/learn/clocks.md, to the letter               | release"
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_faults | waits | an import follows Redis while regions die         | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
@@ -103,6 +105,7 @@ DEEP_STEPS=(
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
     "txn_swarm     | cores | simulator swarm of transactions                   | release"
+    "example_swarm | cores | simulator swarm of auction, ledger and their kin  | release"
     "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
     "dev_os_tests  | waits | tests with real sockets and disks (ASan, UBSan)   | dev"
     "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
@@ -202,6 +205,11 @@ step_txn_swarm() {
     swarm txn-places $((PLANET_SEEDS * 3 / 2)) cluster --transactions --global --places --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
+}
+step_example_swarm() {
+    swarm examples $((PLANET_SEEDS * 2)) cluster --example all
+    swarm examples-disasters "$PLANET_SEEDS" cluster --example all --regions 3 --disasters
+    swarm examples-global $((PLANET_SEEDS / 2)) cluster --example auction --regions 3 --disasters --global
 }
 
 # Compares hashes across builds and processes, to find whatever depends on those or on addresses.
@@ -476,6 +484,8 @@ step_places() {
 step_patterns() {
     timeout 300 tests/system/try_page.sh docs/guide/patterns.md
 }
+step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
+step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }
 step_advise() {
     timeout 180 tests/system/try_page.sh docs/guide/advise.md
 }

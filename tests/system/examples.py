@@ -169,7 +169,17 @@ def homes(at):
     return {each["regions"][0] for each in keyspaces if each["name"] in set(NAMES) - set(ACTIVE)}
 
 
+def check_simulated_scripts():
+    for name in ("auction", "ledger"):
+        program = (ROOT / "examples" / name / f"{name}.py").read_text()
+        workload = (ROOT / "src/lab/workloads/clients" / f"{name}.cc").read_text()
+        scripts = re.findall(r'= """(.*?)"""', program, re.DOTALL)
+        expect(f"the simulator runs the scripts of {name}",
+               scripts and all(script in workload for script in scripts))
+
+
 def all_examples(stack):
+    check_simulated_scripts()
     at = stack.enter_context(Planet())
     runs, wrong_runs, broken = {name: Run(stack, at, name) for name in NAMES}, {}, {}
     for name in NAMES:  # Each is the second run of its example on this planet.

@@ -1,5 +1,6 @@
 #include "cli/sim/cluster.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/format.h"
@@ -19,13 +20,14 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .regions = std::move(regions),
             .branches = has_branches,
             .disasters = options.disasters,
-            .applications = !options.transactions && !options.active,
+            .applications = !options.transactions && !options.active && options.example.empty(),
             .transactions = options.transactions,
             .active = options.active,
             .global = options.global,
             .places = options.places,
             .feeds = options.feeds,
             .event_streams = options.event_streams,
+            .example = options.example,
             .length = options.length};
 }
 
@@ -62,6 +64,9 @@ std::string options_of(const SimCluster& options) {
     }
     if (options.event_streams) {
         text += text.empty() ? "--event-streams" : " --event-streams";
+    }
+    if (!options.example.empty()) {
+        text += fmt::format("{}--example {}", text.empty() ? "" : " ", options.example);
     }
     return text;
 }
@@ -124,6 +129,12 @@ Exit run_sim_cluster(const SimCluster& options, const Output& output) {
         return complain(output, Exit::kBadUsage,
                         "--disasters needs a majority that survives the loss of a region; use "
                         "--regions 3 to 5");
+    }
+    if (!options.example.empty() && std::ranges::count(scenario::kExamples, options.example) == 0) {
+        return complain(output, Exit::kBadUsage,
+                        fmt::format("the simulator has no example '{}'; use auction, inventory, "
+                                    "ledger, chat or all",
+                                    options.example));
     }
     return run_swarm(options, cluster_scenario(options), output);
 }

@@ -18,6 +18,7 @@ struct SimCluster : SwarmOptions {
     bool places = false;
     bool feeds = false;
     bool event_streams = false;
+    std::string example;
 };
 
 Scenario cluster_scenario(const SimCluster& options);

@@ -98,6 +98,10 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--event-streams", cluster_.event_streams,
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");
+    app.add_option("--example", cluster_.example,
+                   "Clients play an application of examples/, and its promise is checked: auction, "
+                   "inventory, ledger, chat or all")
+        ->type_name("NAME");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -42,16 +43,28 @@ struct ClusterRun {
     bool places = false;
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
+    // More clients play an application of examples/: one of kExamples.
+    std::string example = {};
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.
     std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.
 };
 
+inline constexpr std::string_view kExamples[] = {"auction", "inventory", "ledger", "chat", "all"};
+
+inline bool plays(const ClusterRun& run, std::string_view example) {
+    return run.example == example || run.example == "all";
+}
+
+inline bool has_commits(const ClusterRun& run) {
+    return run.transactions || plays(run, "ledger");
+}
+
 // Few failovers and commits finish in bad weather. So every third run has no faults but its
 // disasters and ambushes.
 inline bool is_calm_run(const ClusterRun& run) {
-    return run.calm || ((run.disasters || run.transactions) && run.seed % 3 == 0);
+    return run.calm || ((run.disasters || has_commits(run)) && run.seed % 3 == 0);
 }
 
 }  // namespace distkv::workloads

@@ -59,8 +59,12 @@ bool has_old_disks(const ClusterRun& run) {
     X(ids, run.transactions)                         \
     X(twins, run.transactions&& run.branches)        \
     X(true_time, run.transactions)                   \
-    X(ambushes, run.transactions && !run.calm)       \
-    X(leftovers, run.transactions)                   \
+    X(auction, plays(run, "auction"))                \
+    X(inventory, plays(run, "inventory"))            \
+    X(ledger, plays(run, "ledger"))                  \
+    X(chat, plays(run, "chat"))                      \
+    X(ambushes, has_commits(run) && !run.calm)       \
+    X(leftovers, has_commits(run))                   \
     X(feeds, run.feeds)                              \
     X(restores, run.feeds)                           \
     X(anchors, run.feeds&& run.seed % 4 == 2)        \

@@ -35,7 +35,7 @@ sim::Weather weather_of(const ClusterRun& run) {
         return sim::Weather::calm();
     }
     sim::Weather weather = weather_that_spares_disks(run.seed, run.length);
-    if (run.transactions && run.seed % 3 == 1) {
+    if (has_commits(run) && run.seed % 3 == 1) {
         constexpr std::uint32_t kRarerBy = 50;
         for (std::uint32_t* const ppm : {&weather.loss_ppm, &weather.jitter_ppm,
                                          &weather.disk_write_error_ppm, &weather.disk_slow_ppm}) {
@@ -61,7 +61,8 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             .good_clocks = layout.good_clocks,
             // A cluster that is still forming has no keyspace for their clients.
             .calm_for = run.disasters ? run.length / 6
-                        : run.transactions || run.active || run.feeds || run.event_streams
+                        : run.transactions || run.active || run.feeds || run.event_streams ||
+                                !run.example.empty()
                             ? run.length / 12
                             : 0ns};
 }

@@ -15,6 +15,7 @@
 namespace distkv::scenario {
 
 using workloads::ClusterRun;
+using workloads::kExamples;
 
 inline constexpr std::size_t kClusterNodesMax = 9;  // Per region.
 
