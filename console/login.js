@@ -1,32 +1,27 @@
 // Who uses the page. The password is sent once; the token that it earns lives as long as the tab.
+import {h, redraw} from './dom.js';
 
-const form = document.querySelector('#login form');
-const said = document.querySelector('#login [role=alert]');
 const timeoutMs = 15_000; // A node slows down after wrong passwords.
 
 // With this field a 401 offers no basic login, so the browser opens no dialog of its own.
 const ownRequest = {'X-Requested-With': 'console'};
+
+let asking = null; // What the form says, while it is shown.
 
 export function credentials() {
   const token = sessionStorage.getItem('token');
   return token ? {...ownRequest, Authorization: `Bearer ${token}`} : ownRequest;
 }
 
-export const isLoggedIn = () => sessionStorage.getItem('token') !== null;
-const isAsking = () => !document.querySelector('#login').hidden;
-
-function show(asks) {
-  document.querySelector('#login').hidden = !asks;
-  document.querySelector('#account').hidden = !isLoggedIn();
-  document.querySelector('#account strong').textContent = sessionStorage.getItem('user');
-}
+export const loggedInAs = () => sessionStorage.getItem('user');
+export const needsLogin = () => asking !== null;
 
 export function askForLogin() {
-  if (!isAsking()) {
-    said.textContent = isLoggedIn() ? 'Your login has expired or was revoked.' : '';
+  if (asking === null) {
+    asking = loggedInAs() ? 'Your login has expired or was revoked.' : '';
     sessionStorage.clear();
-    show(true);
-    form.elements.password.focus();
+    redraw();
+    requestAnimationFrame(() => document.querySelector('[name=password]').focus());
   }
 }
 
@@ -47,19 +42,27 @@ async function logIn(user, password) {
   location.reload(); // Nothing that an earlier user has seen stays on the page.
 }
 
-export function startLogin() {
-  show(false);
-  form.addEventListener('submit', (event) => {
-    event.preventDefault();
-    const {user, password} = form.elements;
-    said.textContent = '';
-    logIn(user.value, password.value).catch((error) => {
-      said.textContent = error.message;
-    });
-    password.value = '';
-  });
-  document.querySelector('#logout').onclick = () => {
-    sessionStorage.clear();
-    location.reload();
-  };
+export function logOut() {
+  sessionStorage.clear();
+  location.reload();
 }
+
+function submit(event) {
+  event.preventDefault();
+  const {user, password} = event.target.elements;
+  logIn(user.value, password.value).catch((error) => {
+    asking = error.message;
+    redraw();
+  });
+  password.value = '';
+}
+
+export const loginForm = () => h('main.card', {id: 'login'},
+    h('h1', 'Log in to DistKV'),
+    h('form', {onsubmit: submit},
+      h('label', 'User',
+        h('input', {name: 'user', value: 'default', autocomplete: 'username', required: true})),
+      h('label', 'Password',
+        h('input', {name: 'password', type: 'password', autocomplete: 'current-password'})),
+      h('button.main', 'Log in')),
+    h('p', {role: 'alert'}, asking));

@@ -1,113 +1,119 @@
-// The map: land as dots, regions at their places, and the links between them.
+// The map: land as dots, regions at their places, and links along their great circles.
+import {copiesIn, hasFault, roleOf} from './cluster.js';
+import {h} from './dom.js';
 import {landDots} from './land.js';
-import {copiesIn, hasFault, span} from './planet.js';
+import {span} from './words.js';
 
-const slowdown = 20; // Dots on links are so much slower than data.
-const dotGap = 18;   // Pixels between them, as in page.css.
-const northMost = 80;
+const [north, south] = [84, -56];
+const aspect = 2.2; // As in page.css.
+const linksMax = 6; // Of more links, only those of a home and those that are cut are drawn.
+const radians = Math.PI / 180;
 
-function element(name, attributes, text = '') {
-  const made = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [key, value] of Object.entries(attributes)) {
-    made.setAttribute(key, value);
+// From degrees to pixels. A longitude beyond 180 lies outside the map.
+const projection = (width) => ({longitude, latitude}) => ({
+  x: ((longitude + 180) / 360) * width,
+  y: ((north - latitude) / (north - south)) * (width / aspect),
+});
+
+const pathOf = (points) =>
+    `M${points.map(({x, y}) => `${x.toFixed(1)},${y.toFixed(1)}`).join('L')}`;
+
+let land = {width: 0};
+
+function landOf(width) {
+  if (land.width !== width) {
+    const step = Math.max(1.8, (4.5 * 360) / width);
+    const dots = landDots(step).map(projection(width)).map((dot) => `${pathOf([dot])}h0`);
+    land = {width, d: dots.join(''), thickness: (step * width) / 360 / 2};
   }
-  made.textContent = text;
-  return made;
+  return h('path', {'d': land.d, 'stroke-width': land.thickness});
 }
 
-// From degrees to pixels, so that all regions are well inside.
-function projection(regions, width) {
-  const margin = width < 500 ? 34 : 32;
-  const longitudes = regions.map((region) => region.longitude);
-  const west = Math.max(-180, Math.min(...longitudes, -60) - margin);
-  const east = Math.min(180, Math.max(...longitudes, 60) + margin);
-  const scale = width / (east - west);
-  return {scale, place: ({longitude, latitude}) =>
-      ({x: (longitude - west) * scale, y: (northMost - latitude) * scale})};
+// The shortest way over the globe: a straight line through it, lifted to the surface. Longitudes go
+// on beyond 180, so that the way has no jump.
+function greatCircle(from, to, steps = 64) {
+  const [a, b] = [from, to].map(({latitude, longitude}) => [
+    Math.cos(latitude * radians) * Math.cos(longitude * radians),
+    Math.cos(latitude * radians) * Math.sin(longitude * radians),
+    Math.sin(latitude * radians),
+  ]);
+  let longitude = from.longitude;
+  return Array.from({length: steps + 1}, (_, i) => {
+    const [x, y, z] = a.map((start, axis) => start + ((b[axis] - start) * i) / steps);
+    const plain = Math.atan2(y, x) / radians;
+    longitude = plain + 360 * Math.round((longitude - plain) / 360);
+    return {longitude, latitude: Math.atan2(z, Math.hypot(x, y)) / radians};
+  });
 }
 
-function drawLand(svg, {scale, place}) {
-  const step = Math.max(1.8, 5 / scale);
-  const dots = landDots(step).map(place).map(({x, y}) => `M${x.toFixed(1)},${y.toFixed(1)}h0`);
-  svg.append(element('path', {
-    class: 'land', d: dots.join(''), 'stroke-width': step * scale * 0.5,
-  }));
+function linkOf({from, to, ms}, regions, width) {
+  const ends = [from, to].map((name) => regions.find((region) => region.name === name))
+      .sort((one, other) => (roleOf(other) === 'home') - (roleOf(one) === 'home'));
+  const state = ends.some((end) => roleOf(end) === 'dead') ? 'dead'
+    : hasFault('cut', [from, to]) ? 'cut' : '';
+  const points = greatCircle(...ends).map(projection(width));
+  // A link that leaves the map at one edge comes back at the other.
+  const turns = new Set([0, Math.floor(points.at(-1).x / width)]);
+  const d = [...turns].map((turn) => pathOf(points.map(({x, y}) => ({x: x - turn * width, y}))));
+  const middle = points[points.length >> 1];
+  return {
+    name: `${from} ${to}`, state, d: d.join(''), isOfHome: roleOf(ends[0]) === 'home',
+    flows: !state && ms !== null && roleOf(ends[0]) === 'home',
+    label: state === 'cut' ? 'cut' : state || ms === null ? '' : span(ms),
+    x: Math.min(width - 26, Math.max(26, (middle.x + width) % width)), y: Math.max(10, middle.y),
+  };
 }
 
-// A bow to the north; to the south if it would pass above another region.
-function curve(from, to, others) {
-  const [west, east] = from.x < to.x ? [from, to] : [to, from];
-  const passes = others.some(({x}) => x > west.x + 1 && x < east.x - 1);
-  const bend = passes ? -0.45 : 0.32;
-  const top = {x: (from.x + to.x) / 2 + (east.y - west.y) * bend,
-               y: (from.y + to.y) / 2 - (east.x - west.x) * bend};
-  return {path: `M${from.x},${from.y}Q${top.x},${top.y} ${to.x},${to.y}`,
-          middle: {x: (from.x + to.x) / 4 + top.x / 2, y: (from.y + to.y) / 4 + top.y / 2}};
+// Puts a label below, above or beside its point, wherever it covers nothing that is `taken`.
+function placeLabel({x, y}, text, taken, width) {
+  const half = text.length * 4;
+  const places = [[0, 32], [0, -26], [half + 14, 4], [-half - 14, 4]].map(([dx, dy]) =>
+      ({x: Math.min(width - half, Math.max(half, x + dx)), y: y + dy, half, tall: 13}));
+  const place = places.find((each) => taken.every((other) =>
+      Math.abs(each.x - other.x) > half + other.half ||
+      Math.abs(each.y - other.y) > each.tall + other.tall));
+  taken.push(...place ? [place] : []);
+  return place;
 }
 
-function drawLink(svg, link, places, planet) {
-  const ends = [link.from, link.to];
-  const isHome = (name) => planet.keyspaces.some((keyspace) => keyspace.home === name);
-  const [from, to] = isHome(link.to) && !isHome(link.from) ? ends.reverse() : ends;
-  const others = [...places].filter(([name]) => !ends.includes(name)).map(([, place]) => place);
-  const {path, middle} = curve(places.get(from), places.get(to), others);
-  const isCut = hasFault(planet.faults, 'cut', ends);
-  if (planet.regions.some(({name, dead}) => dead && ends.includes(name))) {
-    svg.append(element('path', {class: 'link dead', d: path}));
-    return;
-  }
-  const line = element('path', {class: isCut ? 'link cut' : 'link', d: path});
-  svg.append(line);
-  if (!isCut && link.ms !== null && isHome(from)) {
-    const dots = element('path', {class: 'flow', d: path});
-    svg.append(dots);
-    const trip = (link.ms / 2) * slowdown;
-    dots.style.animationDuration = `${Math.max(50, (trip * dotGap) / line.getTotalLength())}ms`;
-    dots.style.animationDelay = `-${performance.now()}ms`; // It goes on where it was.
-  }
-  const text = isCut ? 'cut' : link.ms === null ? '?' : span(link.ms);
-  svg.append(element('text', {class: isCut ? 'trip cut' : 'trip', ...middle, dy: '0.35em'}, text));
+function regionOf(region, point, taken, width) {
+  const role = roleOf(region);
+  const age = copiesIn(region.name)?.age_ms ?? null;
+  const label = placeLabel(point, region.name, taken, width);
+  return h('g.region', {class: role, key: region.name},
+      h('title', region.name),
+      h('circle.halo', {cx: point.x, cy: point.y, r: width < 500 ? 8 : 13}),
+      h('circle', {cx: point.x, cy: point.y, r: width < 500 ? 4 : 6}),
+      label && [
+        h('text.name', {x: label.x, y: label.y - 4}, region.name),
+        h('text.age', {x: label.x, y: label.y + 10},
+          role !== 'copy' ? role : age !== null && `${span(age)} lag`),
+      ]);
 }
 
-function drawRegion(svg, region, {x, y}, planet) {
-  const copies = copiesIn(region.name, planet.keyspaces);
-  const isHome = region.home_of.length > 0;
-  const state = region.dead ? 'dead' : !region.healthy ? 'down' : isHome ? 'home' : 'copy';
-  const age = copies && copies.age_ms !== null ? `${span(copies.age_ms)} lag` : '';
-  svg.append(element('circle', {class: `halo ${state}`, cx: x, cy: y, r: 13}),
-             element('circle', {class: `region ${state}`, cx: x, cy: y, r: 6}),
-             element('text', {class: 'name', x, y: y + 29}, region.name),
-             element('text', {class: 'age', x, y: y + 44},
-                     region.dead ? 'dead' : !region.healthy ? 'unreachable' : isHome ? 'home' : age));
-}
-
-// Draws everything anew where the map, or what it shows, has changed.
-export function drawMap(svg, planet) {
-  const regions = planet.regions.filter((region) => region.latitude !== null);
-  const width = svg.clientWidth;
-  if (width === 0) {
-    return; // It is hidden.
+export function map({regions: all, round_trips: trips}) {
+  const regions = all.filter(({latitude}) => latitude !== null);
+  if (regions.length === 0) {
+    return null;
   }
-  const view = projection(regions, width);
-  const places = new Map(regions.map((region) => [region.name, view.place(region)]));
-  const land = `${width} ${[...places.keys()]}`;
-  if (svg.dataset.land !== land) {
-    svg.dataset.land = land;
-    svg.replaceChildren();
-    drawLand(svg, view);
-    svg.append(element('g', {}));
-  }
-  const shown = JSON.stringify([planet.regions, planet.links, planet.keyspaces, planet.faults]);
-  if (svg.dataset.shown === shown + land) {
-    return;
-  }
-  svg.dataset.shown = shown + land;
-  const layer = svg.lastElementChild;
-  layer.replaceChildren();
-  for (const link of planet.links.filter(({from, to}) => places.has(from) && places.has(to))) {
-    drawLink(layer, link, places, planet);
-  }
-  for (const region of regions) {
-    drawRegion(layer, region, places.get(region.name), planet);
-  }
+  const width = document.querySelector('#map')?.clientWidth || 800;
+  const viewBox = `0 0 ${width} ${width / aspect}`;
+  const isPlaced = (name) => regions.some((region) => region.name === name);
+  const links = trips.filter(({from, to}) => isPlaced(from) && isPlaced(to))
+      .map((trip) => linkOf(trip, regions, width));
+  const areFew = links.length <= linksMax;
+  const points = regions.map(projection(width));
+  const taken = points.map((point) => ({...point, half: 6, tall: 6}));
+  return h('section.card', {'id': 'world', 'aria-label': 'Map'},
+      h('div', {'id': 'map', 'aria-hidden': 'true'},
+        h('svg.land', {viewBox}, landOf(width)),
+        h('svg', {viewBox},
+          links.filter((link) => areFew || link.isOfHome || link.state).map((link) =>
+            h('g', {'key': link.name, 'data-link': link.name},
+              h('path.link', {class: link.state, d: link.d}),
+              link.flows && h('path.flow', {d: link.d}),
+              areFew && h('text.trip', {class: link.state, x: link.x, y: link.y + 4}, link.label))),
+          regions.map((region, i) => regionOf(region, points[i], taken, width)))),
+      links.length > 0 && h('p.hint', 'Links take the shortest way over the globe. Dots show ' +
+                                      'replication from a home region.'));
 }

@@ -1,183 +1,138 @@
-// The page at "/": asks the node that served it once a second, and shows what it says.
-import {showFailovers} from './failovers.js';
-import {askForLogin, isLoggedIn, startLogin} from './login.js';
-import {drawMap} from './map.js';
-import {copiesIn, hasFault, look, makeFault, span} from './planet.js';
-import {offerRegions, startTrying} from './try.js';
+// The frame of the console: navigation, the cluster's verdict, and the view that the address names.
+// A view is a function from the parameters of the address to elements.
+import {forgetNotice, notices} from './actions.js';
+import {backupsView} from './backups.js';
+import {faults, makeFault, regionList, status} from './cluster.js';
+import {conflictsView} from './conflicts.js';
+import {h, patch, redraw, startDrawing} from './dom.js';
+import {keysView} from './keys.js';
+import {keyspacesView} from './keyspaces.js';
+import {levelsView} from './levels.js';
+import {dropUnused} from './live.js';
+import {askForLogin, loggedInAs, loginForm, logOut, needsLogin} from './login.js';
+import {orphansView} from './orphans.js';
+import {partitionsView} from './partitions.js';
+import {button, empty} from './parts.js';
+import {planetView} from './planet.js';
+import {requestsView} from './requests.js';
+import {go, linkTo, route} from './route.js';
+import {shopButton} from './scenarios.js';
+import {recordChanges} from './timeline.js';
+import {transactionsView} from './transactions.js';
+import {viewsView} from './views.js';
 
-const lookEveryMs = 1000;
-const historyLength = 60;
-const lateMs = 2000; // Older copies are worth a look.
+const views = [
+  ['Planet', 'p', planetView],
+  ['Requests', 'r', requestsView],
+  ['Levels', 'l', levelsView],
+  ['Keyspaces', 's', keyspacesView],
+  ['Partitions', 'a', partitionsView],
+  ['Keys', 'k', keysView],
+  ['Conflicts', 'c', conflictsView],
+  ['Orphans', 'o', orphansView],
+  ['Transactions', 't', transactionsView],
+  ['Views', 'v', viewsView],
+  ['Backups', 'b', backupsView],
+].map(([title, letter, show]) => ({name: title.toLowerCase(), title, letter, show}));
 
-const find = (selector, within = document) => within.querySelector(selector);
-const histories = new Map(); // The ages of each region's copies, newest last.
-let planet = null;
-let before = null; // What the planet was a look ago.
-let isRefused = false; // Then the page stops asking: each refusal is a line of the audit log.
+const themes = ['system', 'light', 'dark'];
+const theme = () => localStorage.getItem('theme') ?? 'system';
 
-function setText(element, text) {
-  if (element.textContent !== text) {
-    element.textContent = text; // Else screen readers would say the same again.
+function nextTheme() {
+  localStorage.setItem('theme', themes[(themes.indexOf(theme()) + 1) % themes.length]);
+  redraw();
+}
+
+const navigation = (current) => h('aside',
+    h('a.brand', {href: linkTo('planet')}, 'DistKV'),
+    h('nav', {'aria-label': 'Views'}, views.map((view) => h('a', {
+      'href': linkTo(view.name),
+      'aria-current': view === current && 'page',
+      'aria-keyshortcuts': view.letter,
+    }, view.title, h('kbd', {'aria-hidden': 'true'}, view.letter)))),
+    h('footer',
+      h('a', {href: '/v1'}, 'API'), h('a', {href: '/metrics'}, 'Metrics'),
+      h('button', {id: 'theme', onclick: nextTheme}, `Theme: ${theme()}`)));
+
+function header(title, isReady) {
+  const {data, error} = isReady ? status() : regionList();
+  return h('header',
+      h('h1', title),
+      h('p', {id: 'verdict', role: 'status',
+              class: error ? 'bad' : data && (data.healthy ? 'good' : 'bad')},
+        error?.message ?? data?.verdict ?? 'Loading…'),
+      h('div.buttons',
+        isReady && faults()?.length > 0 &&
+            button('Heal everything', () => makeFault('heal'), {id: 'heal'}),
+        isReady && shopButton(),
+        loggedInAs() && h('span', {id: 'account'}, loggedInAs(),
+                          h('button', {id: 'logout', onclick: logOut}, 'Log out'))));
+}
+
+function frame() {
+  const {view: name, params} = route();
+  const view = views.find((each) => each.name === name);
+  document.title = `${view?.title ?? 'Not found'} · DistKV`;
+  // Nothing else is asked until this is answered, so a stranger causes only one refusal.
+  const {data, error} = regionList();
+  const isReady = data !== undefined;
+  if (error?.problem?.status === 403 && !loggedInAs()) {
+    askForLogin();
   }
-}
-
-// One item for each thing, made from a template when it is new.
-function items(list, template, things, nameOf) {
-  const names = things.map(nameOf);
-  if (list.dataset.names !== String(names)) {
-    list.dataset.names = names;
-    list.replaceChildren(...names.map(() => find(template).content.cloneNode(true)));
+  if (isReady) {
+    recordChanges();
   }
-  return things.map((thing, i) => [thing, list.children[i]]);
+  return [
+    h('button.skip', {onclick: () => document.querySelector('main').focus()}, 'Skip to the view'),
+    navigation(view),
+    header(view?.title ?? 'Not found', isReady),
+    h('main', {key: name, class: view?.name, tabindex: -1}, isReady &&
+      (view?.show(params) ?? empty('The console has no such view.', 'Choose one from the list.'))),
+    notices(),
+  ];
 }
 
-function sayWhatFailed(error) {
-  setText(find('#verdict'), error.message);
-  find('#verdict').className = error.status === 401 ? '' : 'bad';
-}
-
-// Unlike the verdict, this stays until the next click.
-function act(action) {
-  setText(find('#failed'), '');
-  action().then(refresh, (error) => setText(find('#failed'), error.message));
-}
-
-// A button that makes a fault and, pressed again, takes it back.
-function faultButton(button, isOn, make, heal) {
-  button.setAttribute('aria-pressed', isOn);
-  button.onclick = () => act(isOn ? heal : make);
-}
-
-// Requests of clients a second, since the last look. Null if not known yet.
-function rateOf(region) {
-  const rates = planet.traffic.filter((node) => node.region === region.name).map((node) => {
-    const was = before?.traffic.find((each) => each.node === node.node);
-    const since = node.reads + node.writes - (was?.reads + was?.writes);
-    // A node that did not answer has null, and one that restarted counts from 0.
-    return node.reads === null || was?.reads === null ? NaN : Math.max(0, since);
-  }).filter((since) => !Number.isNaN(since));
-  const seconds = (planet.at - before?.at) / 1000;
-  return rates.length === 0 ? null : rates.reduce((sum, each) => sum + each) / seconds;
-}
-
-function showHistory(path, ages) {
-  const most = Math.max(200, ...ages);
-  path.setAttribute('d', ages.map((age, i) =>
-      `${i ? 'L' : 'M'}${historyLength - ages.length + i + 1},${19 - (18 * age) / most}`).join(''));
-}
-
-function showData(item, region) {
-  const copies = copiesIn(region.name, planet.keyspaces);
-  const isHome = region.home_of.length > 0;
-  const age = copies?.age_ms ?? null;
-  const [figure, words] = region.dead ? ['dead', 'its nodes were killed']
-    : !region.healthy ? ['unreachable', 'no node responds']
-    : isHome ? ['home', 'accepts writes'] : !copies ? ['no replica', '']
-    : age === null ? [copies.state, 'lag unknown'] : [span(age), 'max. replication lag'];
-  setText(find('.data strong', item), figure);
-  const isOdd = copies && !['following', 'silent'].includes(copies.state);
-  setText(find('.data span', item), isOdd ? `${words}, ${copies.state}` : words);
-  const history = histories.get(region.name) ?? [];
-  histories.set(region.name, history);
-  if (age !== null) {
-    history.push(age);
-    history.splice(0, history.length - historyLength);
-  }
-  showHistory(find('.history path', item), history);
-  item.className = region.dead ? 'dead'
-    : !region.healthy ? 'down' : age > lateMs ? 'late' : isHome ? 'home' : '';
-}
-
-function showRegion(item, region) {
-  setText(find('h2', item), region.name);
-  setText(find('.place', item), region.place ?? '');
-  showData(item, region);
-  const rate = rateOf(region);
-  setText(find('.rate', item),
-          rate === null ? '' : `${Math.round(rate).toLocaleString('en')} requests/s`);
-  const nodes = planet.nodes.filter((node) => node.region === region.name);
-  find('.nodes', item).replaceChildren(...nodes.map((node) => {
-    const state = region.dead ? 'dead' : !node.up ? 'unreachable' : node.clock_is_off ? 'clock skew'
-      : node.disk_is_full ? 'disk full' : node.state === 'active' ? 'up' : node.state;
-    const shown = document.createElement('li');
-    shown.className = state === 'up' ? 'up' : 'trouble';
-    shown.textContent = `node ${node.node} ${state}`;
-    return shown;
-  }));
-  const others = planet.regions.map(({name}) => name).filter((name) => name !== region.name);
-  find('.buttons', item).hidden = !planet.faults;
-  faultButton(find('.cut', item),
-              others.every((other) => hasFault(planet.faults, 'cut', [region.name, other])),
-              () => makeFault('cut', [region.name]),
-              () => Promise.all(others.map((other) => makeFault('heal', [region.name, other]))));
-  faultButton(find('.skew', item), hasFault(planet.faults, 'skew', [region.name]),
-              () => makeFault('skew', [region.name], '2s'),
-              () => makeFault('skew', [region.name], '0s'));
-  setText(find('.kill', item), region.dead ? 'Revive' : 'Kill');
-  faultButton(find('.kill', item), region.dead,
-              () => makeFault('kill', [region.name]), () => makeFault('revive', [region.name]));
-}
-
-function showLink(item, link) {
-  const ends = [link.from, link.to];
-  const isCut = hasFault(planet.faults, 'cut', ends);
-  setText(find('.ends', item), ends.join(' – '));
-  setText(find('strong', item), isCut ? 'cut' : link.ms === null ? 'unknown' : span(link.ms));
-  setText(find('.floor', item), link.floor_ms ? `speed of light: ${span(link.floor_ms)}` : '');
-  item.className = isCut ? 'cut' : '';
-  find('.buttons', item).hidden = !planet.faults;
-  faultButton(find('.cut', item), isCut,
-              () => makeFault('cut', ends), () => makeFault('heal', ends));
-  faultButton(find('.slow', item), hasFault(planet.faults, 'slow', ends),
-              () => makeFault('slow', ends, '300ms'), () => makeFault('slow', ends, '0ms'));
-}
-
-function show() {
-  setText(find('#verdict'), planet.verdict);
-  find('#verdict').className = planet.healthy ? 'good' : 'bad';
-  find('#heal').hidden = !planet.faults?.length;
-  find('#world').hidden = planet.regions.every((region) => region.latitude === null);
-  find('#links').hidden = planet.links.length === 0;
-  const regions = items(find('#regions > ul'), '#region', planet.regions, ({name}) => name);
-  const links = items(find('#links > ul'), '#link', planet.links, ({from, to}) => `${from} ${to}`);
-  regions.forEach(([region, item]) => showRegion(item, region));
-  links.forEach(([link, item]) => showLink(item, link));
-  showFailovers(planet);
-  offerRegions(planet.regions.map((region) => region.name));
-  drawMap(find('#map'), planet);
-}
-
-async function refresh() {
-  const now = await look().catch((error) => error);
-  isRefused = Boolean(now?.status);
-  find('main').hidden = isRefused;
-  if (now instanceof Error) {
-    sayWhatFailed(now);
-    find('#heal').hidden = true;
-    if (now.status === 401 || (isRefused && !isLoggedIn())) {
-      askForLogin();
-    }
+// A letter opens its view, / goes to the first field, and arrows go from row to row.
+function onKey(event) {
+  const {key, target} = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || target.closest('dialog')) {
     return;
   }
-  if (!now) {
-    sayWhatFailed(new Error('The server is not responding; retrying.'));
+  if (key === 'Escape') {
+    target.blur();
+    forgetNotice();
+  }
+  if (target.matches('input, select')) {
     return;
   }
-  [before, planet] = [planet, now];
-  show();
-}
-
-async function watch() {
-  for (;;) {
-    if (!document.hidden && !isRefused) {
-      await refresh();
-    }
-    await new Promise((done) => setTimeout(done, lookEveryMs));
+  const view = views.find(({letter}) => letter === key);
+  const step = {ArrowDown: 1, ArrowUp: -1}[key];
+  if (view) {
+    go(linkTo(view.name));
+  } else if (key === '/') {
+    event.preventDefault();
+    document.querySelector('main input')?.focus();
+  } else if (step && target.matches('.opener')) {
+    event.preventDefault();
+    const openers = [...target.closest('section').querySelectorAll('.opener')];
+    openers[openers.indexOf(target) + step]?.focus();
   }
 }
 
-find('#heal').onclick = () => act(() => makeFault('heal'));
-new ResizeObserver(() => planet && drawMap(find('#map'), planet)).observe(find('#map'));
-startLogin();
-startTrying();
-watch();
+addEventListener('keydown', onKey);
+addEventListener('resize', redraw);
+addEventListener('hashchange', () => {
+  forgetNotice();
+  // On a telephone, what a row has opened may be out of sight.
+  requestAnimationFrame(() => {
+    document.querySelector('nav [aria-current]')?.scrollIntoView({block: 'nearest'});
+    if (innerWidth < 1100) {
+      document.querySelector('.opened')?.scrollIntoView();
+    }
+  });
+});
+startDrawing(() => {
+  document.documentElement.dataset.theme = theme();
+  patch(document.querySelector('#page'), needsLogin() ? [loginForm()] : frame());
+  dropUnused();
+});

@@ -1,102 +1,115 @@
-// Reads the state of the cluster and injects faults, through the public HTTP API.
-import {credentials} from './login.js';
+// The view "Planet": the map, regions and links with their faults, scenarios and the time line.
+import {copiesIn, faults, hasFault, makeFault, regionList, regionNames, roleOf, status}
+  from './cluster.js';
+import {h} from './dom.js';
+import {live} from './live.js';
+import {map} from './map.js';
+import {button, card, table} from './parts.js';
+import {scenarios} from './scenarios.js';
+import {timeline} from './timeline.js';
+import {tryIt} from './try.js';
+import {number, span} from './words.js';
 
-const timeoutMs = 4000;
+const historyLength = 60;
+const lateMs = 2000; // Older copies are worth a look.
+const histories = new Map(); // The rates of each region, newest last, and when the last was taken.
 
-// The answer's JSON; an error says what the cluster said, or that it said nothing.
-async function ask(path, {region, ...options} = {}) {
-  const headers = {...credentials(), ...(region && {'X-Region': region})};
-  const signal = AbortSignal.timeout(timeoutMs);
-  const response = await fetch(path, {headers, signal, ...options});
-  const answer = await response.json();
-  if (response.status === 401 || response.status === 403) {
-    const message = response.status === 401 ? 'This cluster needs a login.'
-                                            : `Not allowed: ${answer.detail ?? answer.title}`;
-    throw Object.assign(new Error(message), {status: response.status});
+// A button that makes a fault and, pressed again, takes it back.
+const faultButton = (kind, label, isOn, make, heal) =>
+    button(label, isOn ? heal : make, {'class': kind, 'aria-pressed': String(isOn)});
+
+// Requests of clients a second, between the last two answers. Null if not known yet.
+function rateOf(region, {data, at, before}) {
+  const counts = (data?.nodes ?? []).filter((node) => node.region === region).flatMap((node) => {
+    const was = before?.data.nodes.find((each) => each.node === node.node);
+    // A node that did not answer has null, and one that restarted counts from 0.
+    return !was || node.reads === null || was.reads === null ? []
+      : [Math.max(0, node.reads + node.writes - was.reads - was.writes)];
+  });
+  return counts.length === 0 ? null
+    : (1000 * counts.reduce((sum, each) => sum + each)) / (at - before.at);
+}
+
+function traffic(region) {
+  const source = live('/v1/traffic');
+  const rate = rateOf(region, source);
+  let {rates = [], at} = histories.get(region) ?? {};
+  if (source.before && at !== source.at) {
+    rates = [...rates, rate ?? 0].slice(-historyLength);
+    histories.set(region, {rates, at: source.at});
   }
-  if (!response.ok && !('region' in answer)) { // A key that is not there is an answer.
-    throw new Error(answer.detail ?? answer.title);
-  }
-  return answer;
+  const most = Math.max(10, ...rates);
+  const points = rates.map((each, i) =>
+      `${historyLength - rates.length + i + 1},${19 - (18 * each) / most}`);
+  return h('div.traffic',
+      h('span', rate === null ? '' : `${number(rate)} requests/s`),
+      h('svg', {'viewBox': `0 0 ${historyLength} 20`, 'preserveAspectRatio': 'none',
+                'aria-hidden': 'true'}, h('polyline', {points: points.join(' ')})));
 }
 
-// Nothing, if it cannot be asked now.
-const askOrNothing = (path) => ask(path).catch(() => null);
-
-const reportEveryMs = 5000;
-let reports = {at: -Infinity, rows: []};
-
-// The keys that diverged in the last hour. A report reads all regions, so nothing waits for it.
-function divergedIn(keyspaces) {
-  if (performance.now() - reports.at > reportEveryMs) {
-    reports.at = performance.now();
-    const rowsOf = async ({name: keyspace}) => {
-      const query = new URLSearchParams({keyspace, since: '-1h'});
-      const report = await askOrNothing(`/v1/conflicts/report?${query}`);
-      return report?.keys.map((row) => ({...row, keyspace})) ?? [];
-    };
-    Promise.all(keyspaces.filter(({mode}) => mode === 'active').map(rowsOf))
-        .then((all) => reports = {...reports, rows: all.flat()});
-  }
-  return reports.rows;
+function nodeOf(node, role) {
+  const state = role === 'dead' ? 'dead' : !node.up ? 'unreachable'
+    : node.clock_is_off ? 'clock skew' : node.disk_is_full ? 'disk full'
+    : node.disk_hangs ? 'disk hangs' : node.state === 'active' ? 'up' : node.state;
+  return h('li', {class: state === 'up' ? 'up' : 'trouble', title: node.http},
+           `node ${node.node}`, state !== 'up' && ` ${state}`);
 }
 
-// All that the page shows; null if the server does not respond. Only planets of `distkv dev` have
-// `faults`. A refusal is an error with a `status`; it comes first, so that there is only one.
-export async function look() {
-  const planet = await ask('/v1/regions').catch((error) =>
-      (error.status ? Promise.reject(error) : null));
-  const [lag, cluster, traffic, faults, promised, past] = await Promise.all(
-      ['/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults', '/v1/keyspaces',
-       '/v1/failovers'].map(askOrNothing));
-  return planet && {
-    at: performance.now(),
-    regions: planet.regions.map((region) =>
-        ({...region, dead: hasFault(faults?.faults, 'kill', [region.name])})),
-    links: planet.round_trips,
-    keyspaces: lag?.keyspaces ?? [],
-    protections: promised?.keyspaces.filter((keyspace) => keyspace.protection) ?? [],
-    failovers: past?.failovers ?? [],
-    diverged: divergedIn(promised?.keyspaces ?? []),
-    nodes: cluster?.nodes ?? [],
-    traffic: traffic?.nodes ?? [],
-    verdict: cluster?.verdict ?? '',
-    healthy: cluster?.healthy ?? false,
-    faults: faults?.faults,
-  };
+function regionFaults(name, isDead) {
+  const others = regionNames().filter((other) => other !== name);
+  return h('div.buttons',
+      others.length > 0 && faultButton(
+          'cut', 'Cut off', others.every((other) => hasFault('cut', [name, other])),
+          () => makeFault('cut', [name]),
+          () => Promise.all(others.map((other) => makeFault('heal', [name, other])))),
+      faultButton('skew', 'Clocks +2 s', hasFault('skew', [name]),
+                  () => makeFault('skew', [name], '2s'), () => makeFault('skew', [name], '0s')),
+      faultButton('kill', isDead ? 'Revive' : 'Kill', isDead,
+                  () => makeFault('kill', [name]), () => makeFault('revive', [name])));
 }
 
-export const makeFault = (fault, regions, by) =>
-    ask('/v1/dev/faults', {method: 'POST', body: JSON.stringify({fault, regions, by})});
-
-export const restore = (keyspace, id) =>
-    ask('/v1/conflicts/restore', {method: 'POST', body: JSON.stringify({keyspace, id})});
-
-export const write = (region, key, value) =>
-    ask('/write', {region, method: 'POST', body: JSON.stringify({key, value})});
-
-export const read = (region, key) => ask(`/read/${encodeURIComponent(key)}`, {region});
-
-// Whether that fault concerns exactly these regions, in any order.
-export const hasFault = (faults, fault, regions) => (faults ?? []).some((each) =>
-    each.fault === fault && each.regions.length === regions.length &&
-    regions.every((region) => each.regions.includes(region)));
-
-// How the copies in a region are, the worst of all keyspaces: {state, age_ms}, where the age may be
-// null: not known. Nothing: it has none. An active keyspace has no copies that follow a home.
-export function copiesIn(region, keyspaces) {
-  const copies = keyspaces.flatMap(({home, regions}) => (home === 'all' ? [] : regions))
-      .filter((copy) => copy.region === region);
-  const ages = copies.map((copy) => copy.age_ms);
-  return copies.length === 0 ? null : {
-    state: ['silent', 'copying', 'paused'].find((state) =>
-        copies.some((copy) => copy.state === state)) ?? 'following',
-    age_ms: ages.includes(null) ? null : Math.max(...ages),
-  };
+function regionCard(region) {
+  const role = roleOf(region);
+  const copies = copiesIn(region.name);
+  const age = copies?.age_ms ?? null;
+  const [figure, words] = role === 'dead' ? [role, 'its nodes were killed']
+    : role === 'unreachable' ? [role, 'no node responds']
+    : role === 'home' ? [role, `of ${region.home_of.join(', ')}`]
+    : !copies ? ['up', ''] : age === null ? [copies.state, 'lag unknown']
+    : [span(age), 'lag at most'];
+  const isOdd = copies && !['following', 'silent', figure].includes(copies.state);
+  const nodes = status().data?.nodes.filter((node) => node.region === region.name) ?? [];
+  return h('li.card', {key: region.name, class: role === 'copy' && age > lateMs ? 'late' : role},
+      h('div.title', h('h2', region.name), h('span.hint', region.place)),
+      h('p.figure', h('strong', figure), ` ${words}`, isOdd && `, ${copies.state}`),
+      traffic(region.name),
+      h('ul.nodes', {'aria-label': 'Nodes'}, nodes.map((node) => nodeOf(node, role))),
+      faults() && regionFaults(region.name, role === 'dead'));
 }
 
-// "0.4 ms", "43 ms", "2.1 s", "3 min": as much as one reads at a glance.
-export function span(ms) {
-  const [value, unit] = ms < 1000 ? [ms, 'ms'] : ms < 60e3 ? [ms / 1000, 's'] : [ms / 60e3, 'min'];
-  return `${value < 10 && value % 1 ? value.toFixed(1) : Math.round(value)} ${unit}`;
+const linkFaults = (ends) => h('div.buttons',
+    faultButton('cut', 'Cut', hasFault('cut', ends),
+                () => makeFault('cut', ends), () => makeFault('heal', ends)),
+    faultButton('slow', '+300 ms', hasFault('slow', ends),
+                () => makeFault('slow', ends, '300ms'), () => makeFault('slow', ends, '0ms')));
+
+function links(trips) {
+  const isCut = ({from, to}) => hasFault('cut', [from, to]);
+  return trips.length > 0 && card('links', 'Round trips', table([
+    ['Link', ({from, to}) => `${from} – ${to}`, 'name'],
+    ['Measured', (trip) => h('strong', isCut(trip) ? 'cut' : span(trip.ms)), 'number'],
+    ['Light', (trip) => span(trip.floor_ms), 'number'],
+    ...faults() ? [['', ({from, to}) => linkFaults([from, to]), 'actions']] : [],
+  ], trips, (trip) => ({key: `${trip.from} ${trip.to}`, class: isCut(trip) && 'cut'})));
+}
+
+export function planetView() {
+  const planet = regionList().data;
+  return [
+    h('div.stack', {key: 'wide'},
+      map(planet),
+      h('ul', {'id': 'regions', 'aria-label': 'Regions'}, planet.regions.map(regionCard)),
+      h('div.pair', links(planet.round_trips), tryIt())),
+    h('div.stack', {key: 'side'}, scenarios(), timeline()),
+  ];
 }

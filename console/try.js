@@ -1,83 +1,61 @@
 // "Write here, read there": a write in one region, and when each region sees it.
-import {read, span, write} from './planet.js';
+import {ask, url} from './api.js';
+import {regionNames} from './cluster.js';
+import {h, redraw} from './dom.js';
+import {card, data, form, hint, input, select, table} from './parts.js';
+import {isOlder, span, textOr} from './words.js';
 
-const form = document.querySelector('#try form');
-const table = document.querySelector('#try table');
-const said = document.querySelector('#written');
 const followForMs = 60_000;
 const askAgainMs = {first: 10, last: 500};
-let rounds = 0; // A new attempt ends the earlier ones.
-
-export function offerRegions(names) {
-  const select = form.elements.region;
-  if ([...select.options].map((option) => option.value).join() !== names.join()) {
-    select.replaceChildren(...names.map((name) => new Option(name)));
-    table.tBodies[0].replaceChildren(...names.map(rowFor));
-  }
-}
-
-function rowFor(region) {
-  const row = document.createElement('tr');
-  const name = document.createElement('th');
-  name.scope = 'row';
-  name.textContent = region;
-  row.append(name, ...[1, 2, 3].map(() => document.createElement('td')));
-  return row;
-}
+let attempt = null; // {said, rows}. A new one ends the earlier ones.
 
 // Asks until the region has that version, or a later one; without a version, once.
-async function follow(row, region, key, version, round) {
-  const [, value, after, age] = row.cells;
-  value.textContent = '...';
-  after.textContent = age.textContent = '';
+async function follow(row, key, version) {
   const began = performance.now();
   let pause = askAgainMs.first;
-  while (round === rounds && performance.now() - began < followForMs) {
-    const answer = await read(region, key).catch((error) =>
-        ({failed: error.message, isRefused: Boolean(error.status)}));
-    const took = performance.now() - began;
-    value.textContent = answer.failed ?? answer.value ??
-        (answer.value_base64 ? 'binary value' : 'no such key');
-    age.textContent = typeof answer.age_ms === 'number' ? span(answer.age_ms) : '';
-    if (answer.region && answer.region.toLowerCase() !== region) {
-      age.textContent += ` (${answer.region.toLowerCase()} answered)`;
-    }
-    if (answer.isRefused) {
+  while (attempt.rows.includes(row) && performance.now() - began < followForMs) {
+    const answer = await ask(url`/read/${key}`, {region: row.region, withinMs: 4000})
+        .catch((error) => ({error}));
+    const isThere = !answer.error && !isOlder(answer.version, version);
+    Object.assign(row, {answer, after: isThere ? span(performance.now() - began) : 'not yet'});
+    redraw();
+    if (isThere || !version || [401, 403].includes(answer.error?.problem?.status)) {
       return;
     }
-    if (!version || (answer.version && answer.version >= version)) {
-      after.textContent = span(took);
-      return;
-    }
-    after.textContent = 'not yet';
     await new Promise((done) => setTimeout(done, pause));
     pause = Math.min(pause * 1.2, askAgainMs.last);
   }
 }
 
-async function tryIt(action) {
-  const key = form.elements.key.value;
-  const here = form.elements.region.value;
-  const round = ++rounds;
-  let version = null;
-  said.textContent = '';
-  if (action === 'write') {
-    const began = performance.now();
-    const written = await write(here, key, form.elements.value.value);
-    version = written.version;
-    said.textContent = `Written from ${here} in ${span(performance.now() - began)}; ` +
-        `the home region is ${(written.primary_region ?? 'unknown').toLowerCase()}.`;
-  }
-  [...form.elements.region.options].forEach((option, i) => {
-    follow(table.tBodies[0].rows[i], option.value, key, version, round);
-  });
+async function start({key, value, region, pressed}) {
+  const began = performance.now();
+  const written = pressed === 'read' ? null : await ask('/write', {region, json: {key, value}});
+  attempt = {
+    said: written && `Written from ${region} in ${span(performance.now() - began)}; ` +
+        `the home region is ${(written.primary_region ?? 'unknown').toLowerCase()}.`,
+    rows: regionNames().map((name) => ({region: name})),
+  };
+  attempt.rows.forEach((row) => follow(row, key, written?.version));
 }
 
-export function startTrying() {
-  form.addEventListener('submit', (event) => {
-    event.preventDefault();
-    tryIt(event.submitter?.value ?? 'write').catch((error) => {
-      said.textContent = error.message;
-    });
-  });
+const valueOf = ({answer}) => (!answer ? '…' : answer.error?.message ??
+    (answer.version ? data(textOr(answer.value, answer.value_base64)) : 'no such key'));
+
+function ageOf({region, answer}) {
+  const by = answer?.region?.toLowerCase() ?? region;
+  return answer && !answer.error && [span(answer.age_ms), by !== region && ` (${by} answered)`];
 }
+
+export const tryIt = () => card('try', 'Write here, read there',
+    form(start,
+         input('Key', 'key', {value: 'greeting', required: true}),
+         input('Value', 'value', {value: 'hello'}),
+         select('Client in', 'region', regionNames()),
+         h('div.buttons', h('button.main', 'Write'), h('button', {value: 'read'}, 'Read'))),
+    h('p.hint', {id: 'written', role: 'status'}, attempt?.said),
+    !attempt ? hint('Write a key in one region, and see when each of the others has it.') : table([
+      ['Read in', (row) => row.region, 'name'],
+      ['Value', valueOf],
+      ['Seen after', (row) => row.after, 'number'],
+      ['Max. age', ageOf, 'number'],
+    ], attempt.rows));

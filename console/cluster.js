@@ -1,0 +1,45 @@
+// What all views know about the cluster. Only a planet of `distkv dev` has faults and scenarios.
+import {ask} from './api.js';
+import {live} from './live.js';
+import {loaded} from './parts.js';
+
+export const regionList = () => live('/v1/regions');
+export const status = () => live('/v1/cluster');
+export const keyspaceList = () => live('/v1/keyspaces');
+export const faults = () => live('/v1/dev/faults').data?.faults;
+
+export const regionNames = () => regionList().data.regions.map(({name}) => name);
+
+// Keyspaces whose names begin with _ belong to the cluster, and clients cannot select them.
+export const keyspaces = () =>
+    keyspaceList().data?.keyspaces.filter(({name}) => !name.startsWith('_'));
+export const withKeyspaces = (show) => loaded(keyspaceList(), () => show(keyspaces()));
+
+export const makeFault = (fault, regions, by) =>
+    ask('/v1/dev/faults', {json: {fault, regions, by}});
+
+// Whether that fault concerns exactly these regions, in any order.
+export const hasFault = (fault, regions) => (faults() ?? []).some((each) =>
+    each.fault === fault && each.regions.length === regions.length &&
+    regions.every((region) => each.regions.includes(region)));
+
+// How the copies in a region are, the worst of all keyspaces: {state, age_ms}, where the age may be
+// null: not known. Nothing: it has none. An active keyspace has no copies that follow a home.
+export function copiesIn(region) {
+  const copies = (live('/v1/lag').data?.keyspaces ?? [])
+      .flatMap(({home, regions}) => (home === 'all' ? [] : regions))
+      .filter((copy) => copy.region === region);
+  const ages = copies.map((copy) => copy.age_ms);
+  return copies.length === 0 ? null : {
+    state: ['silent', 'copying', 'paused'].find((state) =>
+        copies.some((copy) => copy.state === state)) ?? 'following',
+    age_ms: ages.includes(null) ? null : Math.max(...ages),
+  };
+}
+
+export const roleOf = (region) => (hasFault('kill', [region.name]) ? 'dead'
+  : !region.healthy ? 'unreachable' : region.home_of.length > 0 ? 'home' : 'copy');
+
+export const toneOf = (protection) =>
+    ({'protected': 'good', 'async': '', 'one region': '', 'catching up': 'warn',
+      'degraded': 'warn'}[protection] ?? 'bad');
