@@ -14,6 +14,8 @@ export function query(parameters) {
   return given.length > 0 ? `?${new URLSearchParams(given)}` : '';
 }
 
+const noAnswer = () => Promise.reject(new Error('The server is not responding.'));
+
 // Returns the answer's JSON and headers. An error has the cluster's words, and its `problem`.
 export async function exchange(path, options = {}) {
   const {json, region, withinMs = answerWithinMs} = options;
@@ -23,9 +25,9 @@ export async function exchange(path, options = {}) {
     headers: {...credentials(), ...(region && {'X-Region': region}), ...options.headers},
     signal: AbortSignal.timeout(withinMs),
     cache: 'no-store', // Else the browser holds a request back while an equal one is under way.
-  }).catch(() => Promise.reject(new Error('The server is not responding.')));
+  }).catch(noAnswer);
   const isJson = response.headers.get('Content-Type')?.includes('json');
-  const answer = isJson ? await response.json() : {};
+  const answer = isJson ? await response.json().catch(noAnswer) : {};
   if (response.ok || answer.type === '/v1/problems/no-such-key') {
     return {answer, headers: response.headers};
   }

@@ -121,7 +121,7 @@ function trace(keyspace, key, params) {
         ['Change', ({changes}) => changes.map((change) =>
           h('div', data(change.key), ' ', badge(change.event), ' ', data(change.value)))],
         ['Client', (write) => [write.client, hint(
-            write.client_region && `${write.client_region} → `, write.home)]],
+            [...new Set([write.client_region, write.home])].filter(Boolean).join(' → '))]],
         ['After', causesOf],
       ], writes),
       notes.map((note) => hint(note)),

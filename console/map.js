@@ -19,11 +19,13 @@ const pathOf = (points) =>
     `M${points.map(({x, y}) => `${x.toFixed(1)},${y.toFixed(1)}`).join('L')}`;
 
 let land = {width: 0};
+const dotsByStep = new Map(); // Finding them takes longer than a frame.
 
 function landOf(width) {
   if (land.width !== width) {
-    const step = Math.max(1.8, (4.5 * 360) / width);
-    const dots = landDots(step).map(projection(width)).map((dot) => `${pathOf([dot])}h0`);
+    const step = width < 500 ? 4 : width < 750 ? 2.6 : 1.8;
+    dotsByStep.set(step, dotsByStep.get(step) ?? landDots(step));
+    const dots = dotsByStep.get(step).map(projection(width)).map((dot) => `${pathOf([dot])}h0`);
     land = {width, d: dots.join(''), thickness: (step * width) / 360 / 2};
   }
   return h('path', {'d': land.d, 'stroke-width': land.thickness});

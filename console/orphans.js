@@ -29,10 +29,10 @@ async function resolve(request) {
 
 const chosenRule = () => document.querySelector('[name=rule]').value;
 
-const buttons = ({id, keyspace, state}) => ['open', 'resolving'].includes(state) && h('div.buttons',
-    button('Apply the rule', () => resolve({keyspace, id, rule: chosenRule()}), {class: 'apply'}),
+const buttons = ({id, state}) => ['open', 'resolving'].includes(state) && h('div.buttons',
+    button('Apply the rule', () => resolve({id, rule: chosenRule()}), {class: 'apply'}),
     button('Discard', async () => await isConfirmed('Discard this write for good?', 'Discard') &&
-        resolve({keyspace, id, rule: 'discard'}), {class: 'discard'}));
+        resolve({id, rule: 'discard'}), {class: 'discard'}));
 
 const change = (orphan) => [
   badge(orphan.write), ' ',
@@ -65,7 +65,8 @@ function resolver(orphans) {
            select('Keyspace', 'keyspace', [...new Set(open.map(({keyspace}) => keyspace))]),
            h('button', 'Resolve all')]),
     hint('If both homes wrote the key: ',
-         Object.entries(rules).map(([rule, effect]) => `with ${rule}, ${effect}`).join('; '), '.'),
+         Object.entries(rules).map(([rule, effect]) => `with ${rule}, ${effect}`).join('; '), '. ',
+         'Resolve all leaves doubtful writes open; the button of a row does not.'),
   ];
 }
 
@@ -79,8 +80,8 @@ export function orphansView(params) {
         (answer.orphans.length === 0
           ? empty(answer.resolved > 0 ? 'All orphans are resolved.' : 'No orphans are listed.',
                   'A region that dies may hold writes that its successor never received. It ' +
-                  'lists them when it returns, and you apply or discard them here. Only a ' +
-                  'keyspace without a standby can lose writes that were acknowledged.')
+                  'lists them when it returns, and you apply or discard them here. The ' +
+                  'view Keyspaces tells how much each keyspace could lose.')
           : [resolver(answer.orphans), list(answer.orphans),
              hint(`${number(answer.open)} open, ${number(answer.resolved)} resolved.`,
                   answer.orphans.length === rowsMax && ` ${rowsMax} of them are shown.`)])));

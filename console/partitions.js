@@ -16,25 +16,24 @@ const rateOf = (spot) => (spot ? spot.reads_per_s + spot.writes_per_s : 0);
 // CLUSTER SHARDS names a node by its number, in hexadecimal.
 async function partitionsOf(keyspace, region) {
   const [shards] = await run(keyspace, [['CLUSTER', 'SHARDS']], {region});
-  return shards.map(({slots: [first, last], nodes}, index) => {
+  return shards.map(({slots: [first, last], nodes}) => {
     const members = nodes.map((node) =>
         ({node: parseInt(node.id, 16), region: node['availability-zone'], role: node.role}));
-    return {index, first, last, members, leader: members.find(({role}) => role === 'master')};
+    return {first, last, members, leader: members.find(({role}) => role === 'master')};
   });
 }
 
-function tile({index, leader, heat}, most, params) {
+function tile({first, leader, heat}, most, params) {
   const share = rateOf(heat) / most;
   const led = leader ? `led by node ${leader.node}` : 'no leader';
   return h('li', {class: leader ? share > 0.6 && 'hot' : 'leaderless',
                   style: {'--heat': `${Math.round(100 * share)}%`},
-                  title: `Partition ${index}: ${led}, ${number(rateOf(heat))} requests/s`},
-           opener(linkWith({partition: String(index)}), params.partition === String(index),
-                  h('small', index), h('strong', leader ? `n${leader.node}` : 'none')));
+                  title: `From slot ${first}: ${led}, ${number(rateOf(heat))} requests/s`},
+           opener(linkWith({slot: String(first)}), params.slot === String(first),
+                  h('small', first), h('strong', leader ? `n${leader.node}` : 'none')));
 }
 
-const details = ({index, first, last, members, leader, heat}) => facts([
-  ['Partition', index],
+const details = ({first, last, members, leader, heat}) => facts([
   ['Slots', `${first} to ${last}`],
   ['Leader', leader ? `node ${leader.node} in ${leader.region}` : 'none'],
   ['Replicas on nodes', members.map(({node}) => node).join(', ')],
@@ -53,7 +52,7 @@ function leaders(partitions) {
     ['Node', ({node, up}) => `node ${node}${up ? '' : ', unreachable'}`, 'name'],
     ['Region', ({region}) => region, 'name'],
     ['Replicas', ({held}) => held, 'number'],
-    ['Leads', ({led}) => [meter(led / partitions.length), led], 'number'],
+    ['Leads', ({led}) => [led, meter(led / partitions.length)], 'number'],
     ['Requests/s', ({rate}) => number(rate), 'number'],
   ], rows));
 }
@@ -75,8 +74,8 @@ export const partitionsView = (params) => withKeyspaces((keyspaces) => {
   const region = keyspace.mode === 'active' ? params.region ?? regionNames()[0] : undefined;
   const shards = live(`shards ${keyspace.name} ${region}`,
                       {everyS: 2, load: () => partitionsOf(keyspace.name, region)});
-  const hot = live(`/v1/hot${query({keyspace: keyspace.name, limit: keyspace.partitions + 15})}`,
-                   {everyS: 2});
+  const limit = Math.max(keyspace.partitions, hotKeysMax);
+  const hot = live(`/v1/hot${query({keyspace: keyspace.name, limit})}`, {everyS: 2});
   const partitions = (shards.data ?? []).map((partition) => ({...partition,
     heat: hot.data?.partitions.find((spot) => spot.first_slot === partition.first)}));
   const most = Math.max(warmRate, ...partitions.map(({heat}) => rateOf(heat)));
@@ -86,9 +85,10 @@ export const partitionsView = (params) => withKeyspaces((keyspaces) => {
             {value: region, onchange: ({target}) => go(linkWith({region: target.value}))}),
         keyspaceChooser('partitions', keyspaces, keyspace))],
          loaded(shards, () => h('ol.tiles', partitions.map((each) => tile(each, most, params)))),
-         hint('A tile names the node that leads its partition. Its colour is the heat, from 0 ',
+         hint('A tile has the first slot of a partition, and the node that leads it. ',
+              'Its colour is the heat, from 0 ',
               h('span.scale'), ` ${number(most)} requests/s, estimated from a sample.`),
-         partitions[params.partition]?.members && details(partitions[params.partition])),
+         partitions.filter(({first}) => String(first) === params.slot).map(details)),
     h('div.pair', shards.data && leaders(partitions), hotKeys(hot)),
   ];
 });

@@ -8,7 +8,7 @@ import {button, card, table} from './parts.js';
 import {scenarios} from './scenarios.js';
 import {timeline} from './timeline.js';
 import {tryIt} from './try.js';
-import {number, span} from './words.js';
+import {count, span} from './words.js';
 
 const historyLength = 60;
 const lateMs = 2000; // Older copies are worth a look.
@@ -42,7 +42,7 @@ function traffic(region) {
   const points = rates.map((each, i) =>
       `${historyLength - rates.length + i + 1},${19 - (18 * each) / most}`);
   return h('div.traffic',
-      h('span', rate === null ? '' : `${number(rate)} requests/s`),
+      h('span', rate === null ? '' : `${count(Math.round(rate), 'request')}/s`),
       h('svg', {'viewBox': `0 0 ${historyLength} 20`, 'preserveAspectRatio': 'none',
                 'aria-hidden': 'true'}, h('polyline', {points: points.join(' ')})));
 }
@@ -72,8 +72,8 @@ function regionCard(region) {
   const role = roleOf(region);
   const copies = copiesIn(region.name);
   const age = copies?.age_ms ?? null;
-  const [figure, words] = role === 'dead' ? [role, 'its nodes were killed']
-    : role === 'unreachable' ? [role, 'no node responds']
+  const [figure, words] = role === 'dead' ? [role, 'killed by a fault']
+    : role === 'unreachable' ? [role, '']
     : role === 'home' ? [role, `of ${region.home_of.join(', ')}`]
     : !copies ? ['up', ''] : age === null ? [copies.state, 'lag unknown']
     : [span(age), 'lag at most'];

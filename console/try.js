@@ -53,7 +53,7 @@ export const tryIt = () => card('try', 'Write here, read there',
          select('Client in', 'region', regionNames()),
          h('div.buttons', h('button.main', 'Write'), h('button', {value: 'read'}, 'Read'))),
     h('p.hint', {id: 'written', role: 'status'}, attempt?.said),
-    !attempt ? hint('Write a key in one region, and see when each of the others has it.') : table([
+    !attempt ? hint('Write a key in one region, and see when the others have it.') : table([
       ['Read in', (row) => row.region, 'name'],
       ['Value', valueOf],
       ['Seen after', (row) => row.after, 'number'],

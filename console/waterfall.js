@@ -33,8 +33,7 @@ function bar(steps, index, total) {
 const row = (step, index, {steps, total_us: total}) => h('li', {style: {'--depth': step.depth}},
     h('div.step',
       h('span.layer', step.layer), ' ', h('strong', step.decision),
-      hint(step.reason),
-      hint(`${step.region}, node ${step.node}`,
+      hint(step.reason && `${step.reason} · `, `${step.region}, node ${step.node}`,
            step.stamp && [' · stamp ', h('code', step.stamp.replace(/^.*T/, ''))])),
     bar(steps, index, total),
     h('div.number', micros(step.own_us), step.light_us > 0 &&

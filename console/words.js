@@ -9,7 +9,7 @@ export function span(ms) {
   const [size, unit] = units.find(([each]) => ms >= each) ??
       (ms > 0 && ms < 1 ? [0.001, 'µs'] : [1, 'ms']);
   const value = ms / size;
-  return `${value < 10 ? Number(value.toFixed(1)) : Math.round(value)} ${unit}`;
+  return `${value < 10 ? Number(value.toFixed(1)) : Math.round(value)}\u00a0${unit}`;
 }
 
 export const number = (value) =>
