@@ -84,6 +84,7 @@ DEEP_STEPS=(
     "scenario_bugs | waits | scenarios catch planted bugs                      | planted"
     "wan_active    | waits | an active keyspace, all links cut for ten minutes | release"
     "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
+    "page_deep     | waits | the buttons of all views of the console           | release"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "delivery      | waits | messages take effect once while the home dies     | release"
@@ -416,7 +417,8 @@ step_recovery() {
     echo "1 0 0" >"$COUNTS"
 }
 
-step_page() { timeout 180 tests/system/page.py; }
+step_page() { timeout 300 tests/system/page.py; }
+step_page_deep() { timeout 600 tests/system/page.py --deep; }
 step_shell() { timeout 180 tests/system/shell.py; }
 
 step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
