@@ -44,7 +44,9 @@ function errorOf(problem) {
 }
 
 export const ask = async (path, options) => (await exchange(path, options)).answer;
-export const poll = (path) => ask(path, {withinMs: pollWithinMs});
+
+export const vantage = {region: null}; // The region that polls go to, if it matters.
+export const poll = (path) => ask(path, {withinMs: pollWithinMs, region: vantage.region});
 
 // Runs Redis commands in a pipeline, and returns their results. The first that fails is the error.
 export async function run(keyspace, commands, options) {

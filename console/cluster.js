@@ -1,5 +1,5 @@
 // What all views know about the cluster. Only a planet of `distkv dev` has faults and scenarios.
-import {ask} from './api.js';
+import {ask, vantage} from './api.js';
 import {live} from './live.js';
 import {loaded} from './parts.js';
 
@@ -22,6 +22,15 @@ export const makeFault = (fault, regions, by) =>
 export const hasFault = (fault, regions) => (faults() ?? []).some((each) =>
     each.fault === fault && each.regions.length === regions.length &&
     regions.every((region) => each.regions.includes(region)));
+
+// A planet of `distkv dev` answers from its first living region. One that is cut off or has just
+// returned knows least, so the page stays with one region until a fault strikes that.
+export function keepVantage() {
+  const names = faults() ? regionNames() : [];
+  const sees = (name) => !hasFault('kill', [name]) &&
+      names.some((other) => other !== name && !hasFault('cut', [name, other]));
+  vantage.region = [vantage.region, ...names].find((name) => name && sees(name));
+}
 
 // How the copies in a region are, the worst of all keyspaces: {state, age_ms}, where the age may be
 // null: not known. Nothing: it has none. An active keyspace has no copies that follow a home.

@@ -2,7 +2,7 @@
 // A view is a function from the parameters of the address to elements.
 import {forgetNotice, notices} from './actions.js';
 import {backupsView} from './backups.js';
-import {faults, makeFault, regionList, status} from './cluster.js';
+import {faults, keepVantage, makeFault, regionList, status} from './cluster.js';
 import {conflictsView} from './conflicts.js';
 import {h, patch, redraw, startDrawing} from './dom.js';
 import {keysView} from './keys.js';
@@ -80,6 +80,7 @@ function frame() {
     askForLogin();
   }
   if (isReady) {
+    keepVantage();
     recordChanges();
   }
   return [
