@@ -1,6 +1,6 @@
 // The waterfall of one request: a row for each step, with a bar on the request's time axis.
 import {h} from './dom.js';
-import {facts, hint, moment} from './parts.js';
+import {badge, facts, hint, moment} from './parts.js';
 import {span} from './words.js';
 
 const micros = (us) => span(us / 1000);
@@ -32,9 +32,10 @@ function bar(steps, index, total) {
 
 const row = (step, index, {steps, total_us: total}) => h('li', {style: {'--depth': step.depth}},
     h('div.step',
-      h('span.layer', step.layer), ' ', h('strong', step.decision),
-      hint(step.reason && `${step.reason} · `, `${step.region}, node ${step.node}`,
-           step.stamp && [' · stamp ', h('code', step.stamp.replace(/^.*T/, ''))])),
+      h('span.layer', step.layer), ' ', step.decision, ' ',
+      step.node !== steps[index - 1]?.node && badge(`${step.region}, node ${step.node}`),
+      hint(step.reason),
+      step.stamp && hint('stamp ', h('code', step.stamp.replace(/^.*T/, '')))),
     bar(steps, index, total),
     h('div.number', micros(step.own_us), step.light_us > 0 &&
       hint(`${micros(step.light_us)} light`)));
