@@ -55,11 +55,6 @@ class Console(Browser):
         status, said = http(self.port, f"/v1/kv/{path}", value.encode(), {"X-Region": region})
         must(status in (201, 204), f"PUT {path}: {said}")
 
-    def start(self, path, body):
-        """Sends a POST, and does not wait for its answer."""
-        options = json.dumps({"method": "POST", "body": json.dumps(body)})
-        self.value(f"void fetch('{path}', {options})")
-
 
 def look_around(page, prefix):
     """Opens each view by its key."""
@@ -227,20 +222,27 @@ def compare_levels(page):
     wait("eu-west has it", lambda: page.get("/v1/kv/default/greeting", "eu-west") == "one")
 
 
+def see_transactions(page):
+    page.visit("transactions")
+    # Each waits for the standby while it holds its keys, and the next one follows at once.
+    page.value("""void (window.paying = (async () => {
+        while (!window.hasPaid) {
+          await fetch('/v1/txn/default',
+                      {method: 'POST', body: '{"commands":[["DECR","ada"],["INCR","bob"]]}'});
+        }
+      })())""")
+    page.wait("a transaction is shown with a key that it holds",
+              says("#transactions tbody", r"default .* (ada|bob) partition \d+, node 1"))
+    page.look("transactions")
+    page.value("window.hasPaid = true, window.paying")
+
+
 def cut_off_a_region(page):
     """Writes made meanwhile must reach it afterwards."""
     seen = "#try tbody tr:nth-child({}) td:nth-child(3)".format
-    distkv(page.at, "keyspace create bank partitions=2 acknowledge=sync")
-    page.put("bank/a", "5")
     page.visit("planet")
     page.click(f"{SECOND} .cut")
     page.wait("two links are cut", count("#links tr.cut", 2), count("#map .link.cut", 2))
-    page.start("/v1/txn/bank", {"commands": [["DECR", "a"], ["INCR", "b"]]})
-    page.visit("transactions")
-    page.wait("a transaction that needs all regions holds its keys",
-              says("#transactions tbody", "bank .* a partition"))
-    page.look("transactions")
-    page.visit("planet")
     page.wait("the second is unreachable, or its copy grows old",
               is_shown(f"{SECOND}:is(.unreachable, .late)"))
     page.wait("the third replaces it as the standby",
@@ -259,7 +261,6 @@ def cut_off_a_region(page):
     page.visit("planet")
     page.click("#heal")
     page.wait("after the healing it sees the write", says(seen(2), SPAN))
-    distkv(page.at, "keyspace drop bank --yes")
 
 
 def restore_losers(page):
@@ -397,6 +398,7 @@ def use(page, resp, is_deep):
         follow_an_index(page)
         back_up(page)
     compare_levels(page)
+    see_transactions(page)
     cut_off_a_region(page)
     restore_losers(page)
     if is_deep:
