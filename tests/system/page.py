@@ -55,6 +55,11 @@ class Console(Browser):
         status, said = http(self.port, f"/v1/kv/{path}", value.encode(), {"X-Region": region})
         must(status in (201, 204), f"PUT {path}: {said}")
 
+    def start(self, path, body):
+        """Sends a POST, and does not wait for its answer."""
+        options = json.dumps({"method": "POST", "body": json.dumps(body)})
+        self.value(f"void fetch('{path}', {options})")
+
 
 def look_around(page, prefix):
     """Opens each view by its key."""
@@ -345,6 +350,53 @@ def resolve_orphans(page):
     page.has_no_complaints(*USUAL)
 
 
+def explain_requests(page):
+    page.visit("requests")
+    page.fill("#explain", command="SET", key="secret-key", region="asia-pac")
+    page.click("#explain button")
+    page.wait("a write from Tokyo opens its waterfall, with the light on its way",
+              says("#waterfall", f"SET in default .* Light in glass {SPAN}, [1-9]"),
+              says("#waterfall .steps", "us-east, node 1 .* raft"),
+              is_shown("#waterfall .track .own"))
+    written = f"#kept .opener[href*='{page.value('location.hash').partition('=')[2]}']"
+    page.look("requests")
+    page.fill("#explain", command="GET", key="nothing", level="eventual")
+    page.click("#explain button")
+    page.wait("so does a read of a missing key", says("#waterfall h2", "GET in default"))
+    page.wait("the list has the write, and not its key", is_shown(written),
+              f"!{says('#kept, #waterfall', 'secret-key')}")
+    page.click("#pause")
+    page.click(written)
+    page.wait("the list pauses, and a click opens the write again",
+              says("#pause", "Resume"), says("#waterfall h2", "SET"))
+    page.click("#pause")
+    page.click("#kept .tab", "sampled")
+    page.wait("a filter leaves it out", says("#kept .tab[aria-current]", "sampled"),
+              count(written, 0))
+    page.has_no_complaints(*USUAL)
+
+
+def play_the_shop(page):
+    page.visit("planet")
+    page.click("#shop", "Start the shop")
+    page.wait("the shop runs, and a region has its load", says("#scenarios", "shop running"),
+              is_shown("#scenarios .events li"), says("#regions .traffic", r"[1-9]\d* requests/s"))
+    page.look("shop")
+    page.click("#shop", "Stop shop")
+    page.wait("it stops", says("#scenarios", "shop stopped"), says("#shop", "Start"))
+    page.start("/v1/dev/scenarios", {"name": "shop"})
+    page.wait("a run that another client has started shows too", says("#shop", "Stop shop"))
+    page.click("#shop", "Stop shop")
+    page.fill("#scenarios", name="partition")
+    page.click("#scenarios button", "Play")
+    page.wait("a scenario tells its faults", says("#scenarios", "partition running"),
+              is_shown("#scenarios .events .warn"), says("#timeline", "Faults: cut .*asia-pac"))
+    page.look("scenario")
+    page.click("#shop", "Stop partition")
+    page.wait("stopping it heals", says("#scenarios", "partition stopped"), count("#heal", 0))
+    page.has_no_complaints(*USUAL)
+
+
 def log_in(page, redis):
     """Locks the planet while the page is open. Each user then sees what that user may."""
 
@@ -397,6 +449,7 @@ def use(page, resp, is_deep):
         see_heat(page, Redis(resp))
         follow_an_index(page)
         back_up(page)
+    explain_requests(page)
     compare_levels(page)
     see_transactions(page)
     cut_off_a_region(page)
@@ -404,6 +457,7 @@ def use(page, resp, is_deep):
     if is_deep:
         lose_writes(page)
         resolve_orphans(page)
+        play_the_shop(page)
     else:
         kill_the_home(page)
         see_the_failover(page)
