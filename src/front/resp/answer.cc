@@ -126,6 +126,22 @@ void learn(Connection& client, const model::Action& action, model::SlotId slot, 
     }
 }
 
+void note_level(const Turn& turn, model::Level level, bool writes) {
+    Connection& client = turn.client;
+    const model::Level read =
+        std::exchange(client.last_read, writes ? model::Level::kStrong : level);
+    if (!writes || read == model::Level::kStrong || read == model::Level::kQuorum ||
+        consistency::is_scratch(level) || !client.keyspace) {
+        return;
+    }
+    const auto rank = [](model::Level each) {
+        return std::ranges::find(model::kLevels, each, &model::NamedLevel::level);
+    };
+    if (rank(read) > rank(client.keyspace->level)) {
+        ++turn.service.statistics().mixed_levels[{client.keyspace->name, read}];
+    }
+}
+
 void count_guard(RespService& service, commands::SayAnswers say, std::span<const OpReply> answers) {
     if (say == commands::say::guarded_call) {
         service.counters().count_guard(answers.front());
@@ -246,6 +262,7 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
+    client.last_read = context.level;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);
     if (is_snapshot) {
@@ -266,6 +283,7 @@ bool answer_at_once(Turn& turn, const Plan& plan) {
 
 bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context) {
     const bool writes = plan.writes();
+    note_level(turn, context.level, writes);
     if (writes || (plan.is_split && plan.ops.size() > 1)) {
         return false;
     }
@@ -283,6 +301,7 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
     const bool writes = plan.writes();
     const std::size_t ops = plan.ops.size();
     service::Cluster& cluster = turn.service.cluster();
+    note_level(turn, context.level, writes);
     if (writes) {
         consistency::make_strong(context);
     }

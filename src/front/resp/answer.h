@@ -33,6 +33,10 @@ base::Result<model::Context> context_of(const Turn& turn, std::span<const model:
 void learn(Connection& client, const model::Action& action, model::SlotId slot,
            const model::Done& done);
 
+// Notes the level of a read. Counts a write if the read before it was weaker than the level of the
+// keyspace that it goes to.
+void note_level(const Turn& turn, model::Level level, bool writes);
+
 // Counts the verdict, if the answers are those of a guard.
 void count_guard(RespService& service, commands::SayAnswers say,
                  std::span<const model::OpReply> answers);

@@ -131,6 +131,8 @@ struct Connection {
     std::optional<service::Region>
         region;  // Where it is. nullopt: looked up by its address on first use.
 
+    model::Level last_read = model::Level::kStrong;  // The level of a read since its last write.
+
     // What a failover could take from it (model::Context::session). Each request renews `seen`.
     model::SessionToken at_stake;
     // No loss up to this one concerns the connection while it stays in this keyspace.
@@ -206,6 +208,7 @@ struct Connection {
         name.clear();
         keyspace.reset();
         consistency = {};
+        last_read = model::Level::kStrong;
         region.reset();
         open.reset();
         transaction.reset();

@@ -14,6 +14,13 @@ constexpr std::size_t kWordsMax = 32;  // As Redis.
 constexpr std::size_t kWordBytesMax = 128;
 constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
 
+constexpr base::ByteView kKnownErrors[] = {
+    "ABORTED",   "ARCHIVED",     "BUSYGROUP", "BUSYKEY", "CONFLICT", "CROSSPREFIX", "ERR",
+    "EXECABORT", "EXPIRED",      "FENCED",    "LAGGING", "LOADING",  "LOST",        "MISMATCH",
+    "MOVED",     "NOAUTH",       "NOGROUP",   "NOPERM",  "NOPROTO",  "NOSCRIPT",    "OOM",
+    "PINNED",    "READONLY",     "REDUCER",   "SOLDOUT", "TRYAGAIN", "UNKNOWN",     "WRONGPASS",
+    "WRONGTYPE", "WRONGVERSION", "other"};
+
 std::string more(std::size_t count, const char* what) {
     return fmt::format("... ({} more {})", count, what);
 }
@@ -29,9 +36,14 @@ void SlowLog::trim() {
     entries.resize(std::min(entries.size(), static_cast<std::size_t>(entries_max)));
 }
 
-Statistics::Statistics() : calls(all_commands().size()) {}
+Statistics::Statistics() : calls(all_commands().size()) {
+    for (const base::ByteView code : kKnownErrors) {
+        known_errors[code] = 0;  // Prometheus misses the first error of a series that is new.
+    }
+}
 
 void Statistics::count_error(base::ByteView code) {
+    ++known_errors.at(known_errors.contains(code) ? code : "other");
     const std::string name(code);
     if (errors.size() < kErrorCodesMax || errors.contains(name)) {
         ++errors[name];

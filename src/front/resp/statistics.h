@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "model/level.h"
 #include "service/counters.h"
 #include "wire/resp/resp_request.h"
 
@@ -50,6 +51,11 @@ struct Statistics {
 
     std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;
+    // For Prometheus: no reset clears these two. A code that a script has made up may be a user's
+    // data, so it counts as "other".
+    std::map<base::ByteView, std::uint64_t> known_errors;
+    // Writes that followed a weaker read, by their keyspace and by the level of that read.
+    std::map<std::pair<std::string, model::Level>, std::uint64_t> mixed_levels;
     service::Counters
         at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
     SlowLog slow;

@@ -225,6 +225,7 @@ Task<void> exec(Turn& turn) {
         co_return;
     }
     consistency::make_strong(*context);  // Only the leader knows what has changed.
+    note_level(turn, context->level, writes);
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(context->keyspace, ops, awaited);
     const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
