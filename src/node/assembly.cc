@@ -28,6 +28,7 @@
 #include "node/orphan_parts.h"
 #include "node/places/places.h"
 #include "node/recovery/routes.h"
+#include "node/staleness.h"
 #include "node/views/routes.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -140,6 +141,7 @@ public:
         : running_(running),
           notary_(notary),
           requests_(running, options.distance_share),
+          staleness_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           transactions_(running.service,
@@ -155,10 +157,12 @@ public:
                          requests_.write_metrics(text);
                          write_expiry(tls, text);
                          write_signing(running, notary_, text);
+                         staleness_.write_metrics(text);
                          write_places(running, text);
                          return write_metrics(running, watch, text);
                      }},
                 routes(running, regions_, watch, options)) {
+        running.probes.light().set_refuses(options.refuses_faster_than_light);
         running.served.set_networks(options.client_networks);
         running.served.recorder().set_options(options.trace);
         running.service.set_process(options.process);
@@ -173,6 +177,7 @@ public:
         CO_TRY(co_await cluster_.start());
         co_return co_await http_.start();
     }
+    Task<void> sample_staleness() { return staleness_.run(); }
     Task<void> stop() {
         world::Scope all(running_.world.scheduler());
         all.spawn("stop_resp", resp_.stop());
@@ -222,7 +227,7 @@ private:
                           std::back_inserter(all));
         all.push_back(requests_.route());
         all.push_back(meet_route(options.meeting, running.directory));
-        std::ranges::move(view_routes(running), std::back_inserter(all));
+        std::ranges::move(view_routes(running, watch), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
@@ -232,6 +237,7 @@ private:
     Running& running_;
     audit::Notary& notary_;
     Requests requests_;
+    StalenessWatch staleness_;
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
@@ -393,6 +399,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     actors.spawn("room", room.run());
     actors.spawn("requests", front.requests().run());
     services.start(actors, running);
+    actors.spawn("staleness", front.sample_staleness());
     actors.spawn("places", keep_places(running, watch));
     if (options.keeps_users) {  // Only such a node has a key.
         actors.spawn("notary", notary.run());

@@ -86,7 +86,8 @@ struct AssemblyOptions {
     time::Duration audit_every = std::chrono::hours(1);
     time::Duration compare_regions_every = std::chrono::hours(1);
 
-    ReadClockBound read_clock_bound;  // Null: the node never has a bound.
+    ReadClockBound read_clock_bound;         // Null: the node never has a bound.
+    bool refuses_faster_than_light = false;  // See control/probes/light_watch.h.
 
     control::ReconcilerWatch watch;
 };

@@ -311,6 +311,57 @@ void write_clocks(const Running& node, MetricsText& text) {
         node.probes.light().misplaced().size());
 }
 
+void write_links(const Running& node, MetricsText& text) {
+    const directory::State& state = node.directory.state();
+    const directory::Member* const here = state.find(node.world.node());
+    text.family("distkv_round_trip_seconds", Kind::kGauge,
+                "Round trips of the probes to another node, in the last two minutes.");
+    std::map<std::string, time::Duration> floors;
+    for (const auto& [other, member] : state.contents().members) {
+        if (here == nullptr || member.is_removed()) {
+            continue;
+        }
+        const std::string& from = state.cluster().regions.at(here->region).name;
+        const std::string& to = state.cluster().regions.at(member.region).name;
+        floors[to] = 2 * control::light_floor(state, node.world.node(), other);
+        if (const auto trips = node.probes.round_trips_to(other)) {
+            for (const auto& [percentile, took] :
+                 {std::pair("50", trips->p50), {"99", trips->p99}}) {
+                text.sample({{"from", from},
+                             {"to", to},
+                             {"node", to_string(other)},
+                             {"percentile", percentile}},
+                            time::to_seconds(took));
+            }
+        }
+    }
+    text.family("distkv_round_trip_floor_seconds", Kind::kGauge,
+                "The round trip of light in fibre to another region.");
+    for (const auto& [to, floor] : floors) {
+        if (floor > time::Duration::zero()) {
+            text.sample({{"from", state.cluster().regions.at(here->region).name}, {"to", to}},
+                        time::to_seconds(floor));
+        }
+    }
+    one(text, "distkv_light_refused_nodes", Kind::kGauge,
+        "Nodes whose writes this node refuses, because their messages come faster than light.",
+        node.probes.light().refused().size());
+    one(text, "distkv_light_refusals_total", Kind::kCounter,
+        "Attempts at writes that were refused for that reason.", node.probes.light().refusals());
+}
+
+void write_conflicts(const Running& node, MetricsText& text) {
+    const auto& conflicts = node.partitions.writes.conflicts();
+    text.family("distkv_active_conflicts_total", Kind::kCounter,
+                "Values that lost against a concurrent write. Each region counts the same ones.");
+    for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
+        if (keyspace.has_active()) {
+            text.sample({{"keyspace", keyspace.name}},
+                        conflicts.contains(id) ? conflicts.at(id) : 0);
+        }
+    }
+}
+
 void write_merges(const Running& node, MetricsText& text) {
     const partition::Merger::Counts& counts = node.partitions.merger.counts();
     one(text, "distkv_merged_writes_total", Kind::kCounter,
@@ -430,6 +481,9 @@ world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, 
     write_commit_wait(node, text);
     co_await write_disk_use(node, text);
     write_clocks(node, text);
+    write_links(node, text);
+    write_client_errors(node, text);
+    write_conflicts(node, text);
     write_merges(node, text);
     write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);
 }

@@ -11,6 +11,7 @@ namespace distkv::node {
 world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch,
                                 metrics::MetricsText& text);
 
+void write_client_errors(const Running& node, metrics::MetricsText& text);
 void write_signing(const Running& node, const audit::Notary& notary, metrics::MetricsText& text);
 void write_expiry(const admin::TlsFacts& tls, metrics::MetricsText& text);
 

@@ -11,8 +11,8 @@ import subprocess
 import tempfile
 import urllib.parse
 
-from real_nodes import (PROGRAM, ROOT, Planet, distkv, expect, free_ports, http, must, run,
-                        start_process, wait)
+from real_nodes import (PROGRAM, ROOT, Planet, Redis, distkv, expect, free_ports, http, must,
+                        run, start_process, wait)
 
 FILES = ROOT / "monitoring"
 GUIDE = "docs/operate/monitoring.md"
@@ -108,7 +108,7 @@ def check_runbooks(rules, at):
     print("ok: each alert has a severity, a runbook whose command works, and both cases")
 
 
-def check_dashboard(prometheus):
+def check_dashboard(prometheus, client):
     dashboard = json.loads((FILES / "dashboard.json").read_text())
     job = dashboard["templating"]["list"][1]
     metric, label = re.fullmatch(r"label_values\((\w+), (\w+)\)", job["query"]).groups()
@@ -118,8 +118,13 @@ def check_dashboard(prometheus):
     wait("the dashboard finds the cluster", choices)
     queries = [target["expr"].replace("$job", choices()[0]).replace("$__rate_interval", "1m")
                for panel in dashboard["panels"] for target in panel["targets"]]
+
+    def has_value(query):
+        for line in ("WITH eventual GET a", "SET a b", "INCR a"):  # Mixed levels, and an error.
+            client.ask(line.split())
+        return prometheus.values(query)
     for query in queries:
-        wait(f"{query} has a value", lambda: prometheus.values(query))
+        wait(f"{query} has a value", lambda: has_value(query))
     print(f"ok: all {len(queries)} queries of the dashboard have values")
 
 
@@ -182,10 +187,11 @@ def main(stack, folder):
         settings = settings.replace(f"127.0.0.1:{port}", node["http"])
     prometheus = Prometheus(stack, folder, settings)
     distkv(at, "keyspace create cache regions=asia-pac partitions=1")  # Its RPO is +Inf.
+    distkv(at, "keyspace create carts mode=active partitions=1")
     load = start_process(stack, folder / "load.log", "bench", "kv", "--rate", "20", "--for", "1h",
                          "--clients", "4", "--endpoints", planet.nodes[0]["resp"])
     wait("all nodes are scraped", lambda: prometheus.values("sum(up)") == ["3"])
-    check_dashboard(prometheus)
+    check_dashboard(prometheus, Redis(int(port_of(planet.nodes[0]["resp"]))))
     prometheus.expect_alerts("on a healthy planet", [])
     check_runbooks(prometheus.rules(), at)
     load.kill()  # A write that a fault interrupts may or may not raise DistKVWritesUnknown.
@@ -194,6 +200,7 @@ def main(stack, folder):
     print("ok: promtool has no complaint about the metrics")
 
     distkv(at, "keyspace drop cache --yes")
+    distkv(at, "keyspace drop carts --yes")
     check_disasters(prometheus, at, {node["region"]: node["http"] for node in planet.nodes})
     wait("the guide's settings scrape a node with TLS", lambda: secured.values("up") == ["1"])
     check_names(prometheus.rules(), prometheus, secured)

@@ -47,6 +47,26 @@ std::string place_of(const admin::RegionInfo& region) {
                                             : shown(region.place);
 }
 
+void print_links(const admin::RegionList& list, const Output& output) {
+    Table table({{"link"},
+                 {"round trip p50", Align::kRight},
+                 {"p99", Align::kRight},
+                 {"light needs", Align::kRight},
+                 {"route factor", Align::kRight}});
+    const auto text = [](std::optional<double> number, const char* unit) {
+        return number ? fixed_decimals(*number, 1) + unit : "?";
+    };
+    for (const admin::RoundTrip& trip : list.round_trips) {
+        table.row({shown(trip.from) + " to " + shown(trip.to), text(trip.p50_ms, "ms"),
+                   text(trip.p99_ms, "ms"), text(trip.floor_ms, "ms"),
+                   text(trip.route_factor, "")});
+    }
+    if (!table.empty()) {
+        output.out << "\n";
+        table.print(output.out, output.out_colours);
+    }
+}
+
 void print_lag(const admin::LagList& lag, const Output& output) {
     Table table({{"keyspace"},
                  {"home"},
@@ -113,6 +133,7 @@ void print_regions(const RegionStatus& status, const Output& output) {
         table.row(std::move(cells));
     }
     table.print(output.out, output.out_colours);
+    print_links(status.list, output);
     print_lag(status.lag, output);
     print_active_notes(status.lag, output);
 }

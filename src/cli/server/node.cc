@@ -323,6 +323,7 @@ private:
                                               changes.settings.in_flight_bytes};
             running.served.set_networks(changes.settings.client_networks);
             running.served.recorder().set_options(node::trace_options(changes.settings));
+            running.probes.light().set_refuses(changes.settings.refuse_faster_than_light);
             tell(running.world, changes);
         }
     }

@@ -14,6 +14,8 @@ ControlPlane::ControlPlane(Bulletin& bulletin, ReactorStorage& first)
       failovers({first.world, *first.host, first.calls, first.clock, *first.partitions, directory,
                  probes}) {
     bulletin.probes = &probes;
+    first.partitions->writes.set_sender_check(
+        [this](base::NodeId from) { return probes.light().admit_write(from); });
 }
 
 void ControlPlane::start(world::Scope& actors) {

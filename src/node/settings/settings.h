@@ -71,6 +71,7 @@ struct Settings {
     std::uint64_t keys_bytes = std::uint64_t{256} << 20;
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
     std::uint64_t clock_error_ms = 0;  // The operator's bound on the clock error; 0: none.
+    bool refuse_faster_than_light = false;
     base::LogLevel log_level = base::LogLevel::kInfo;
     std::uint64_t connections = 10'000;  // Per listener for clients.
     std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
@@ -101,6 +102,9 @@ base::Result<Settings> parse_settings(std::string_view toml_text, const std::str
 
 // Names as errors give them, "listen.resp", in the order of the example.
 std::vector<std::string> names_of_settings();
+
+// Returns every setting as "name = value", for a bug report. It withholds the join token.
+std::vector<std::string> shown_settings(const Settings& settings);
 
 // Returns the endpoints that this node announces, once it listens and knows its ports.
 directory::Endpoints advertised(const Settings& settings, const Ports& ports);

@@ -8,6 +8,7 @@
 
 #include "base/format.h"
 #include "base/limits.h"
+#include "base/overloaded.h"
 #include "directory/region_names.h"
 #include "directory/words.h"
 #include "geo/geography.h"
@@ -139,6 +140,7 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"disk.reserve", When::kAtOnce,
      Size{&S::reserve_bytes, kReserveBytesMin, "what is written before the log can be cut"}},
     {"clock.error_ms", When::kAfterRestart, Whole{&S::clock_error_ms, 0, kClockErrorMsMax}},
+    {"clock.refuse_faster_than_light", When::kAtOnce, Flag{&S::refuse_faster_than_light}},
     {"log.level", When::kAtOnce, Level{&S::log_level}},
     {"limits.connections", When::kAtOnce,
      Whole{&S::connections, 1, limits::kStreamsPerListenerMax}},
@@ -153,6 +155,9 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"trace.otlp", When::kAtOnce,
      Text{&S::trace_otlp, is_nothing_or<is_address>, R"(host:port like "127.0.0.1:4318")"}},
 });
+
+constexpr std::array<std::string_view, 4> kLogLevels{"debug", "info", "warn", "error"};
+static_assert(static_cast<std::size_t>(base::LogLevel::kError) == kLogLevels.size() - 1);
 
 // ---- Sizes
 
@@ -235,14 +240,12 @@ std::string Flag::take(const Value& value, Settings& into) const {
 }
 
 std::string Level::take(const Value& value, Settings& into) const {
-    constexpr std::array<std::string_view, 4> kNames{"debug", "info", "warn", "error"};
-    static_assert(static_cast<std::size_t>(base::LogLevel::kError) == kNames.size() - 1);
     const auto* text = std::get_if<std::string>(&value);
-    const auto* name = text == nullptr ? kNames.end() : std::ranges::find(kNames, *text);
-    if (name == kNames.end()) {
+    const auto* name = text == nullptr ? kLogLevels.end() : std::ranges::find(kLogLevels, *text);
+    if (name == kLogLevels.end()) {
         return R"("debug", "info", "warn" or "error")";
     }
-    into.*at = static_cast<base::LogLevel>(name - kNames.begin());
+    into.*at = static_cast<base::LogLevel>(name - kLogLevels.begin());
     return "";
 }
 
@@ -279,6 +282,31 @@ std::vector<std::string> names_of_settings() {
         names.emplace_back(setting.name);
     }
     return names;
+}
+
+std::vector<std::string> shown_settings(const Settings& settings) {
+    const base::Overloaded text_of{
+        [](const std::string& text) { return base::quoted(text); },
+        [](bool flag) { return std::string(flag ? "true" : "false"); },
+        [](std::uint64_t number) { return std::to_string(number); },
+        [](base::LogLevel level) { return base::quoted(kLogLevels.at(std::to_underlying(level))); },
+        [](const ClientNetworks& all) { return fmt::format("({} networks)", all.size()); },
+        [](const std::vector<std::string>& all) {
+            std::string list;
+            for (const std::string& each : all) {
+                list += (list.empty() ? "" : ", ") + base::quoted(each);
+            }
+            return "[" + list + "]";
+        }};
+    Settings shown = settings;
+    shown.token = settings.token.empty() ? "" : "(withheld)";
+    std::vector<std::string> lines;
+    for (const Setting& setting : settings_table()) {
+        lines.push_back(
+            std::string(setting.name) + " = " +
+            std::visit([&](const auto& kind) { return text_of(shown.*kind.at); }, setting.kind));
+    }
+    return lines;
 }
 
 Changes changes(const Settings& old, const Settings& next) {

@@ -89,14 +89,15 @@ Result<View> view_defined_by(const admin::ViewDefinition& asked) {
                 .is_text = asked.text};
 }
 
-Task<Result<Changed>> answer_create_view(Running& node, const admin::ViewDefinition& asked,
-                                         Call& call) {
+Task<Result<Changed>> answer_create_view(Running& node, admin::RegionWatch& watch,
+                                         const admin::ViewDefinition& asked, Call& call) {
     const time::Budget budget =
         CO_TRY(co_await admin::confirm_caller(node.directory, node.service, call));
     View view = CO_TRY(view_defined_by(asked));
     CO_TRY(check_may_copy(call, view));
     CO_TRY(take_library(node, view));
     CO_TRY(co_await create_view(node, asked.name, std::move(view), asked.partitions, budget));
+    co_await watch.await_directory_everywhere(budget);
     co_return Changed{true};
 }
 
@@ -216,9 +217,12 @@ Task<Result<admin::ViewList>> answer_list_views(Running& node, admin::NoFields /
 
 }  // namespace
 
-std::vector<http::HttpRoute> view_routes(Running& node) {
+std::vector<http::HttpRoute> view_routes(Running& node, admin::RegionWatch& watch) {
+    const auto create = [&watch](Running& its, const admin::ViewDefinition& asked, Call& call) {
+        return answer_create_view(its, watch, asked, call);
+    };
     return {admin::route(admin::kListViews, std::ref(node), answer_list_views),
-            admin::route(admin::kCreateView, std::ref(node), answer_create_view),
+            admin::route(admin::kCreateView, std::ref(node), create),
             admin::route(admin::kDescribeView, std::ref(node), answer_describe_view),
             admin::route(admin::kRebuildView, std::ref(node), answer_rebuild_view),
             admin::route(admin::kDropView, std::ref(node), answer_drop_view)};

@@ -3,10 +3,11 @@
 
 #include <vector>
 
+#include "admin/status/region_watch.h"
 #include "node/assembly.h"
 
 namespace distkv::node {
 
-std::vector<http::HttpRoute> view_routes(Running& node);
+std::vector<http::HttpRoute> view_routes(Running& node, admin::RegionWatch& watch);
 
 }  // namespace distkv::node

@@ -14,10 +14,11 @@ enum class Condition : std::uint8_t {
     kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
     kHomeWaits = 4,  // A home that it leads has no permission. A new leader would not help.
     kCutOff = 5,  // It cannot read the directory, so its homes are about to lose their permission.
-    kOutdated = 6,       // An active branch that it leads has lost committed entries.
-    kRegionsDiffer = 7,  // It has compared regions that have the same writes.
-    kFutureStamps = 8,   // An active branch that it leads refuses writes that are stamped ahead.
-    kUnsigned = 9,       // It is late in signing the journal of an audited keyspace.
+    kOutdated = 6,        // An active branch that it leads has lost committed entries.
+    kRegionsDiffer = 7,   // It has compared regions that have the same writes.
+    kFutureStamps = 8,    // An active branch that it leads refuses writes that are stamped ahead.
+    kUnsigned = 9,        // It is late in signing the journal of an audited keyspace.
+    kRefusesWrites = 10,  // Those of a node whose messages come faster than light.
 };
 
 class Conditions {
@@ -29,7 +30,7 @@ public:
     [[nodiscard]] bool bar_leading() const {
         return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated) &
                 ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps) &
-                ~bit(Condition::kUnsigned)) != 0;
+                ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

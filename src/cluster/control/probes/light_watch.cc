@@ -33,6 +33,7 @@ time::Duration light_floor(const directory::State& directory, NodeId one, NodeId
 }
 
 void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
+    refused_.erase(answer.from);
     if (answer.light_floor <= time::Duration::zero()) {
         return;
     }
@@ -51,6 +52,10 @@ void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
                                          .received = world_.wall_now(),
                                          .floor = answer.light_floor,
                                          .epsilons = kApart});
+    // If our own clock lags, all far nodes seem early. So the majority must blame the sender.
+    if (refuses_ && !checked && off.contains(answer.from)) {
+        refused_.insert(answer.from);
+    }
     if (checked) {
         too_early_.erase(answer.from);
     } else if (too_early_.insert(answer.from).second) {
@@ -58,6 +63,17 @@ void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
                                                 {"why", checked.error().detail},
                                                 {"so", whose(off, world_.node(), answer.from)}});
     }
+}
+
+base::Result<void> LightWatch::admit_write(NodeId from) {
+    if (!refused_.contains(from)) {
+        return {};
+    }
+    ++refusals_;
+    return base::fail(base::Errc::kRetry,
+                      "messages of node " + to_string(from) +
+                          " come faster than light, and clock.refuse_faster_than_light refuses "
+                          "its writes; repair its clock, or use another node");
 }
 
 }  // namespace distkv::control

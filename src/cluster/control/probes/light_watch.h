@@ -2,6 +2,9 @@
 // clock) to arrival (by ours) cannot be shorter than light needs between the regions. If it is, a
 // clock is wrong. If even the round trip is too fast, no clock error can explain it: then the
 // region is not where its name says, and nothing follows for clocks.
+//
+// By policy, a node refuses the writes that such a sender passes on. It never refuses Raft,
+// replication or probes: data must stay protected, and the repaired clock must be seen.
 #pragma once
 
 #include <map>
@@ -36,11 +39,23 @@ public:
     // Returns the nodes that are nearer than their region allows.
     [[nodiscard]] const std::set<base::NodeId>& misplaced() const { return misplaced_; }
 
+    void set_refuses(bool refuses) { refuses_ = refuses; }
+    // Returns the nodes whose writes the policy refuses now.
+    [[nodiscard]] const std::set<base::NodeId>& refused() const { return refused_; }
+    // Fails with kRetry for such a node, and counts that.
+    base::Result<void> admit_write(base::NodeId from);
+    [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
+    // Ends the refusal of a node that is gone.
+    void forget(base::NodeId node) { refused_.erase(node); }
+
 private:
     world::World& world_;
     geo::LightMonitor monitor_{geo::LightPolicy::kReject};  // kReject's error says why.
     std::set<base::NodeId> misplaced_;
     std::set<base::NodeId> too_early_;  // Nodes whose last answer certainly came too early.
+    bool refuses_ = false;
+    std::set<base::NodeId> refused_;
+    std::uint64_t refusals_ = 0;
 };
 
 }  // namespace distkv::control

@@ -83,6 +83,12 @@ Task<void> Probes::run(DirectoryClient& client) {
         due = is_due ? now + kProbeEvery : due;
         count(is_due);
         judge_clocks(client);
+        for (const NodeId node : std::set(light_.refused())) {
+            if (!is_up(node)) {
+                light_.forget(node);
+            }
+        }
+        conditions_.set(Condition::kRefusesWrites, !light_.refused().empty());
         if (!keeps_time_alone && is_an_active_region(host_, client.state())) {
             keeps_time_alone = true;  // It is due after the last round that has waited for others.
             under_way_.spawn("time_alone", keep_time_alone(world_, partitions_.replicas.clock(),
@@ -183,9 +189,13 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
         probe.leads.push_back({.group = group, .requests_per_s = rate.per_s});
     }
     const time::MonoTime sent = world_.mono_now();
+    const bool is_direct = !host_.is_silent(world::control_address(node));
     const auto answered = co_await client.probe(node, std::move(probe));
     if (answered) {
         answered_[node] = world_.mono_now();
+        if (is_direct) {
+            round_trips_[node].add(world_.mono_now(), world_.mono_now() - sent);
+        }
         clocks_.take(node, sent, *answered);
         light_.take({.from = node,
                      .sent = answered->reading.wall,
@@ -241,6 +251,13 @@ std::optional<time::Duration> Probes::heard_ago(NodeId node) const {
     const auto found = heard_.find(node);
     return found == heard_.end() ? std::nullopt
                                  : std::optional(world_.mono_now() - found->second.at);
+}
+
+std::optional<Percentiles> Probes::round_trips_to(NodeId node) const {
+    const auto found = round_trips_.find(node);
+    return found == round_trips_.end() || host_.is_silent(world::control_address(node))
+               ? std::nullopt
+               : found->second.percentiles(world_.mono_now());
 }
 
 time::Duration Probes::silence_of(NodeId node) const {

@@ -11,6 +11,7 @@
 #include "control/probes/address_gossip.h"
 #include "control/probes/light_watch.h"
 #include "control/probes/peer_clocks.h"
+#include "control/probes/recent_durations.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
 
@@ -72,8 +73,12 @@ public:
     // Returns the directory's group as this node's replica knows it; empty without a replica.
     [[nodiscard]] raft::Membership directory_group() const;
 
+    // Returns the round trips of the probes that a node has answered without a detour.
+    [[nodiscard]] std::optional<Percentiles> round_trips_to(base::NodeId node) const;
+
     [[nodiscard]] const PeerClocks& clocks() const { return clocks_; }
     [[nodiscard]] const LightWatch& light() const { return light_; }
+    [[nodiscard]] LightWatch& light() { return light_; }
     [[nodiscard]] const AddressGossip& gossip() const { return gossip_; }
     [[nodiscard]] AddressGossip& gossip() { return gossip_; }
 
@@ -107,6 +112,7 @@ private:
     std::map<base::GroupId, Rate> led_here_;
     std::map<base::NodeId, Heard> heard_;
     std::map<base::NodeId, time::MonoTime> answered_;
+    std::map<base::NodeId, RecentDurations> round_trips_;
     std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
     Conditions conditions_;         // This node's own.
     std::set<base::NodeId> full_;   // Nodes whose disk has no room.

@@ -99,7 +99,7 @@ std::optional<time::MonoTime> PeerNews::current_at(const GroupState& state,
                                                    time::MonoTime now) const {
     std::optional least = now;
     for (const Origin& peer : state.peers) {
-        least = heard_.contains(peer) ? std::min(least, heard_.at(peer).current_at) : std::nullopt;
+        least = std::min(least, current_at(peer));
     }
     return least;
 }

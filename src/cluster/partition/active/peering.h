@@ -97,6 +97,10 @@ public:
     // The branch has all that any peer had acknowledged then; nullopt if that is not known.
     [[nodiscard]] std::optional<time::MonoTime> current_at(const GroupState& state,
                                                            time::MonoTime now) const;
+    // The same for one peer.
+    [[nodiscard]] std::optional<time::MonoTime> current_at(const model::Origin& peer) const {
+        return heard_.contains(peer) ? heard_.at(peer).current_at : std::nullopt;
+    }
     // Returns the writes that all branches have, and that each write still to come has seen.
     [[nodiscard]] model::VersionVector settled(const GroupState& state,
                                                const model::VersionVector& applied) const;

@@ -1,8 +1,27 @@
 // The entries of an active branch. active/merger.h says when each is written.
+#include "model/hidden.h"
 #include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
+
+namespace {
+
+// Counts the new rows of the conflict log. Its element "~" only says which rows were dropped.
+std::uint64_t losers_in(const storage::ChangeSet& changes) {
+    std::uint64_t losers = 0;
+    for (const storage::KeyChange& change : changes.keys) {
+        if (model::hidden_kind(change.name.key) == model::Hidden::kConflicts) {
+            losers += std::ranges::count_if(change.effects, [](const crdt::Effect& each) {
+                return each.field.tag == crdt::Tag::kStreamPart && each.field.element != "~" &&
+                       each.cell.kind == crdt::Kind::kValue;
+            });
+        }
+    }
+    return losers;
+}
+
+}  // namespace
 
 // The reaper has no id. It must not undo an EXPIRE that another region has made in time, so it goes
 // by the time that all peers have closed.
@@ -60,7 +79,9 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     merged.outcome.set = TRY(keys.finish()).changes;
     merged.outcome.adds = evaluation.adds();
     entry.header.hlc = keys.writer().dot.hlc;
+    const std::uint64_t losers = losers_in(merged.outcome.set);
     const std::uint64_t index = TRY(append(id, leading, entry, {}));
+    conflicts_[state.keyspace] += losers;
     leading.writes.seen_.raise(merged.write);
     leading.writes.seen_.join(merged.adds_to_seen);
     leading.active.littered.join(merged.adds_to_seen);  // A backlog's cells came before their dots.

@@ -149,6 +149,9 @@ Result<void> Writes::check_disks(GroupId id) const {
 Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
     const base::NodeId node{request.id.coordinator};
+    if (node != world_.node()) {
+        TRY(check_sender_(node));
+    }
     const time::Hlc seen = leading.writes.newest();
     if (named <= options_.latest_from(node) || named <= seen.ahead_by(time::SkewLimits{}.refusal)) {
         return {};

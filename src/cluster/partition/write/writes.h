@@ -41,6 +41,13 @@ public:
     // that users can make room, and so does the work that keeps the store itself small.
     void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
 
+    // Sets a check for the writes that another node passes on.
+    using CheckSender = std::function<base::Result<void>(base::NodeId)>;
+    void set_sender_check(CheckSender check) { check_sender_ = std::move(check); }
+
+    // Counts the values that merges here have put into the conflict log of each keyspace.
+    [[nodiscard]] const auto& conflicts() const { return conflicts_; }
+
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
     world::Task<base::Result<void>> configure(base::GroupId id, GroupState state);
 
@@ -135,6 +142,8 @@ private:
     LongReplies long_replies_;
     base::Encoder encoded_;  // The buffer of append().
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
+    CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
+    std::map<model::KeyspaceId, std::uint64_t> conflicts_;
 };
 
 }  // namespace distkv::partition

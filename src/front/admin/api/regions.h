@@ -27,11 +27,17 @@ struct RoundTrip {
     std::string to;
     std::optional<double> ms;
     std::optional<double> floor_ms;
+    std::optional<double> route_factor = {};
+    std::optional<double> p50_ms = {};
+    std::optional<double> p99_ms = {};
     Fields fields() {
         return {{"from", from},
                 {"to", to},
                 {"ms", ms, "Null if unknown."},
-                {"floor_ms", floor_ms, "The time that light needs in fibre."}};
+                {"floor_ms", floor_ms, "The time that light needs in fibre."},
+                maybe({"route_factor", route_factor, "`ms` divided by `floor_ms`."}),
+                maybe({"p50_ms", p50_ms, "Of two minutes, between the slowest pair of nodes."}),
+                maybe({"p99_ms", p99_ms})};
     }
 };
 

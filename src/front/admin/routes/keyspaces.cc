@@ -202,7 +202,7 @@ Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& reque
         "whether the keyspace opens, or is dropped");
 }
 
-// Answers when the keyspace is protected.
+// Answers when the keyspace is protected, and clients of every node can select it.
 Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& request,
                                       Call& call) {
     const auto parent = request.settings.values.find("parent");
@@ -223,6 +223,7 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
         id && parts.state().find(*id)->is_active) {
         co_await await_peers(parts, *id, call.turn.budget);
     }
+    co_await parts.watch.await_directory_everywhere(call.turn.budget);
     co_return done;
 }
 

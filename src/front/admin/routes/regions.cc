@@ -18,9 +18,25 @@ namespace {
 
 Task<Result<RegionList>> list_regions(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
+    std::vector<RoundTrip> links;
+    const auto ask_for_links = [&]() -> Task<void> {
+        links = co_await parts.watch.ask_for_links(call.turn.budget);
+    };
+    world::Scope meanwhile(parts.world.scheduler());
+    meanwhile.spawn("links", ask_for_links());
     const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
-    co_return region_list(parts.state(), reports,
-                          [&parts](base::NodeId node) { return parts.probes.is_up(node); });
+    co_await meanwhile.join();
+    RegionList list = region_list(parts.state(), reports,
+                                  [&parts](base::NodeId node) { return parts.probes.is_up(node); });
+    for (RoundTrip& trip : list.round_trips) {
+        for (const RoundTrip& link : links) {
+            if (std::minmax(link.from, link.to) == std::minmax(trip.from, trip.to)) {
+                trip.p50_ms = std::max(trip.p50_ms, link.p50_ms);
+                trip.p99_ms = std::max(trip.p99_ms, link.p99_ms);
+            }
+        }
+    }
+    co_return list;
 }
 
 Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& call) {

@@ -205,8 +205,16 @@ std::string lost_partitions(const directory::Overview& overview) {
 std::string troubled_nodes(const ClusterStatus& status) {
     const auto off = those(status, [&](NodeId node) { return status.nodes.at(node).clock_is_off; });
     if (!off.empty()) {
+        const auto refusing = those(status, [&](NodeId node) {
+            return status.is_up(node) &&
+                   status.nodes.at(node).alarms.has(control::Condition::kRefusesWrites);
+        });
         return "The clock of " + names_of(off) +
-               " disagrees with the others: repair its time service.";
+               " disagrees with the others: repair its time service." +
+               (refusing.empty() ? ""
+                                 : " Its messages come faster than light, so its writes are "
+                                   "refused on " +
+                                       names_of(refusing) + ".");
     }
     for (const auto& [node, seen] : status.nodes) {
         if (const std::string why = why_it_stays(status, node); !why.empty()) {

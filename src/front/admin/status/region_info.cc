@@ -1,6 +1,7 @@
 #include "admin/status/region_info.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "admin/status/safety.h"
@@ -189,6 +190,9 @@ RegionList region_list(const directory::State& directory, const RegionReports& r
             }
             if (const auto one_way = directory::light_floor(from->second, to->second)) {
                 trip.floor_ms = millis(2 * *one_way / std::chrono::microseconds(1));
+            }
+            if (trip.ms && trip.floor_ms > 0) {
+                trip.route_factor = std::round(100 * *trip.ms / *trip.floor_ms) / 100;
             }
             list.round_trips.push_back(std::move(trip));
         }

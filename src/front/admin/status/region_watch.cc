@@ -4,11 +4,9 @@
 #include <ranges>
 
 #include "admin/status/held_keys.h"
-#include "base/overloaded.h"
 #include "directory/next_change.h"
 #include "directory/places/pins.h"
 #include "directory/voters.h"
-#include "partition/state/entry.h"
 #include "world/scope.h"
 
 namespace distkv::admin {
@@ -28,66 +26,16 @@ constexpr const char* kRpoQuestion = "\x02";
 constexpr const char* kLocksQuestion = "\x03";
 constexpr const char* kHeatQuestion = "\x04";
 constexpr const char* kLedgerQuestion = "\x05";
+constexpr const char* kLinksQuestion = "\x06";
+constexpr const char* kRevisionQuestion = "\x07";
+
+constexpr time::Duration kDirectorySpreadsWithin = 3s;
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
 
 std::uint64_t micros(time::Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
-}
-
-// The requests of a transaction count once, by their answers in the entry of its decision.
-bool is_only_a_step(const partition::Outcome& outcome) {
-    if (outcome.steps.empty()) {  // A confirmation has no request.
-        return outcome.request.sequence == 0 && outcome.set.keys.empty();
-    }
-    const auto* const decision = std::get_if<partition::Decision>(&outcome.steps.front().what);
-    return !outcome.commits() || decision == nullptr || decision->attempt == outcome.request;
-}
-
-// Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
-// the entry does not tell their number.
-std::optional<std::uint64_t> writes_in(const partition::Changes& changes) {
-    std::uint64_t writes = 0;
-    for (const partition::Outcome& outcome : changes.outcomes) {
-        if (outcome.answer.empty() && !is_only_a_step(outcome)) {
-            return std::nullopt;
-        }
-        const auto reply = partition::decode_answer(outcome.answer).value_or(model::Reply());
-        for (const model::OpReply& each : reply.answers) {
-            writes += std::holds_alternative<model::KeyInfo>(each.answer) ? 0 : 1;
-        }
-    }
-    return writes;
-}
-
-std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
-    using namespace partition;
-    using Count = std::optional<std::uint64_t>;
-    const base::Overloaded by_kind{
-        [](const partition::Changes& changes) { return writes_in(changes); },
-        [](const Clear&) { return Count(1); },
-        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack,
-                             Merged> auto&) { return Count(0); }};
-    const auto entry = decode_entry(bytes, space);
-    return entry ? std::visit(by_kind, entry->what) : std::nullopt;
-}
-
-std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
-    const auto bundled =
-        partition::unbundle(raw.kind == raft::EntryKind::kNormal ? raw.body.view() : "");
-    if (!bundled) {
-        return std::nullopt;
-    }
-    std::uint64_t sum = 0;
-    for (const base::ByteView bytes : *bundled) {
-        const auto writes = writes_in(bytes, space);
-        if (!writes) {
-            return std::nullopt;
-        }
-        sum += *writes;
-    }
-    return sum;
 }
 
 std::string way_of(peer::Service service) {
@@ -125,6 +73,16 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             if (question.starts_with(kLedgerQuestion)) {
                 const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
                 co_return to_json(own_ledger(asked)).line();
+            }
+            if (question == kLinksQuestion) {
+                co_return to_json(own_links()).line();
+            }
+            if (question.starts_with(kRevisionQuestion)) {
+                const auto wanted = CO_TRY(from_json<std::uint64_t>(question.substr(1)));
+                while (parts_.copy.state().revision() < wanted) {  // The asker's timeout ends it.
+                    co_await parts_.world.sleep_for(5ms);
+                }
+                co_return base::Bytes();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -225,32 +183,6 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
         }
     }
     return best;
-}
-
-Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home,
-                                                              partition::Progress progress,
-                                                              std::size_t& bytes_left) {
-    std::uint64_t writes = 0;
-    for (std::uint64_t after = *progress.taken; after < progress.committed;) {
-        if (bytes_left == 0) {
-            co_return std::nullopt;
-        }
-        const auto entries = co_await parts_.host.committed(home, after, bytes_left);
-        const partition::StoreMachine* const machine = parts_.store.find(home);
-        if (!entries || entries->empty() || machine == nullptr) {
-            co_return std::nullopt;
-        }
-        for (const raft::Entry& entry : *entries) {
-            bytes_left -= std::min(bytes_left, entry.body.size());
-            const auto more = writes_in(entry, machine->now().state.space());
-            if (!more) {
-                co_return std::nullopt;
-            }
-            writes += *more;
-        }
-        after = entries->back().index;
-    }
-    co_return writes;
 }
 
 // A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
@@ -396,6 +328,43 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
         }
     }
     co_return all;
+}
+
+std::vector<RoundTrip> RegionWatch::own_links() const {
+    const directory::State& state = parts_.copy.state();
+    const directory::Member* const here = state.find(parts_.world.node());
+    std::vector<RoundTrip> links;
+    for (const auto& [node, member] : state.contents().members) {
+        if (const auto measured = parts_.probes.round_trips_to(node); measured && here != nullptr) {
+            links.push_back({.from = state.cluster().regions.at(here->region).name,
+                             .to = state.cluster().regions.at(member.region).name,
+                             .p50_ms = static_cast<double>(micros(measured->p50)) / 1000,
+                             .p99_ms = static_cast<double>(micros(measured->p99)) / 1000});
+        }
+    }
+    return links;
+}
+
+Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
+    const auto members = std::views::keys(parts_.copy.state().contents().members);
+    const std::set<NodeId> nodes(members.begin(), members.end());
+    const std::map<NodeId, base::Bytes> answers = co_await answers_of(
+        nodes, kLinksQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    std::vector<RoundTrip> links = own_links();
+    for (const auto& [node, answer] : answers) {
+        if (auto more = from_json<std::vector<RoundTrip>>(answer)) {
+            std::ranges::move(*more, std::back_inserter(links));
+        }
+    }
+    co_return links;
+}
+
+Task<void> RegionWatch::await_directory_everywhere(time::Budget budget) {
+    const auto members = std::views::keys(parts_.copy.state().contents().members);
+    const std::set<NodeId> nodes(members.begin(), members.end());
+    static_cast<void>(co_await answers_of(
+        nodes, kRevisionQuestion + std::to_string(parts_.copy.state().revision()),
+        std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now()) / 2)));
 }
 
 NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {

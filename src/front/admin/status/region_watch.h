@@ -3,11 +3,14 @@
 // The same service tells who holds locks. That question is byte 3 and a ListTransactions, and the
 // answer is a TransactionList, both in JSON. Byte 4 asks for a HotList. Byte 5 and the id of a
 // keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
+// Byte 6 asks for the percentiles of links, as RoundTrips. Byte 7 and a revision of the directory
+// are answered when the node has that revision.
 #pragma once
 
 #include <set>
 
 #include "admin/api/hot.h"
+#include "admin/api/regions.h"
 #include "admin/api/residency.h"
 #include "admin/api/transactions.h"
 #include "admin/status/region_report.h"
@@ -55,6 +58,12 @@ public:
     world::Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
                                       time::Budget budget);
 
+    // Returns the percentiles from each node that answers within a second to each other node.
+    world::Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
+
+    // Waits some seconds at most until all nodes that are up have this node's directory.
+    world::Task<void> await_directory_everywhere(time::Budget budget);
+
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
 
@@ -69,6 +78,7 @@ private:
     world::Task<std::map<base::NodeId, base::Bytes>> answers_of(std::set<base::NodeId> nodes,
                                                                 base::Bytes question,
                                                                 time::Duration timeout);
+    [[nodiscard]] std::vector<RoundTrip> own_links() const;
     [[nodiscard]] HotList own_heat(base::NodeId asker) const;
     TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
     [[nodiscard]] NodeLedger own_ledger(model::KeyspaceId keyspace) const;

@@ -1,0 +1,29 @@
+// Measures how stale the copies are that this node leads. It samples in the background, so reads
+// pay nothing. A sample is the age of a keyspace's oldest partition here: the bound that a read at
+// the level bounded is checked against. It does not depend on any wall clock.
+#pragma once
+
+#include <map>
+
+#include "control/probes/recent_durations.h"
+#include "metrics/metrics_text.h"
+#include "node/assembly.h"
+
+namespace distkv::node {
+
+class StalenessWatch {
+public:
+    explicit StalenessWatch(Running& node) : node_(node) {}
+
+    world::Task<void> run();
+    void write_metrics(metrics::MetricsText& text) const;
+
+private:
+    using Source = std::pair<model::KeyspaceId, model::RegionId>;  // The region that writes.
+    [[nodiscard]] std::map<Source, time::Duration> ages() const;
+
+    Running& node_;
+    std::map<Source, control::RecentDurations> samples_;
+};
+
+}  // namespace distkv::node
