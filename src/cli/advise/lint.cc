@@ -8,6 +8,7 @@
 #include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/advise/plan.h"
+#include "model/level.h"
 
 namespace distkv::cli::advise {
 
@@ -102,6 +103,33 @@ void add_wanting_all(const admin::KeyspaceInfo& keyspace, const Watch& watch,
     }
 }
 
+std::optional<Finding> mixed_levels(const admin::KeyspaceInfo& keyspace, const Watch& watch) {
+    const std::string level = keyspace.policy.text("level");
+    std::vector<std::string> evidence;
+    for (const model::NamedLevel& read : model::kLevels) {
+        const std::string series =
+            fmt::format(R"(distkv_writes_after_weaker_reads_total{{keyspace="{}",read="{}"}})",
+                        keyspace.name, read.name);
+        double writes = 0;
+        for (const NodeWatch& each : watch.nodes) {
+            writes += std::max(0.0, metric_in(each.after, series) - metric_in(each.before, series));
+        }
+        if (writes > 0) {
+            evidence.push_back(fmt::format(
+                "Its level is {}, but {} of its writes came right after a read at the level {} on "
+                "the same connection.",
+                level, writes, read.name));
+        }
+    }
+    if (evidence.empty()) {
+        return std::nullopt;
+    }
+    return Finding{"mixed levels in one flow", keyspace.name, evidence,
+                   "A write that depends on such a read may act on a stale value. If these do, "
+                   "change the read in the application.",
+                   fmt::format("WITH {} GET ...", level == "bounded" ? "strong" : level)};
+}
+
 }  // namespace
 
 std::vector<Finding> lint(const Watch& watch, const std::vector<std::string>& need_strong) {
@@ -120,6 +148,11 @@ std::vector<Finding> lint(const Watch& watch, const std::vector<std::string>& ne
     }
     for (Finding& each : findings) {
         each.command = fmt::format("distkv keyspace set {} {}", each.keyspace, each.command);
+    }
+    for (const admin::KeyspaceInfo& each : watch.keyspaces) {
+        if (auto found = mixed_levels(each, watch)) {
+            findings.push_back(std::move(*found));
+        }
     }
     return findings;
 }

@@ -343,8 +343,7 @@ void print_lint(const LintReport& found, const Output& output) {
         }
         output.out << each.advice << "\n  " << printable(each.command) << "\n\n";
     }
-    output.out << fmt::format("{} on {}. Mixed levels in one flow are not checked.\n",
-                              counted(found.findings.size(), "finding"),
+    output.out << fmt::format("{} on {}.\n", counted(found.findings.size(), "finding"),
                               counted(found.nodes, "node"));
 }
 
