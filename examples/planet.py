@@ -103,12 +103,8 @@ def regions():
 
 def create(kind, name, **settings):
     """Creates one of the "keyspaces" or "views", unless an earlier run has done so."""
-    def is_known(at):
-        return name in [each["name"] for each in admin("/v1/keyspaces", at=at)["keyspaces"]]
-    if not is_known(AT):
+    if name not in [each["name"] for each in admin("/v1/keyspaces")["keyspaces"]]:
         admin(f"/v1/{kind}", {"name": name, **settings})
-    while not all(is_known(node["http"]) for node in nodes() if node["up"]):
-        time.sleep(0.1)  # A far region hears of it a moment later.
 
 
 def merged_copies(keyspace):
