@@ -57,7 +57,7 @@ public:
               add_explain_verbs,     add_txn_verbs,      add_idempotency_verbs, add_lock_verbs,
               add_reservation_verbs, add_id_verbs,       add_saga_verbs,        add_stream_verbs,
               add_view_verbs,        add_index_verbs,    add_migrate_verbs,     add_audit_verbs,
-              add_residency_verb,    advise::add_verbs}) {
+              add_residency_verb,    advise::add_verbs,  add_debug_verbs}) {
             add(admin_verbs_);
         }
         sim_verbs_.add_to(app_, actions_);

@@ -13,6 +13,7 @@
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
 #include "cli/server/secrets.h"
+#include "cli/server/self_report.h"
 #include "node/assembly.h"
 #include "node/joining/identity.h"
 #include "os/endpoint.h"
@@ -172,7 +173,7 @@ public:
             };
         }
         large.log_dial = &options_.log_dial;
-        large.log_lines = options_.log_lines;
+        large.log_lines = log_tail_.before(options_.log_lines);
         node_ = TRY(os::Node::make(std::move(large)));
         tls_ = {.with_peers = settings.peers_speak_tls(),
                 .with_clients = settings.clients_speak_tls()};
@@ -259,6 +260,8 @@ private:
         if (options_.more_routes) {
             assembly.more_routes = options_.more_routes(its_world);
         }
+        assembly.more_routes.push_back(self_report_route(options_.settings, log_tail_, running_));
+        assembly.refuses_faster_than_light = settings.refuse_faster_than_light;
         assembly.client_networks = settings.client_networks;
         assembly.trace = node::trace_options(settings);
         assembly.client_limits = {settings.reply_bytes, settings.in_flight_bytes};
@@ -272,6 +275,7 @@ private:
     }
 
     Task<void> accompany(node::Running& running) {
+        running_ = &running;
         listening_.set_value();
         world::Scope people(running.world.scheduler());
         tell_of_secrets(running.world);
@@ -369,7 +373,9 @@ private:
     std::future<void> listens_ = listening_.get_future();
     world::Signal* hung_up_ = nullptr;
     ForeignCall foreign_call_;
-    std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
+    LogTail log_tail_;
+    node::Running* running_ = nullptr;  // It outlives the server for HTTP.
+    std::unique_ptr<os::Node> node_;    // Declared last, so it ends before the members it uses.
 };
 
 ServerNode::ServerNode(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}

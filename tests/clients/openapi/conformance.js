@@ -378,8 +378,9 @@ async function disaster() {
     (await call('planFailover', scope)).body.keyspaces[0].way === 'forced');
   assert.equal((await call('runFailover', scope, 409)).body.type, '/v1/problems/lowers-protection');
   await call('runFailover', {...scope, forced: true});
-  await Promise.all(['getCluster', 'getLag', 'getStats', 'getTraffic', 'listFailovers',
-                     'listFaults', 'listKeyspaces', 'listRegions'].map((name) => call(name)));
+  await Promise.all(['getCluster', 'getDebugInfo', 'getLag', 'getStats', 'getTraffic',
+                     'listFailovers', 'listFaults', 'listKeyspaces', 'listRegions']
+    .map((name) => call(name)));
 }
 
 async function scenarios() {
