@@ -47,6 +47,7 @@ STEPS=(
     "advise        | waits | docs/guide/advise.md, to the letter               | release"
     "explain       | waits | docs/guide/explain.md; traces reach a collector   | release"
     "residency     | waits | no frame or file outside a pin has its keys       | release"
+    "observe       | waits | staleness, links, light, and the debug bundle     | release"
     "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
     "audit         | waits | docs/guide/audit.md, to the letter                | release"
     "moving        | waits | docs/guide/moving.md, to the letter               | release"
@@ -497,6 +498,9 @@ step_explain() {
 }
 step_residency() {
     timeout 240 tests/system/residency.py
+}
+step_observe() {
+    timeout 300 tests/system/observe.py
 }
 step_views() {
     timeout 180 tests/system/try_page.sh docs/guide/views.md
