@@ -47,6 +47,7 @@ struct GroupState {
     base::GroupId follows;
     // For a home that was a follower before: `after` bounds what the former home stamped or
     // promised. Its log is a home's from `home_since` on; before that, it holds followed entries.
+    // A home without branches has 0 there: a new branch cannot join its log, and needs a copy.
     time::Hlc after;
     std::uint64_t home_since = 0;
     bool has_branches = false;  // Another branch could take over, so a home needs permission.
