@@ -28,20 +28,19 @@ struct BundleOptions {
 struct BundlePart {
     const char* target;
     const char* file;
-    bool is_optional = false;  // A server may lack the route.
 };
 // Only routes that name no keys belong here. /v1/hot, /v1/conflicts and /v1/views do not.
 constexpr BundlePart kPartsOfCluster[] = {{"/v1/keyspaces", "keyspaces.json"},
                                           {"/v1/regions", "regions.json"},
                                           {"/v1/lag", "lag.json"},
                                           {"/v1/failovers", "failovers.json"},
-                                          {"/v1/cluster/plan", "plan.json"}};
+                                          {"/v1/cluster/plan", "plan.json"},
+                                          {"/v1/requests?limit=200", "requests.json"}};
 // Each node has its own view of the cluster, and of the other clocks.
 constexpr BundlePart kPartsOfNode[] = {{"/health", "health.json"},
                                        {"/v1/debug", "node.json"},
                                        {"/v1/cluster", "cluster.json"},
-                                       {"/metrics", "metrics.txt"},
-                                       {"/v1/requests", "requests.json", true}};
+                                       {"/metrics", "metrics.txt"}};
 
 // Prefixes and tags are parts of keys. The other two settings may be a user's code.
 bool is_private_setting(const std::string& name, const wire::Json& value) {
@@ -105,7 +104,7 @@ struct Bundle {
             // A node that is not ready says why with 503.
             if (said && (said->status == 200 || part.file == std::string_view("health.json"))) {
                 keep(folder, part.file, said->body);
-            } else if (!said || said->status != 404 || !part.is_optional) {
+            } else {
                 missing.push_back(fmt::format("{} refused {}: {}", folder, part.target,
                                               said ? said->problem() : said.error().detail));
             }
