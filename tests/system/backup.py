@@ -244,7 +244,7 @@ def archived(stack, folder):
     done(f"backup run {place} shop", node)
     expect("nor one with another key",
            "key" in tried(f"stream archive s --force --backup {folder} --keyspace shop", node)["error"])
-    ask_all(client, ["ACL SETUSER app on >pw ~* +@all -@admin".split()])
+    ask_all(client, ["ACL SETUSER app on >pw ~* +@all -@admin +admin|keyspace".split()])
     (folder / "secret").write_text("pw")
     expect("it needs the right", "epack" in tried(
         f"{archive} shop --user app --password-file {folder / 'secret'}", node)["error"])
