@@ -13,8 +13,8 @@ import tarfile
 import tempfile
 import unittest.mock
 
-from real_nodes import (PROGRAM, Node, Planet, Redis, distkv, expect, free_ports, http, must, says,
-                        wait)
+from real_nodes import (PROGRAM, Node, Planet, Redis, distkv, expect, free_ports, http, must, run,
+                        says, wait)
 
 SECRET = "ZEBRA"  # In every key, value, password and client name.
 PUBLIC = "giraffe"  # The name of a keyspace.
@@ -142,7 +142,7 @@ def check_bundle(at, client, folder):
         return SECRET in http(port, "/v1/hot")[1]
     wait("the key is hot", is_hot)
     expect("the server has the marker to give away", SECRET in str(answers(client, "SLOWLOG GET"))
-           and http(port, "/v1/keyspaces")[1].count(SECRET) == 3
+           and http(port, "/v1/keyspaces")[1].count(SECRET) == 2
            and SECRET in http(port, f"/v1/conflicts?keyspace={PUBLIC}")[1])
 
     files = bundle(port, folder / "all.tar")
@@ -173,7 +173,8 @@ def start_neighbours(stack, folder):
         stack.callback(node.kill)
         node.wait_until_ready()
         nodes.append(node)
-        token = token or json.loads(says(node.http, "cluster add --region r2 --json"))["token"]
+        token = token or json.loads(run(
+            "curl", "-s", "-d", '{"seconds":600}', f"127.0.0.1:{node.http}/v1/cluster/tokens"))["token"]
     return nodes, token
 
 
