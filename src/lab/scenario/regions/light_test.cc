@@ -35,9 +35,10 @@ TEST(FasterThanLight, ThePolicyRefusesTheSendersWritesUntilItsClockIsRepaired) {
         EXPECT_GT(its.running(1)->probes.light().refusals(), 0U);
         EXPECT_TRUE(its.verdict_at(2).text.contains("its writes are refused"));
     });
-    const ThreeNodes::Noticed refused = cluster.noticed(3, 33s, 34s);
-    EXPECT_GT(refused.failed, 0U);
-    EXPECT_EQ(refused.failed, refused.writes);
+    // Its node retries each write, and the repair comes before the timeout.
+    const ThreeNodes::Noticed refused = cluster.noticed(3, 34s, 44s);
+    EXPECT_LE(refused.writes, 2U);
+    EXPECT_GT(refused.longest, 10s);
     cluster.expect_all_write(10, 30s, 58s, 3);
     cluster.expect_writes(3, 10, 52s, 58s);
 }
