@@ -2,6 +2,7 @@
 // and treat failures as examples/planet.py does.
 #pragma once
 
+#include "node/settings/settings.h"
 #include "time/hlc.h"
 #include "workloads/support/transactions.h"
 
@@ -10,6 +11,11 @@ namespace distkv::workloads {
 class Example : public Transacting {
 public:
     Example(Testbed& bed, std::string name) : Transacting(bed), name_(std::move(name)) {}
+
+    // Nodes record requests as real servers do, so that path meets the faults too.
+    void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+        options.trace = node::trace_options(node::Settings());
+    }
 
 protected:
     struct Caller {
