@@ -194,14 +194,15 @@ Task<Result<void>> make_bundle(const AdminClient& client, const BundleOptions& o
 }  // namespace
 
 void add_debug_verbs(AdminVerbs& verbs) {
-    auto& options = verbs.family<BundleOptions>(
-        "debug", "Gather what a bug report needs",
-        "The bundle has the status, settings, metrics and recent log of each node that answers. It "
-        "has no keys, values or secrets.",
-        R"(Try:
-  distkv debug bundle
-  distkv debug bundle --out slow-failover.tar)");
+    auto& options =
+        verbs.family<BundleOptions>("debug", "Gather what a bug report needs",
+                                    "docs/operate/bug-reports.md says what a report should have.",
+                                    "Try:\n  distkv debug bundle");
     verbs.add("bundle", "Write one tar file for a bug report", options, make_bundle)
+        .help(
+            "The bundle has the status, settings, metrics and recent log of each node that "
+            "answers. It has no keys, values or secrets.",
+            {"", "--out slow-failover.tar"})
         .option({"--out", "FILE"}, options.file, "A new file (default distkv-debug.tar)")
         .check([&options](const std::string& /*at*/) {
             std::error_code ignored;
