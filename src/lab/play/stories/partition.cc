@@ -76,7 +76,8 @@ std::string row_text(const Words& cells) {
         for (std::size_t i = 0; i < kColumns.size(); ++i) {
             names += cells[i] == answer ? std::string(" ") + kColumns.at(i).name : "";
         }
-        text += names.empty() ? "" : (text.empty() ? "" : "; ") + answer + ":" + names;
+        text +=
+            names.empty() ? "" : fmt::format("{}{}:{}", text.empty() ? "" : "; ", answer, names);
     }
     return text;
 }
