@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -38,6 +39,14 @@ struct Answered {
 struct Scanned {};      // The page is complete.
 struct NeedsDriver {};  // It has keys of other partitions, and must run as a transaction.
 
+// When an explained write began each of its steps at the leader, and when it was appended.
+struct WriteTimes {
+    time::MonoTime checking;
+    time::MonoTime stamping;
+    time::MonoTime evaluating;
+    time::MonoTime appended;
+};
+
 // The write is evaluated and appended. The reply holds once Writes::await_write() has succeeded.
 struct PendingWrite {
     model::Reply reply;
@@ -45,6 +54,7 @@ struct PendingWrite {
     std::uint64_t life = 0;
     std::uint64_t epoch = 0;
     bool awaits_true_time = false;  // See commit_wait.h.
+    std::optional<WriteTimes> times = {};
 };
 
 // The request is answered when the standbys have the writes up to the stamp of the reply, and with

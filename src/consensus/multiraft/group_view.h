@@ -28,6 +28,7 @@ struct GroupView {
     bool damaged = false;    // The machine's last save() failed with kCorrupt.
     // The same as the core's. A leader's are those of the nearest voters that make a majority.
     time::Timeouts timeouts = {};
+    time::MonoTime apply_began = {};  // When the machine began with its latest entries.
 };
 
 }  // namespace distkv::multiraft

@@ -180,7 +180,11 @@ void Loop::take_completed() {
 
 void Loop::apply(Group& group) {
     std::deque<raft::Entry>& waiting = group.loop.to_apply;
-    if (waiting.empty() || group.loading || host_.world.mono_now() < group.loop.apply_again) {
+    if (waiting.empty() || group.loading) {
+        return;
+    }
+    const time::MonoTime began = host_.world.mono_now();
+    if (began < group.loop.apply_again) {
         return;
     }
     std::vector<raft::Entry> entries;
@@ -218,6 +222,7 @@ void Loop::apply(Group& group) {
     }
     CHECK(entries.front().index == group.applied.at.index + 1);
     group.applied = std::move(after);
+    group.apply_began = began;
     host_.counts.entries_applied += entries.size();
     group.calls.after_apply(entries);
     group.core.step(host_.world.mono_now(), raft::Applied{group.applied.at.index});

@@ -86,7 +86,7 @@ void fields(auto& f, base::Like<Step> auto& step) {
 
 void fields(auto& f, base::Like<Explanation> auto& explanation) {
     auto& subject = explanation.subject;
-    f.version(2);
+    f.version(3);
     f.clipped(subject.command, Subject::kCommandBytesMax, "command");
     f(subject.writes, subject.keyspace);
     f.choice(subject.level, kLastLevel, "level");

@@ -27,7 +27,11 @@ enum class StepKind : std::uint8_t {
     kCaughtUp,
     kFoundInMemory,  // The memory tier had all keys of a read.
     kFoundInStore,
+    kChecked,  // These five are the steps of a write to one partition.
+    kStamped,
+    kAppended,
     kCommitted,
+    kApplied,
     kReplicated,
     kLoadedKeys,
     kAwaitedWrite,

@@ -73,6 +73,15 @@ WaterfallStep words_for(const Step& step) {
             return {"store", "found the keys in memory"};
         case StepKind::kFoundInStore:
             return {"store", "read the keys from the store", "the memory tier did not have them"};
+        case StepKind::kChecked:
+            return {"conflict", "found none", "no lock and no earlier attempt is in its way"};
+        case StepKind::kStamped:
+            return {"stamp", "stamped the write", "above all that group and client have seen"};
+        case StepKind::kAppended:
+            return {"transaction", "ran as one log entry, without locks",
+                    "all keys lie in one partition"};
+        case StepKind::kApplied:
+            return {"store", "applied the entry", "the log has it, so the store need not sync"};
         case StepKind::kCommitted:
             return {"raft", fmt::format("committed entry {}", step.count),
                     "a majority has synced it to its log"};
@@ -214,8 +223,8 @@ private:
                 add_attempt(level, step);
             } else if (step.kind == StepKind::kServed) {
                 add_partition(level, step, step.node);
-            } else if (step.kind == StepKind::kCommitted) {
-                add_entry(level, step);
+            } else if (step.kind == StepKind::kApplied) {
+                add_applied(level, step);
             } else {
                 add_plain(level, step);
             }
@@ -259,29 +268,14 @@ private:
                 row.reason += ", at most " + micros_text(*attempt.age_us) + " behind";
             }
         }
-        met_others_ = false;
         Level within = add(level, std::move(row), node, step.span, attempt.at);
         add_steps(within, step.depth + 1U);
     }
 
-    // A write to one partition takes several decisions in no time, which one entry stands for.
-    void add_entry(Level& level, const Step& step) {
-        const Span before{step.span.from_us, step.span.from_us};
-        const directory::Branch* const branch = directory_.find(step.group);
-        const bool is_active = branch != nullptr && branch->is_active;
-        add(level, {"transaction", "one log entry, without locks", "all keys lie in one partition"},
-            step.node, before);
-        if (is_active) {
-            add(level, {"conflict", "no check", "writes of other regions merge with it later"},
-                step.node, before);
-        } else if (!met_others_) {
-            add(level, {"conflict", "none", "no transaction holds the keys"}, step.node, before);
-        }
-        add(level, {"stamp", "stamped the write", "above all that group and client have seen"},
-            step.node, before, step.at);
+    // A write that waits for no other region has no step for that, but the reader should learn it.
+    void add_applied(Level& level, const Step& step) {
         add_plain(level, step);
-        add(level, {"store", "applied the entry", "the log has it, so the store need not sync"},
-            step.node);
+        const directory::Branch* const branch = directory_.find(step.group);
         const bool waits = next_ < steps_.size() && steps_[next_].kind == StepKind::kReplicated;
         if (!waits && !attempt_failed() && branch != nullptr &&
             directory_.find(branch->keyspace)->regions.size() > 1) {
@@ -292,7 +286,10 @@ private:
 
     void add_plain(Level& level, const Step& step) {
         WaterfallStep row = words_for(step);
-        met_others_ = met_others_ || row.layer == "conflict";
+        const directory::Branch* const branch = directory_.find(step.group);
+        if (step.kind == StepKind::kChecked && branch != nullptr && branch->is_active) {
+            row.reason = "writes of other regions merge with it later";
+        }
         std::uint64_t light_us = 0;
         std::vector<model::RegionId> regions;
         for (const auto& [id, region] : directory_.cluster().regions) {
@@ -304,7 +301,8 @@ private:
         if (!regions.empty()) {
             row.decision += "; acknowledged by " + directory::list_of(directory_, regions);
         }
-        if (row.layer == "raft" || row.layer == "transaction") {
+        if (row.layer == "raft" ||
+            (row.layer == "transaction" && step.kind != StepKind::kAppended)) {
             light_us = std::max(light_us, to_majority(step));
         }
         // An abort covers the whole attempt, whose earlier steps have taken their share.
@@ -359,7 +357,6 @@ private:
     double share_;
     std::size_t next_ = 0;           // In `steps_`.
     const Step* attempt_ = nullptr;  // The latest.
-    bool met_others_ = false;        // It has waited for a lock or a write.
     std::vector<WaterfallStep> rows_;
 };
 

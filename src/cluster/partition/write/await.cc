@@ -11,6 +11,39 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
+Result<Attempt> Writes::try_timed_write(GroupId id, const model::Request& request) {
+    times_ = WriteTimes{.checking = world_.mono_now()};
+    Result<Attempt> attempt = check_and_append(id, request);
+    times_->appended = world_.mono_now();
+    if (auto* const pending = attempt ? std::get_if<PendingWrite>(&attempt->result) : nullptr) {
+        pending->times = times_;
+    }
+    times_.reset();
+    return attempt;
+}
+
+// The entry is applied. The store's step ends now, so it includes the entries applied with it.
+void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending) {
+    using enum model::StepKind;
+    const WriteTimes& times = *pending.times;
+    const multiraft::GroupView* const group = host_.find(id);
+    const time::MonoTime now = world_.mono_now();
+    const time::MonoTime applying =
+        std::max(times.appended, group == nullptr ? now : group->apply_began);
+    const auto add = [&](time::MonoTime from, time::MonoTime until, model::Step step) {
+        step.node = world_.node();
+        step.group = id;
+        step.span = model::Span::of(from, until);
+        into.add(std::move(step));
+    };
+    add(times.checking, times.stamping, {.kind = kChecked});
+    add(times.stamping, times.evaluating, {.kind = kStamped, .at = pending.reply.at});
+    add(times.evaluating, times.appended, {.kind = kAppended});
+    add(times.appended, applying,
+        {.kind = kCommitted, .at = pending.reply.at, .count = pending.at.index});
+    add(applying, now, {.kind = kApplied});
+}
+
 // Time may have passed since the write began, and its entry may be applied already.
 Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context,
                                        PendingWrite& pending) {
@@ -25,14 +58,10 @@ Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context
         co_return base::fail(Errc::kUnknown, "the leader has changed");
     }
     if (!is_applied) {
-        const bool explains = context.explanation != nullptr;
-        const time::MonoTime began = explains ? world_.mono_now() : time::MonoTime{};
         CO_TRY(co_await host_.outcome(id, at));
-        if (explains) {
-            replicas_.explain(
-                id, context, began,
-                {.kind = model::StepKind::kCommitted, .at = pending.reply.at, .count = at.index});
-        }
+    }
+    if (context.explanation != nullptr && pending.times && at.index > 0) {
+        explain_entry(id, *context.explanation, pending);
     }
     const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || replica->machine.now().state.epoch != pending.epoch) {

@@ -184,7 +184,7 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
                     to_string(now.physical())));
 }
 
-Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
+Result<Attempt> Writes::check_and_append(GroupId id, const Request& request) {
     const LocalReplica replica = TRY(replicas_.here(id));
     Leading* leading = TRY(replicas_.lead(id, replica));
     const GroupState& state =
@@ -349,6 +349,9 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
 // other groups along.
 Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
                                                    std::size_t count, time::Hlc& first) {
+    if (times_) {
+        times_->stamping = world_.mono_now();
+    }
     const time::Hlc above =
         MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
     const auto stamp = clock_.stamp_now();
@@ -363,6 +366,9 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
     if (first.counter() + count > time::Hlc::kCounterMax + 1) {
         first = time::Hlc{first.end_of_micro().word + 1};
+    }
+    if (times_) {
+        times_->evaluating = world_.mono_now();
     }
     return std::nullopt;
 }

@@ -28,7 +28,10 @@ public:
     // The steps of write(), so that one task can have many writes under way. try_write() never
     // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until
     // then; the request must have keys of this partition only.
-    base::Result<Attempt> try_write(base::GroupId id, const model::Request& request);
+    base::Result<Attempt> try_write(base::GroupId id, const model::Request& request) {
+        return request.context.explanation == nullptr ? check_and_append(id, request)
+                                                      : try_timed_write(id, request);
+    }
     world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
                                                         const model::Request& request);
     world::Task<base::Result<void>> await_write(base::GroupId id, const model::Context& context,
@@ -90,7 +93,11 @@ private:
                                                          const model::Context& context,
                                                          PendingWrite& pending);
 
+    base::Result<Attempt> try_timed_write(base::GroupId id, const model::Request& request);
+    void explain_entry(base::GroupId id, model::Explanation& into, const PendingWrite& pending);
+
     // write.cc
+    base::Result<Attempt> check_and_append(base::GroupId id, const model::Request& request);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
     [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
     [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
@@ -140,7 +147,8 @@ private:
     const PartitionOptions& options_ = replicas_.options();
     PlainSets plain_sets_;
     LongReplies long_replies_;
-    base::Encoder encoded_;  // The buffer of append().
+    base::Encoder encoded_;            // The buffer of append().
+    std::optional<WriteTimes> times_;  // Set only during try_timed_write().
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
     CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
