@@ -23,6 +23,7 @@ struct Turn {
     const Command& command;
     wire::RespArguments words;
     wire::RespWriter& out;
+    const Command* inner = nullptr;  // A prefix such as WITH sets this to the command behind it.
 };
 using PlanHere = base::Result<void> (*)(const Turn& turn, commands::Plan& plan);
 using AnswerNow = void (*)(Turn& turn);

@@ -366,6 +366,7 @@ Task<void> RespSession::wait_for(Turn& turn) {
         co_await answer_in_snapshot(turn);
     } else if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
         co_await (*later)(turn);
+        stopwatch_.count(turn.inner == nullptr ? service::Measured::kNot : measured(*turn.inner));
     } else if (blocks(*command_)) {
         co_await block(turn);
         decoder_.feed(std::exchange(early_, {}));

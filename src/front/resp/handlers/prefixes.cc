@@ -25,7 +25,7 @@ struct Inner {
     Plan plan;
 };
 
-Result<Inner> plan_inner(const Turn& outer, wire::RespArguments words, bool only_reads) {
+Result<Inner> plan_inner(Turn& outer, wire::RespArguments words, bool only_reads) {
     const Command& command = *TRY(admit(outer.service, outer.client, words));
     if (!is_planned(command) || (only_reads && (command.flags & flag::kReadonly) == 0)) {
         return refuse(fmt::format("ERR {} needs a command that {}, not '{}'",
@@ -36,6 +36,7 @@ Result<Inner> plan_inner(const Turn& outer, wire::RespArguments words, bool only
     }
     Inner inner{.turn = {outer.service, outer.client, command, words, outer.out}};
     TRY(make_plan(inner.turn, inner.plan));
+    outer.inner = &command;
     return inner;
 }
 

@@ -52,7 +52,7 @@ TEST(Explain, AWaterfallAddsUpAndNamesTheDistances) {
         EXPECT_EQ(co_await here.say("SET a 0"), "OK");
         const Waterfall write = co_await explained(here, "SET a 1");
         EXPECT_EQ(layers_of(write),
-                  "cache consistency router network >partition >>transaction >>conflict >>stamp "
+                  "cache consistency router network >partition >>conflict >>stamp >>transaction "
                   ">>raft >>store >>regions reply ");
         EXPECT_EQ(light_ms_of(write, "network"), 108);  // 10,870 km at 200 km/ms, twice.
         EXPECT_EQ(light_ms_of(write, "regions"), 54);   // 5,460 km.
@@ -70,6 +70,19 @@ TEST(Explain, AWaterfallAddsUpAndNamesTheDistances) {
 
         co_await here.set("mode", R"("global")");
         EXPECT_GE(light_ms_of(co_await explained(here, "SET a 3"), "raft"), 54);
+    });
+    globe.play();
+}
+
+TEST(Explain, CommandsBehindAPrefixCountAsReadsAndWrites) {
+    Globe globe(1);
+    globe.tell(3, [](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.say("WITH WRITE quorum SET a 1"), "OK");
+        EXPECT_SAYS(co_await here.say("WITH strong GET a"), "1");
+        EXPECT_SAYS(co_await here.say("EXPLAIN GET a"), "total: ");
+        const std::string metrics = co_await here.get("/metrics");
+        EXPECT_SAYS(metrics, R"(distkv_request_seconds_count{protocol="resp",kind="read"} 2)");
+        EXPECT_SAYS(metrics, R"(distkv_request_seconds_count{protocol="resp",kind="write"} 1)");
     });
     globe.play();
 }
