@@ -2,6 +2,12 @@
 
 namespace distkv::service {
 
+world::Task<void> Service::await_other_nodes(time::Budget budget) {
+    if (await_other_nodes_) {
+        co_await await_other_nodes_(budget);
+    }
+}
+
 world::Task<base::Result<wire::Json>> Service::trace(TraceQuery query) {
     if (!trace_) {
         co_return base::fail(base::Errc::kInvalid, "this server keeps no journal");

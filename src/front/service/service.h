@@ -63,6 +63,11 @@ public:
     void set_trace(AskTrace ask) { trace_ = std::move(ask); }
     world::Task<base::Result<wire::Json>> trace(TraceQuery query);
 
+    // Waits some seconds at most until all nodes that are up have this node's settings.
+    using AwaitOtherNodes = std::function<world::Task<void>(time::Budget)>;
+    void set_await_other_nodes(AwaitOtherNodes await) { await_other_nodes_ = std::move(await); }
+    world::Task<void> await_other_nodes(time::Budget budget);
+
     void set_explainer(Explainer explainer) { explainer_ = std::move(explainer); }
     [[nodiscard]] bool exports_traces() const { return explainer_.exports_traces(); }
     // Call this when the request has its answer.
@@ -89,6 +94,7 @@ private:
     HttpCounters http_counters_;
     AskProcess process_;
     AskTrace trace_;
+    AwaitOtherNodes await_other_nodes_;
     Explainer explainer_;
     std::optional<std::vector<std::string>> own_hosts_;
     AuditLog audit_{world_};

@@ -154,8 +154,10 @@ Task<bool> change_libraries(Turn& turn, Decide decide) {
     const auto done = co_await cluster.change_settings(*std::move(changes), budget);
     if (!done) {
         turn.out.error(error_text(done.error(), true));
+        co_return false;
     }
-    co_return done.has_value();
+    co_await turn.service.await_other_nodes(budget);  // The next FCALL may go to any of them.
+    co_return true;
 }
 
 Task<void> change_and_say_ok(Turn& turn, Decide decide) {
