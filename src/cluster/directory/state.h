@@ -76,6 +76,8 @@ public:
 
     // Returns the keys that the keyspace takes, of those of its parent or its own.
     [[nodiscard]] model::Prefixes prefixes_of(const Keyspace& keyspace) const;
+    // Returns the child that has the key, or else the keyspace itself.
+    [[nodiscard]] KeyspaceId holder_of(KeyspaceId keyspace, base::ByteView key) const;
 
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Branch& home) const;

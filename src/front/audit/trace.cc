@@ -64,7 +64,6 @@ public:
         : parts_(parts), notary_(notary), id_(id), request_(std::move(request)) {}
 
     Task<Result<Trace>> run() {
-        CO_TRY(check_bounds(request_));
         const service::Journal journal = CO_TRY(cluster_.journal_of(id_));
         const directory::Keyspace keyspace = *parts_.state().find(id_);
         if (keyspace.access == model::Access::kClosed) {
@@ -352,7 +351,16 @@ private:
 
 Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, model::KeyspaceId keyspace,
                           TraceKeys request) {
-    Tracer tracer(parts, notary, keyspace, std::move(request));
+    CO_TRY(check_bounds(request));
+    const model::KeyspaceId holder = parts.state().holder_of(keyspace, request.keys.front());
+    for (const std::string& key : request.keys) {
+        if (parts.state().holder_of(keyspace, key) != holder) {
+            co_return base::fail(Errc::kInvalid,
+                                 "these keys lie under prefixes that have journals of their own; "
+                                 "trace those of one prefix at a time");
+        }
+    }
+    Tracer tracer(parts, notary, holder, std::move(request));
     co_return co_await tracer.run();
 }
 

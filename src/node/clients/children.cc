@@ -32,17 +32,6 @@ service::ScanPage served_page(model::ScanPage found) {
 
 }  // namespace
 
-KeyspaceId holder_of(const directory::State& state, KeyspaceId keyspace, base::ByteView key) {
-    if (const directory::Keyspace* const parent = state.find(keyspace)) {
-        for (const auto& [number, child] : parent->children) {
-            if (model::placing_name(key).starts_with(state.find(child)->prefix)) {
-                return child;
-            }
-        }
-    }
-    return keyspace;
-}
-
 Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
                              std::span<const Op> ops, std::span<const model::Watched> watched) {
     std::optional<KeyspaceId> holder;
@@ -50,7 +39,7 @@ Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
         if (model::placing_name(key).empty()) {
             return false;
         }
-        const KeyspaceId its = holder_of(state, keyspace, key);
+        const KeyspaceId its = state.holder_of(keyspace, key);
         return std::exchange(holder, its).value_or(its) != its;
     };
     const auto leaves = [&](const Op& op) {

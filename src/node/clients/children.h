@@ -9,10 +9,7 @@
 
 namespace distkv::node {
 
-// Returns the child that has the key, or else the keyspace itself.
-[[nodiscard]] model::KeyspaceId holder_of(const directory::State& state, model::KeyspaceId keyspace,
-                                          base::ByteView key);
-// The same for all keys that a request names. kInvalid: they have several holders.
+// As State::holder_of(), for all keys that a request names. kInvalid: they have several holders.
 base::Result<model::KeyspaceId> holder_of(const directory::State& state, model::KeyspaceId keyspace,
                                           std::span<const model::Op> ops,
                                           std::span<const model::Watched> watched = {});

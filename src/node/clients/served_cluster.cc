@@ -59,7 +59,7 @@ Task<std::vector<Result<model::Done>>> each_of(Result<Reply> reply, std::span<co
 Result<Reply> ServedCluster::run_in_scratch(const model::Context& context, std::span<const Op> ops,
                                             std::span<const model::Watched> watched) {
     for (const Op& op : ops) {
-        TRY(check_is_here(holder_of(copy_.state(), context.keyspace, op.key)));
+        TRY(check_is_here(copy_.state().holder_of(context.keyspace, op.key)));
     }
     return scratch_.run(context, ops, watched);
 }
@@ -127,7 +127,7 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
         return std::nullopt;
     }
     if (families_.has_children(*keyspace, context)) {
-        keyspace = holder_of(copy_.state(), *keyspace, key);
+        keyspace = copy_.state().holder_of(*keyspace, key);
     }
     return *keyspace == context.keyspace
                ? coordinator_.get_now(context, slot, key)
@@ -184,7 +184,7 @@ Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, ba
     if (!keyspace) {
         co_return model::PastPage();
     }
-    context.keyspace = holder_of(copy_.state(), *keyspace, key);
+    context.keyspace = copy_.state().holder_of(*keyspace, key);
     co_return co_await coordinator_.versions(context, std::move(key), until, versions_max);
 }
 

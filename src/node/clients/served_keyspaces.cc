@@ -48,7 +48,7 @@ std::vector<KeyspaceId> ServedCluster::children(KeyspaceId chosen) {
 
 std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
     const directory::State& state = copy_.state();
-    const KeyspaceId id = holder_of(state, databases_.known(chosen).value_or(chosen), key);
+    const KeyspaceId id = state.holder_of(databases_.known(chosen).value_or(chosen), key);
     const auto group = state.branch_of(id, model::slot_of(key));
     if (!group || state.find(*group)->is_active || state.find(id)->places().empty()) {
         return {};

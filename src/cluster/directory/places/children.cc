@@ -22,6 +22,17 @@ model::Prefixes State::prefixes_of(const Keyspace& keyspace) const {
     return prefixes;
 }
 
+KeyspaceId State::holder_of(KeyspaceId keyspace, base::ByteView key) const {
+    if (const Keyspace* const parent = find(keyspace)) {
+        for (const auto& [number, child] : parent->children) {
+            if (model::placing_name(key).starts_with(find(child)->prefix)) {
+                return child;
+            }
+        }
+    }
+    return keyspace;
+}
+
 base::Result<void> State::check_new_child(const Policy& policy) const {
     if (policy.parent == KeyspaceId{} || policy.prefix.empty()) {
         return policy.parent == KeyspaceId{} && policy.prefix.empty()

@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"
+#include "crdt/types/sibling_values.h"
 
 namespace distkv::commands {
 
@@ -43,22 +44,33 @@ TracedCell traced_cell(const crdt::Field& field, const crdt::Cell& cell) {
     return traced;
 }
 
+Result<void> add_cells(const crdt::KeyState& state, TracedCells& into) {
+    for (const auto& [field, cell] : state.all()) {
+        if (field.tag == Tag::kSiblings && cell.kind == crdt::Kind::kValue) {
+            // The cell knows only what the newest of its values has replaced.
+            for (const auto& [dot, value] : TRY(crdt::decode_siblings(cell))) {
+                into.all.push_back({dot,
+                                    dot == cell.dot ? cell.clears : model::VersionVector(),
+                                    "set",
+                                    {},
+                                    base::Bytes(value.substr(0, kTracedBytesMax))});
+            }
+        } else if (field.tag != Tag::kDebris && field.tag != Tag::kIndex) {
+            into.all.push_back(traced_cell(field, cell));
+        }
+    }
+    return {};
+}
+
 Result<void> run_read_cells(Invocation& call) {
     const bool is_whole =
         TRY(call.keys.load_whole(call.words[1], kTracedElementsMax, std::uint64_t{1} << 20));
     const crdt::Type type = TRY(call.keys.type_of(call.words[1]));
     TracedCells cells{.lacks_elements = !is_whole && crdt::has_element(crdt::tag_of(type))};
-    const auto add = [&cells](const crdt::KeyState& state) {
-        for (const auto& [field, cell] : state.all()) {
-            if (field.tag != Tag::kDebris && field.tag != Tag::kIndex) {
-                cells.all.push_back(traced_cell(field, cell));
-            }
-        }
-    };
     const OpenKey& key = *TRY(call.keys.open(call.words[1]));
-    add(key.core);
+    TRY(add_cells(key.core, cells));
     for (const auto& [name, part] : key.parts) {
-        add(part.cells);
+        TRY(add_cells(part.cells, cells));
     }
     call.out.bulk(base::to_bytes(cells));
     return {};
