@@ -43,7 +43,11 @@ ScenarioList list_scenarios();  // Without a run.
 
 struct StartScenario {
     std::string name;
-    admin::Fields fields() { return {{"name", name}}; }
+    std::optional<std::string> file = {};
+    admin::Fields fields() {
+        return {{"name", name, "A built-in scenario, or the name to show for a file."},
+                admin::maybe({"file", file, "The text of a scenario of your own, in TOML."})};
+    }
 };
 
 inline constexpr admin::Operation<admin::NoFields, ScenarioList> kListScenarios{

@@ -9,7 +9,7 @@
 #include "admin/api/keyspaces.h"
 #include "base/format.h"
 #include "cli/arguments.h"
-#include "cli/read_file.h"
+#include "cli/dev/plan.h"
 #include "play/own.h"
 
 namespace distkv::cli {
@@ -45,6 +45,8 @@ Result<void> read_toml_table(const Json& table, const admin::Fields& fields,
 
 class ScenarioFile {
 public:
+    explicit ScenarioFile(Plays where) : is_on_dev_(where == Plays::kOnDev) {}
+
     Result<play::Scenario> read(const Json& file) {
         std::vector<std::string> places;
         std::string length = "60s";
@@ -60,6 +62,13 @@ public:
         for (const std::string& place : places) {
             TRY(located("places", add_place(place)));
         }
+        TRY(demand(
+            !is_on_dev_ ||
+                std::ranges::equal(scenario_.regions, kDevRegions, {}, &play::Region::name),
+            R"(places: `distkv dev` has ["us-east", "eu-west", "asia-pac"]; only the simulator )"
+            "builds other planets"));
+        TRY(demand(!is_on_dev_ || file.find("nodes_per_region") == nullptr,
+                   "nodes_per_region: `distkv dev` has its own; start it with --nodes-per-region"));
         TRY(read_each(file, "keyspace", &ScenarioFile::add_keyspace));
         TRY(read_each(file, "load", &ScenarioFile::add_load));
         TRY(read_each(file, "fault", &ScenarioFile::add_fault));
@@ -129,6 +138,8 @@ private:
         OwnScenario::Keyspace& keyspace = own_.keyspaces.emplace_back();
         TRY(read_toml_table(
             table, {{"name", keyspace.name}, admin::maybe({"settings", keyspace.settings})}));
+        TRY(demand(!is_on_dev_ || keyspace.name.starts_with("scenario-"),
+                   "on `distkv dev` its name must begin with scenario-, so the next run drops it"));
         admin::SettingValues values;
         for (const std::string& word : keyspace.settings) {
             static_cast<void>(TRY(values.take(word, true)));
@@ -208,27 +219,33 @@ private:
         return {};
     }
 
+    bool is_on_dev_;
     play::Scenario scenario_;
     OwnScenario own_;
 };
 
-}  // namespace
-
-Result<play::Scenario> read_scenario_file(const std::string& path) {
-    const std::string text = TRY(read_config_file(path));
+Result<play::Scenario> parse_scenario(const std::string& name, const std::string& text,
+                                      Plays where) {
     std::ostringstream json;  // The readers of JSON check names and types.
     try {
         const toml::table file = toml::parse(text);
         json << toml::json_formatter(file);
     } catch (const toml::parse_error& error) {
         return base::fail(base::Errc::kInvalid,
-                          fmt::format("{}:{}: {}; docs/guide/scenarios.md shows the format", path,
+                          fmt::format("{}:{}: {}; docs/guide/scenarios.md shows the format", name,
                                       error.source().begin.line, error.description()));
     }
-    const Json file = TRY(located(path, wire::parse_json(json.str())));
-    play::Scenario scenario = TRY(located(path, ScenarioFile().read(file)));
-    scenario.name = path;
+    const Json file = TRY(located(name, wire::parse_json(json.str())));
+    play::Scenario scenario = TRY(located(name, ScenarioFile(where).read(file)));
+    scenario.name = name;
     return scenario;
+}
+
+}  // namespace
+
+Result<play::Scenario> scenario_for(const StartScenario& wanted, Plays where) {
+    return wanted.file ? parse_scenario(wanted.name, *wanted.file, where)
+                       : play::find_scenario(wanted.name);
 }
 
 }  // namespace distkv::cli

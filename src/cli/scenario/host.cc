@@ -1,7 +1,7 @@
 #include "cli/scenario/host.h"
 
 #include "cli/arguments.h"
-#include "play/scenarios.h"
+#include "cli/scenario/file.h"
 
 namespace distkv::cli {
 
@@ -65,19 +65,18 @@ void ScenarioHost::join() {
 
 Task<void> ScenarioHost::play_each(DevStage& stage) {
     for (;; co_await stage.world().sleep_for(kLookAtRunEvery)) {
-        if (const auto name = running()) {
-            const ScenarioRun::State state = co_await play_one(stage, *name);
+        if (const auto scenario = running()) {
+            const ScenarioRun::State state = co_await play_one(stage, *scenario);
             const std::scoped_lock lock(lock_);
             run_->state = state;
         }
     }
 }
 
-Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, std::string name) {
+Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, play::Scenario scenario) {
     using enum ScenarioRun::State;
     world::World& world = stage.world();
     const time::MonoTime began = world.mono_now();
-    const play::Scenario scenario = play::find_scenario(name).value();
     ScenarioRun::State state = kStopped;
     const auto perform = [&]() -> Task<void> {
         state = co_await play::perform(stage, scenario) ? kPassed : kFailed;
@@ -98,14 +97,15 @@ Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, std::string nam
     co_return state;
 }
 
-Result<void> ScenarioHost::begin(const std::string& name) {
-    TRY(play::find_scenario(name));
+Result<void> ScenarioHost::begin(const StartScenario& wanted) {
+    play::Scenario scenario = TRY(scenario_for(wanted, Plays::kOnDev));
     const std::scoped_lock lock(lock_);
     if (run_ && run_->state == ScenarioRun::State::kRunning) {
         return base::fail(base::Errc::kInvalid,
                           run_->name + " is running; wait for it, or use `distkv scenario stop`");
     }
-    run_ = ScenarioRun{.name = name, .number = run_ ? run_->number + 1 : 1};
+    scenario_ = std::move(scenario);
+    run_ = ScenarioRun{.name = wanted.name, .number = run_ ? run_->number + 1 : 1};
     must_stop_ = false;
     return {};
 }
@@ -130,9 +130,9 @@ void ScenarioHost::add(play::ScenarioLine line) {
     run_->lines.push_back(std::move(line));
 }
 
-std::optional<std::string> ScenarioHost::running() const {
+std::optional<play::Scenario> ScenarioHost::running() const {
     const std::scoped_lock lock(lock_);
-    return run_ && run_->state == ScenarioRun::State::kRunning ? std::optional(run_->name)
+    return run_ && run_->state == ScenarioRun::State::kRunning ? std::optional(scenario_)
                                                                : std::nullopt;
 }
 
@@ -149,7 +149,7 @@ std::vector<http::HttpRoute> ScenarioHost::routes(world::World& world) {
         co_return host->list();
     };
     const auto post = [](ScenarioHost* host, const StartScenario& wanted, admin::Call&) -> Answer {
-        CO_TRY(host->begin(wanted.name));
+        CO_TRY(host->begin(wanted));
         co_return host->list();
     };
     const auto remove = [&world](ScenarioHost* host, admin::NoFields, admin::Call&) -> Answer {

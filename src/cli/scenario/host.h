@@ -10,6 +10,7 @@
 #include "cli/dev/nodes.h"
 #include "cli/scenario/api.h"
 #include "os/node.h"
+#include "play/scenarios.h"
 
 namespace distkv::cli {
 
@@ -27,17 +28,18 @@ private:
     class DevStage;
 
     world::Task<void> play_each(DevStage& stage);
-    world::Task<ScenarioRun::State> play_one(DevStage& stage, std::string name);
+    world::Task<ScenarioRun::State> play_one(DevStage& stage, play::Scenario scenario);
 
     // Any thread may call these.
-    base::Result<void> begin(const std::string& name);
+    base::Result<void> begin(const StartScenario& wanted);
     world::Task<void> stop(world::World& world);
     void add(play::ScenarioLine line);
     [[nodiscard]] ScenarioList list() const;
-    [[nodiscard]] std::optional<std::string> running() const;
+    [[nodiscard]] std::optional<play::Scenario> running() const;
 
     mutable std::mutex lock_;
     std::optional<ScenarioRun> run_;       // Guarded by the lock.
+    play::Scenario scenario_;              // That of the run; guarded too.
     std::atomic<bool> must_stop_ = false;  // Changed under the lock.
     std::unique_ptr<os::Node> node_;       // Declared last, so it ends before the members it uses.
 };

@@ -6,6 +6,7 @@
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
+#include "cli/read_file.h"
 #include "cli/scenario/api.h"
 #include "cli/scenario/file.h"
 #include "cli/text/table.h"
@@ -56,11 +57,11 @@ Exit print_scenario_verdict(const ScenarioRun& run, std::optional<std::uint64_t>
 }
 
 // The node that is asked may be one that the scenario kills. admin::Calls waits for its return.
-Task<Result<void>> follow_scenario(const AdminClient& client, ScenarioRun& run,
-                                   const Output& output) {
+Task<Result<void>> follow_scenario(const AdminClient& client, const StartScenario& wanted,
+                                   ScenarioRun& run, const Output& output) {
     admin::Calls calls = calls_by(client);
     CO_TRY(co_await calls.ask(kListScenarios, {}));
-    ScenarioList now = CO_TRY(co_await client.ask(kStartScenario, {run.name}));
+    ScenarioList now = CO_TRY(co_await client.ask(kStartScenario, wanted));
     for (run.number = now.run.value_or(run).number;;) {
         if (!now.run || now.run->number != run.number) {
             co_return base::fail(base::Errc::kInvalid, "the planet has begun another run");
@@ -80,25 +81,30 @@ Task<Result<void>> follow_scenario(const AdminClient& client, ScenarioRun& run,
 }
 
 Exit run_scenario(const ScenarioOptions& options, const Output& output) {
-    const bool is_file = options.name.ends_with(".toml");
     const char* const mistake =
-        options.dev && is_file ? "a file names its own planet, so it is simulated; leave out --dev"
-        : options.dev && options.seed         ? "only the simulator replays a seed; leave out --dev"
+        options.dev && options.seed           ? "only the simulator replays a seed; leave out --dev"
         : !options.dev && !options.at.empty() ? "--at names a planet of `distkv dev`; add --dev"
                                               : nullptr;
     if (mistake != nullptr) {
         return complain(output, Exit::kBadUsage, mistake);
     }
-    const auto scenario =
-        is_file ? read_scenario_file(options.name) : play::find_scenario(options.name);
+    StartScenario wanted{options.name};
+    if (options.name.ends_with(".toml")) {
+        const Result<std::string> text = read_config_file(options.name);
+        if (!text) {
+            return complain(output, Exit::kBadUsage, text.error().detail);
+        }
+        wanted.file = *text;
+    }
+    const auto scenario = scenario_for(wanted, options.dev ? Plays::kOnDev : Plays::kInSimulator);
     if (!scenario) {
         return complain(output, Exit::kBadUsage, scenario.error().detail);
     }
     ScenarioRun run{.name = scenario->name};
     if (options.dev) {
         const Exit followed = converse(options.at, options.login, output,
-                                       [&run](const AdminClient& client, const Output& to) {
-                                           return follow_scenario(client, run, to);
+                                       [&](const AdminClient& client, const Output& to) {
+                                           return follow_scenario(client, wanted, run, to);
                                        });
         return followed == Exit::kFine ? print_scenario_verdict(run, {}, output) : followed;
     }
