@@ -26,29 +26,54 @@ function protectionText({name, protection, home, standbys}) {
   return `${name}: ${protection}; ${meanings[protection] ?? `home ${home}${standby}`}.`;
 }
 
-// [subject, text, tone] for all that is so now.
-function statements() {
-  const {regions} = regionList().data;
-  const hasPeers = (node) => regions.find(({name}) => name === node.region)?.nodes > 1;
-  const reach = (name, isUp) =>
-      [name, `${name} ${isUp ? 'responds again' : 'is unreachable'}.`, isUp ? 'good' : 'bad'];
+const reach = (name, isUp) =>
+    [name, `${name} ${isUp ? 'responds again' : 'is unreachable'}.`, isUp ? 'good' : 'bad'];
+
+// [subject, text, tone] for all that is so now, except for nodes.
+function statements(regions) {
   return [
     ...faults() ? [['the faults', faultsText(faults()), faults().length ? 'warn' : 'good']] : [],
     ...regions.map(({name, healthy}) => reach(name, healthy)),
-    ...(status().data?.nodes ?? []).filter(hasPeers).map(({node, up}) => reach(`Node ${node}`, up)),
     ...(keyspaces() ?? []).filter(({protection}) => protection).map((keyspace) =>
       [`keyspace ${keyspace.name}`, protectionText(keyspace), toneOf(keyspace.protection)]),
   ];
 }
 
+function record(subject, body, tone) {
+  const at = Date.now();
+  changes = [{at, tone, key: `${at} ${subject}`, body}, ...changes].slice(0, eventsMax);
+}
+
+// Nodes that change together share one line.
+function recordNodes(nodes, isUp) {
+  const [first, ...others] = nodes;
+  if (others.length > 0) {
+    const verb = isUp ? 'respond again' : 'are unreachable';
+    record(`Node ${first}`, `Nodes ${nodes.join(', ')} ${verb}.`, isUp ? 'good' : 'bad');
+  } else if (first !== undefined) {
+    record(...reach(`Node ${first}`, isUp));
+  }
+}
+
+function hasChanged(subject, text) {
+  const isNews = known.has(subject) && known.get(subject) !== text;
+  known.set(subject, text);
+  return isNews;
+}
+
 // Runs whichever view is open, so the time line has no gaps.
 export function recordChanges() {
-  for (const [subject, text, tone] of statements()) {
-    if (known.has(subject) && known.get(subject) !== text) {
-      const at = Date.now();
-      changes = [{at, tone, key: `${at} ${subject}`, body: text}, ...changes].slice(0, eventsMax);
+  const {regions} = regionList().data;
+  const hasPeers = (node) => regions.find(({name}) => name === node.region)?.nodes > 1;
+  const nodes = (status().data?.nodes ?? []).filter(hasPeers)
+      .filter(({node, up}) => hasChanged(`Node ${node}`, up));
+  for (const isUp of [false, true]) {
+    recordNodes(nodes.filter(({up}) => up === isUp).map(({node}) => node), isUp);
+  }
+  for (const [subject, text, tone] of statements(regions)) {
+    if (hasChanged(subject, text)) {
+      record(subject, text, tone);
     }
-    known.set(subject, text);
   }
 }
 
