@@ -41,8 +41,8 @@ TEST(Explanation, GoldenBytes) {
                                     {3},
                                     Choice::kNearest,
                                     4}}};
-    const Bytes golden("\2\3SET\1\5\2\1\1\7\2\7\x0a\x14\1\x10\0\0\0\0\0\0\0\1\3\2no\x09\6\3\2\1\4",
-                       35);
+    const Bytes golden(
+        "\3\3SET\1\5\2\1\1\x0a\2\7\x0a\x14\1\x10\0\0\0\0\0\0\0\1\3\2no\x09\6\3\2\1\4", 35);
     EXPECT_EQ(encode(explanation), golden);
     EXPECT_EQ(decode_explanation(golden).value(), explanation);
     base::expect_truncations_corrupt(golden, decode_explanation);
