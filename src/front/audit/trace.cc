@@ -40,9 +40,11 @@ std::string element_text(base::ByteView name, base::ByteView value) {
 
 std::string value_text(const model::Change& change) {
     std::string text = change.value.value_or("");
+    const bool is_list = commands::shown_type(change) == "list";  // Its names only sort.
     for (const commands::ShownElement& element : commands::shown_elements(change)) {
         text += (text.empty() ? "" : " ") + std::string(element.is_removed ? "-" : "") +
-                element_text(element.name, element.values.empty() ? "" : element.values.back());
+                element_text(is_list ? "" : element.name,
+                             element.values.empty() ? "" : element.values.back());
     }
     return for_people(text);
 }
@@ -71,7 +73,6 @@ public:
         }
         since_ = CO_TRY(time::parse_past(request_.since, parts_.world.wall_now()));
         is_active_ = journal.is_active;
-        knows_homes_ = !keyspace.regions.empty() || parts_.state().cluster().regions.size() == 1;
         world::Scope reading(parts_.world.scheduler());
         if (is_active_) {
             notes_.insert(
@@ -150,9 +151,10 @@ private:
             if (leader == base::NodeId{}) {
                 co_return base::fail(Errc::kRetry, "its partition has no leader; try again");
             }
+            const directory::Branch branch = *parts_.state().find(*home);
             const auto page = CO_TRY(co_await notary_.page_of({leader, *home}, after, key));
             for (const model::Change& one : page.changes) {
-                add({one.at, one.home, one.cause, one.client, one.client_region},
+                add({one.at, stamped_in(branch, one.at), one.cause, one.client, one.client_region},
                     {key, one.event, value_text(one)});
             }
             after = page.until;
@@ -170,6 +172,20 @@ private:
                 co_return Result<void>();
             }
         }
+    }
+
+    // A journal does not say where a write was stamped. The directory knows since when the present
+    // home stamps. Returns 0 for an earlier write, and for a group that spans regions.
+    RegionId stamped_in(const directory::Branch& home, Hlc at) {
+        const auto& regions = parts_.state().cluster().regions;
+        if (regions.size() == 1) {
+            return regions.begin()->first;
+        }
+        if (at <= home.after) {
+            notes_.insert("The home of writes before the last move or failover is not known.");
+            return {};
+        }
+        return home.region;
     }
 
     // The coordinator would go around a silent region.
@@ -266,12 +282,9 @@ private:
         for (const time::OrderedEvent& event : order) {
             const auto& [origin, effects] = all[event.index];
             numbers[event.index] = trace.writes.size() + 1;
-            TracedWrite write{numbers[event.index],
-                              to_string(origin.at),
-                              knows_homes_ ? name_of(origin.home) : "",
-                              for_people(origin.client),
-                              name_of(origin.client_region),
-                              effects.changes};
+            TracedWrite write{numbers[event.index],          to_string(origin.at),
+                              name_of(origin.home),          for_people(origin.client),
+                              name_of(origin.client_region), effects.changes};
             bool shows_cause = origin.cause == Hlc{};
             for (const time::EventId cause : events[event.index].parents | std::views::reverse) {
                 write.causes.push_back(numbers[cause.value]);
@@ -303,7 +316,7 @@ private:
 
     [[nodiscard]] Result<geo::Coordinates> place_of(RegionId id) const {
         const auto& regions = parts_.state().cluster().regions;
-        if (!knows_homes_ || !regions.contains(id)) {
+        if (!regions.contains(id)) {
             return base::fail(Errc::kInvalid, "a cone needs to know the regions of both writes");
         }
         return geo::locate(regions.at(id).at.empty() ? regions.at(id).name : regions.at(id).at);
@@ -341,7 +354,6 @@ private:
     const time::Budget due_ = time::Budget::starting(parts_.world.mono_now(), kTraceReadsFor);
     Hlc since_;
     bool is_active_ = false;
-    bool knows_homes_ = false;
     std::map<Origin, Effects> writes_;
     std::set<std::string> notes_;
     std::vector<std::string> failures_;

@@ -1,5 +1,7 @@
 #include "commands/active/cells.h"
 
+#include <algorithm>
+
 #include "base/fields.h"
 #include "base/format.h"
 #include "commands/workspace.h"
@@ -28,7 +30,11 @@ namespace {
 constexpr base::ByteView kReadCellsRow = "readcells";
 
 TracedCell traced_cell(const crdt::Field& field, const crdt::Cell& cell) {
-    TracedCell traced{cell.dot, cell.clears, "set", field.element, {}};
+    TracedCell traced{cell.dot,
+                      cell.clears,
+                      "set",
+                      field.tag == Tag::kListItem ? base::Bytes() : field.element,
+                      {}};
     if (cell.kind == crdt::Kind::kAmount) {
         traced.event = "add";
         traced.value = field.tag == Tag::kScoreAmount ? fmt::format("{} in all", cell.amount.real)
@@ -45,7 +51,14 @@ TracedCell traced_cell(const crdt::Field& field, const crdt::Cell& cell) {
 }
 
 Result<void> add_cells(const crdt::KeyState& state, TracedCells& into) {
+    const auto has_set_a_value = [&state](const model::Dot& dot) {
+        return std::ranges::any_of(state.group(Tag::kSiblings),
+                                   [&](const crdt::Effect& one) { return one.cell.dot == dot; });
+    };
     for (const auto& [field, cell] : state.all()) {
+        if (field.tag == Tag::kHeader && has_set_a_value(cell.dot)) {
+            continue;  // A SET also renews the header.
+        }
         if (field.tag == Tag::kSiblings && cell.kind == crdt::Kind::kValue) {
             // The cell knows only what the newest of its values has replaced.
             for (const auto& [dot, value] : TRY(crdt::decode_siblings(cell))) {
