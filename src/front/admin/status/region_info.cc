@@ -85,6 +85,10 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
     }
     Lag lag;
     for (const GroupId group : branches) {
+        const directory::Branch& it = *directory.find(group);
+        if (it.is_home() && !it.is_active && it.deposed == directory::Deposed::kNo) {
+            continue;  // A tag, or a move that is under way, has put a home here. It cannot lag.
+        }
         std::optional<RegionReport::Branch> branch;
         std::optional<std::uint64_t> behind;
         for (const auto& [node, report] : reports) {
