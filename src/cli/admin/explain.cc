@@ -126,11 +126,17 @@ Task<Result<Explained>> explain_at(const AdminClient& client, const std::string&
         .method = "POST",
         .target = "/v1/commands/" + options.keyspace + "?explain=true&certificate=true",
         .body = Json(Json::Object{{"command", admin::to_json(options.words)}}).line(),
-        .is_json = true};
+        .is_json = true,
+        // The node must give up before this program does, to tell its steps and the outcome.
+        .fields = {{"X-DistKV-Timeout", "8s"}}};
     if (!levels.empty()) {
         question.fields.push_back({"Consistency", printable(levels)});
     }
-    const admin::HttpCallResult said = CO_TRY(co_await client.send(std::move(question)));
+    Result<admin::HttpCallResult> sent = co_await client.send(std::move(question));
+    if (!sent && sent.error().code == Errc::kUnknown) {
+        sent.error().detail.insert(0, "UNKNOWN whether the command has run: ");
+    }
+    const admin::HttpCallResult said = CO_TRY(std::move(sent));
     Explained done{.answer = wire::parse_json(said.body).value_or(Json())};
     const Json* const explanation = done.answer.find("explanation");
     if (explanation == nullptr || !admin::read_json(*explanation, done.waterfall) ||
