@@ -43,6 +43,7 @@ MISTAKES = [
     ('["lab"]', '["mars"]', "unknown place 'mars'"),
     ('["lab"]', "[]", "cut takes one or two"),
     ('"cut"', "cut", ".toml:10: "),
+    ("[[load]]", "[" + "a." * 30000 + "a]", "1,000 dots"),
 ]
 BUGS = [  # A planted bug, the scenario that catches it, and the check that fails.
     ("commands_forget_idempotency", "prime-day", "The books of every region"),

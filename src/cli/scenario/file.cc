@@ -7,6 +7,7 @@
 #include <toml++/toml.h>
 
 #include "admin/api/keyspaces.h"
+#include "admin/calls.h"
 #include "base/format.h"
 #include "cli/arguments.h"
 #include "cli/dev/plan.h"
@@ -22,6 +23,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t kOwnPlacesMax = 12;
+constexpr std::size_t kOwnBytesMax = std::size_t{64} << 10;
+constexpr std::ptrdiff_t kOwnDotsMax = 1000;
 
 Result<void> demand(bool holds, std::string otherwise) {
     return holds ? Result<void>() : base::fail(base::Errc::kInvalid, std::move(otherwise));
@@ -140,6 +143,8 @@ private:
             table, {{"name", keyspace.name}, admin::maybe({"settings", keyspace.settings})}));
         TRY(demand(!is_on_dev_ || keyspace.name.starts_with("scenario-"),
                    "on `distkv dev` its name must begin with scenario-, so the next run drops it"));
+        TRY(demand(!is_on_dev_ || admin::value_in(keyspace.settings, "parent").empty(),
+                   "on `distkv dev` it takes no parent: the next run would drop that one's keys"));
         admin::SettingValues values;
         for (const std::string& word : keyspace.settings) {
             static_cast<void>(TRY(values.take(word, true)));
@@ -226,6 +231,10 @@ private:
 
 Result<play::Scenario> parse_scenario(const std::string& name, const std::string& text,
                                       Plays where) {
+    // Each dot in a key nests a table, and the parser has no limit for that.
+    TRY(located(name,
+                demand(text.size() <= kOwnBytesMax && std::ranges::count(text, '.') <= kOwnDotsMax,
+                       "a scenario has at most 64 KiB, and 1,000 dots")));
     std::ostringstream json;  // The readers of JSON check names and types.
     try {
         const toml::table file = toml::parse(text);
