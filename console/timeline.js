@@ -21,7 +21,10 @@ function faultsText(all) {
                           : `Faults: ${each.map((text) => text.trim()).join(', ')}.`;
 }
 
-function protectionText({name, protection, home, standbys}) {
+function protectionText({name, mode, protection, home, standbys}) {
+  if (mode === 'global' && protection === 'degraded') {
+    return `${name}: degraded; writes go on, unless another region fails.`;
+  }
   const standby = standbys.length > 0 ? `, standby ${standbys.join(' and ')}` : '';
   return `${name}: ${protection}; ${meanings[protection] ?? `home ${home}${standby}`}.`;
 }
