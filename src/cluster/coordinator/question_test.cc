@@ -44,7 +44,7 @@ TEST(Question, GoldenBytesOfThePastOfEventsAndOfExplanations) {
     }
     const std::pair<Answer, Bytes> answers[] = {
         {model::PastPage{}, "\1\4" + model::encode(model::PastPage{})},
-        {Explained{}, Bytes("\1\5\7\2\0\0\0\0\0\0", 10) + model::encode(model::Reply{})},
+        {Explained{}, Bytes("\1\5\7\3\0\0\0\0\0\0", 10) + model::encode(model::Reply{})},
         {model::EventPage{}, "\1\6" + model::encode(model::EventPage{})}};
     for (const auto& [answer, bytes] : answers) {
         EXPECT_EQ(encode(answer), bytes);
