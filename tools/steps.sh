@@ -139,6 +139,8 @@ DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
 DEEP_SUITES+=:LogSim.HoldsWhatItAcknowledgedThroughEveryFault:VersionsOnRocks.MatchTheModel
 DEEP_SUITES+=:RocksConformance.CrashesGoBackToAFlushedPrefix:RocksConformance.TheLargestValues
 OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test(_[0-9])?$'
+# The deep tests of RocksDB compute for minutes. Beside real processes they would near their timeout.
+[[ -z ${DEEP:-} ]] || OS_TESTS=${OS_TESTS/|rocks_engine/}
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES DISTKV_COMPARE_LINES=1000
     run_ctest release "$@"

@@ -163,12 +163,13 @@ bool crash_once(std::uint64_t seed) {
 constexpr const char* kRole = "DISTKV_ROCKS_CRASHES";
 
 // RocksDB's threads do not survive a fork. So this test starts itself again, with the number of
-// seeds in the environment. The fresh process forks before it has any threads.
+// seeds in the environment. The fresh process forks before it has any threads. It must not inherit
+// a shard, or it would run no test.
 base::Result<std::string> run_crashes(int seeds, const std::string& bug) {
     return os::run_program(
-        {.words = {"/usr/bin/env", "-u", "GTEST_OUTPUT",
-                   std::string(kRole) + "=" + std::to_string(seeds), "DISTKV_MUTANT=" + bug,
-                   std::filesystem::read_symlink("/proc/self/exe").string(),
+        {.words = {"/usr/bin/env", "-u", "GTEST_OUTPUT", "-u", "GTEST_TOTAL_SHARDS", "-u",
+                   "GTEST_SHARD_INDEX", std::string(kRole) + "=" + std::to_string(seeds),
+                   "DISTKV_MUTANT=" + bug, std::filesystem::read_symlink("/proc/self/exe").string(),
                    "--gtest_filter=RocksConformance.CrashesGoBackToAFlushedPrefix"},
          .limit = 500s,
          .output_bytes_max = 100'000});
