@@ -576,16 +576,15 @@ test_only() {
 # Only a tree without changes can vouch for its commit.
 # The long steps of real processes keep all cores busy. Beside them the steps that compute would
 # starve until their timeouts, so those run first. Among them the deep ones lead: they fail more often.
-# clang-tidy has no timeout, so it takes the time that the real processes leave.
 test_deep() {
     local tested step computes=' (cores|quick) [|]' computing=() others=()
     tested=$(git rev-parse HEAD && git status --porcelain)
     rm -f build/deep-passed
     for step in "${DEEP_STEPS[@]}" "${STEPS[@]}"; do
-        [[ ! $step =~ $computes || $step == lint\ * ]] || computing+=("$step")
+        [[ ! $step =~ $computes ]] || computing+=("$step")
     done
     for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
-        [[ $step =~ $computes && $step != lint\ * ]] || others+=("$step")
+        [[ $step =~ $computes ]] || others+=("$step")
     done
     run_steps "${computing[@]}"
     run_steps "${others[@]}"
