@@ -26,9 +26,6 @@ public:
                               std::to_string(ports.http), "--data", directory_});
         EXPECT_TRUE(started.has_value()) << started.error().detail;
         process_.emplace(std::move(*started));
-        for (std::string line; !line.starts_with("Control-C");) {
-            line = process_->hear(60s).value_or("Control-C: it never was ready");
-        }
     }
     ~Planet() {
         process_.reset();
@@ -36,6 +33,14 @@ public:
     }
     Planet(const Planet&) = delete;
     Planet& operator=(const Planet&) = delete;
+
+    [[nodiscard]] bool becomes_ready() {
+        auto line = process_->hear(60s);
+        while (line && !line->starts_with("Control-C")) {
+            line = process_->hear(60s);
+        }
+        return line.has_value();
+    }
 
     [[nodiscard]] Ran run(const std::string& line) const { return run_line(line + at_); }
 
@@ -65,7 +70,8 @@ private:
 };
 
 TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
-    const Planet planet;
+    Planet planet;
+    ASSERT_TRUE(planet.becomes_ready());
     planet.says("region status", "Dublin, Ireland");
     planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");
     planet.says("cluster status", "active  asia-pac");

@@ -1,6 +1,7 @@
 #include "cli/dev/ready.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -78,18 +79,26 @@ Task<Result<void>> check_node(const AdminClient& client, const AdminClient& shar
     co_return Result<void>();
 }
 
+// Repeats `attempt` until it succeeds or the planet's time to start is over. On a slow machine a
+// request may time out and still take effect, so `attempt` must be idempotent.
+Task<Result<void>> until_done(world::World& world, std::function<Task<Result<void>>()> attempt) {
+    const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
+    Result<void> outcome = co_await attempt();
+    while (!outcome && !budget.spent(world.mono_now())) {
+        co_await world.sleep_for(kAskIfReadyEvery);
+        outcome = co_await attempt();
+    }
+    co_return outcome;
+}
+
 // Each node has its own copy of the directory, so each is asked.
 Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
-    const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
     Result<void> outcome;
     const AdminClient shared(world, plan.http);
     const auto await_one = [&](const node::Settings& node) -> Task<void> {
         const AdminClient client(world, node.advertise_http);
-        Result<void> checked = co_await check_node(client, shared, plan);
-        while (!checked && !budget.spent(world.mono_now())) {
-            co_await world.sleep_for(kAskIfReadyEvery);
-            checked = co_await check_node(client, shared, plan);
-        }
+        const Result<void> checked =
+            co_await until_done(world, [&] { return check_node(client, shared, plan); });
         if (!checked) {
             outcome = base::fail(base::Errc::kRetry,
                                  node.region + " is not ready: " + checked.error().detail);
@@ -103,22 +112,33 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
     co_return outcome;
 }
 
-Task<Result<void>> keep_an_hour(world::World& world, const DevPlan& plan) {
-    const AdminClient client(world, plan.nodes.front().advertise_http);
+Task<Result<void>> keep_an_hour(const AdminClient& client) {
     for (const std::string setting : {"journal", "history"}) {
         admin::ChangeSetting request{std::string(directory::kDefaultKeyspace), setting};
         request.values.values = {{setting, wire::Json("1h")}};
         CO_TRY(co_await client.ask(admin::kChangeSetting, request));
     }
-    co_return co_await await_nodes(world, plan);
+    co_return Result<void>();
 }
 
-Task<Result<void>> create_active_keyspace(world::World& world, const DevPlan& plan) {
+Task<Result<void>> ensure_active_keyspace(const AdminClient& client) {
     admin::CreateKeyspace request{.name = kDevActiveKeyspace};
     request.settings.values = {{"mode", wire::Json("active")},
                                {"partitions", wire::Json(std::uint64_t{2})}};
+    const auto list = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
+    if (std::ranges::count(list.keyspaces, request.name, &admin::KeyspaceInfo::name) == 0) {
+        CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> set_up_keyspaces(world::World& world, const DevPlan& plan) {
     const AdminClient client(world, plan.nodes.front().advertise_http);
-    CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
+    CO_TRY(co_await until_done(world, [&] { return keep_an_hour(client); }));
+    if (plan.is_planet()) {
+        CO_TRY(co_await await_nodes(world, plan));
+        CO_TRY(co_await until_done(world, [&] { return ensure_active_keyspace(client); }));
+    }
     co_return co_await await_nodes(world, plan);
 }
 
@@ -131,10 +151,7 @@ Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool 
     client->start([&](world::World& world) -> Task<void> {
         outcome = co_await await_nodes(world, plan);
         if (outcome && is_new) {
-            outcome = co_await keep_an_hour(world, plan);
-        }
-        if (outcome && is_new && plan.is_planet()) {
-            outcome = co_await create_active_keyspace(world, plan);
+            outcome = co_await set_up_keyspaces(world, plan);
         }
     });
     client->join();
