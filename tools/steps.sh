@@ -102,20 +102,20 @@ DEEP_STEPS=(
     "monitoring    | fetch | alerts and dashboard, with a real Prometheus      | release"
     "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
     "compose       | fetch | docs/operate/compose.md, with podman              | release"
+    "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
+    "dev_os_tests  | cores | tests with real sockets and disks (ASan, UBSan)   | dev"
+    "lint          | cores | clang-tidy                                        |"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
     "fixtures      | cores | every house rule refuses its fixture              |"
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
     "txn_swarm     | cores | simulator swarm of transactions                   | release"
     "example_swarm | cores | simulator swarm of auction, ledger and their kin  | release"
-    "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
-    "dev_os_tests  | waits | tests with real sockets and disks (ASan, UBSan)   | dev"
     "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
     "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm txn_swarm dev"
     "fuzz          | cores | fuzzers                                           | dev"
     "tsan          | cores | build tsan                                        |"
-    "tsan_tests    | waits | os and world tests (TSan)                         | tsan"
-    "lint          | cores | clang-tidy                                        |"
+    "tsan_tests    | cores | os and world tests (TSan)                         | tsan"
 )
 
 step_rules() { tools/lint/tidy.py; }
@@ -575,19 +575,20 @@ test_only() {
 
 # Only a tree without changes can vouch for its commit.
 # The long steps of real processes keep all cores busy. Beside them the steps that compute would
-# starve until their timeouts, so those run first. Among them the deep ones lead: they fail more often.
+# starve until their timeouts, so they run apart. Real processes lead: they fail more often.
 test_deep() {
-    local tested step computes=' (cores|quick) [|]' computing=() others=()
+    local tested step real=() computing=()
+    local leads=' (waits|fetch|quick) [|]|^(release|tests|planted) '
     tested=$(git rev-parse HEAD && git status --porcelain)
     rm -f build/deep-passed
-    for step in "${DEEP_STEPS[@]}" "${STEPS[@]}"; do
-        [[ ! $step =~ $computes ]] || computing+=("$step")
-    done
     for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
-        [[ $step =~ $computes ]] || others+=("$step")
+        [[ ! $step =~ $leads ]] || real+=("$step")
     done
+    for step in "${DEEP_STEPS[@]}" "${STEPS[@]}"; do
+        [[ $step =~ $leads ]] || computing+=("$step")
+    done
+    run_steps "${real[@]}"
     run_steps "${computing[@]}"
-    run_steps "${others[@]}"
     if [[ $tested == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
         echo "$tested" >build/deep-passed
     else
