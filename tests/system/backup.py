@@ -349,13 +349,15 @@ def start_seaweed(stack, folder):
         "actions": ["Admin"]}]}))
     run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-addext",
         "subjectAltName=DNS:localhost", "-keyout", folder / "s3.key", "-out", folder / "s3.crt")
-    master, volume, filer, plain, tls = free_ports(5)
+    # By default its ports for gRPC are 10,000 higher, where outgoing connections may hold them.
+    master, volume, filer, plain, tls, *grpc = free_ports(9)
     server = subprocess.Popen(
         [tool / "bin" / "weed", "server", f"-dir={folder}", "-ip=127.0.0.1", "-master.telemetry=false",
          "-master.volumeSizeLimitMB=100", "-volume.minFreeSpace=0", f"-master.port={master}",
          f"-volume.port={volume}", f"-filer.port={filer}", "-s3", f"-s3.port={plain}",
          f"-s3.port.https={tls}", "-s3.port.iceberg=0", "-s3.config=s3.json", "-s3.cert.file=s3.crt",
-         "-s3.key.file=s3.key"],
+         "-s3.key.file=s3.key",
+         *(f"-{name}.port.grpc={port}" for name, port in zip(("master", "volume", "filer", "s3"), grpc))],
         cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     stack.callback(server.wait)
     stack.callback(server.kill)
