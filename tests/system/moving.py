@@ -214,7 +214,8 @@ def claims_only_what_is_equal(scene):
     redis.ask("CLIENT KILL TYPE replica".split())
     wait("the replica is cut off", lambda: "link_status:down" in replica.ask(["INFO", "replication"]))
     has("nor does one of a stale replica", scene.distkv("import finish --into twice"), "lost its master")
-    redis.ask("ACL SETUSER default +@all".split())
+    # It tries PSYNC and SYNC in turn. After a SYNC it has no offset, so no import can follow it.
+    redis.ask("ACL SETUSER default +psync".split())
     wait("the replica follows", lambda: "link_status:up" in replica.ask(["INFO", "replication"]))
     has("it finishes", scene.distkv("import finish --into twice"), "equals its source")
 
