@@ -270,6 +270,8 @@ void open_others(lua_State* lua) {
         open(lua, opener);
         set_library(lua, name);
     }
+    lua_getglobal(lua, "redis");
+    lua_setglobal(lua, "server");  // Valkey's name for it.
 }
 
 // The first piece is a blank, so Lua never takes the code for a binary chunk.
