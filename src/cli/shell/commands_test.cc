@@ -49,7 +49,7 @@ TEST(ShellCommands, KeepSecretsOutOfTheHistory) {
 
 TEST(ShellCommands, Complete) {
     for (const auto& [line, found] : {std::pair("hgeta", "hgetall"),
-                                      {"HGE", "HGET HGETALL"},
+                                      {"HGE", "HGET HGETALL HGETDEL"},
                                       {"client set", "setinfo setname"},
                                       {"with s", "strong session"},
                                       {"with bounded 1s zsc", "zscan zscore"},

@@ -1,4 +1,4 @@
-distkv_module(commands
+distkv_module(commands LIBS xxhash
   PUBLIC blocking.h evaluate.h gate.h labels.h not_built.h permit.h plan.h scan.h scripts.h source.h
     table.h words.h workspace.h coordination/guard.h coordination/sagas.h coordination/sequences.h
     active/branch.h active/cells.h active/conflicts.h active/merge.h active/siblings.h

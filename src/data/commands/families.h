@@ -6,6 +6,7 @@
 namespace distkv::commands {
 
 std::span<const Command> plan_commands();
+std::span<const Command> conditional_commands();
 std::span<const Command> guard_commands();
 std::span<const Command> copy_commands();
 std::span<const Command> fill_commands();
@@ -23,6 +24,7 @@ std::span<const Command> reservation_commands();
 std::span<const Command> sequence_commands();
 std::span<const Command> list_commands();
 std::span<const Command> stream_commands();
+std::span<const Command> stream_removal_commands();
 std::span<const Command> stream_delivery_commands();
 std::span<const Command> stream_admin_commands();
 std::span<const Command> event_commands();

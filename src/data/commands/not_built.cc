@@ -8,17 +8,25 @@ namespace {
 
 // clang-format off: one line each would be a page.
 constexpr base::ByteView kNames[] = {
-    "acl|load", "acl|save", "bgrewriteaof", "client|pause", "client|reply",
-    "client|unpause", "cluster|addslots", "cluster|addslotsrange", "cluster|bumpepoch",
+    "acl|load", "acl|save", "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep",
+    "arinfo", "arinsert", "arlastitems", "arlen", "armget", "armset", "arnext", "arop", "arring",
+    "arscan", "arseek", "arset", "bgrewriteaof", "client|capa", "client|import-source",
+    "client|pause", "client|reply", "client|unpause", "clusterscan", "cluster|addslots",
+    "cluster|addslotsrange", "cluster|bumpepoch", "cluster|cancelslotmigrations",
     "cluster|count-failure-reports", "cluster|countkeysinslot", "cluster|delslots",
-    "cluster|delslotsrange", "cluster|failover", "cluster|flushslots", "cluster|forget",
-    "cluster|getkeysinslot", "cluster|links", "cluster|meet", "cluster|myshardid",
+    "cluster|delslotsrange", "cluster|failover", "cluster|flushslot", "cluster|flushslots",
+    "cluster|forget", "cluster|getkeysinslot", "cluster|getslotmigrations", "cluster|links",
+    "cluster|meet", "cluster|migrateslots", "cluster|migration", "cluster|myshardid",
     "cluster|replicas", "cluster|replicate", "cluster|reset", "cluster|saveconfig",
-    "cluster|set-config-epoch", "cluster|setslot", "cluster|slaves", "command|getkeysandflags",
-    "config|rewrite", "debug", "failover", "latency", "lolwut", "memory|doctor",
-    "memory|malloc-stats", "memory|purge", "memory|stats", "migrate", "module", "monitor", "move",
+    "cluster|set-config-epoch", "cluster|setslot", "cluster|slaves", "cluster|slot-stats",
+    "cluster|syncslots", "commandlog", "command|getkeysandflags", "config|rewrite", "debug",
+    "failover", "hexpire", "hexpireat", "hexpiretime", "hgetex", "hotkeys", "hpersist", "hpexpire",
+    "hpexpireat", "hpexpiretime", "hpttl", "hsetex", "httl", "increx", "latency", "lolwut",
+    "memory|doctor", "memory|malloc-stats", "memory|purge", "migrate", "module", "monitor", "move",
     "pfdebug", "pfselftest", "psync", "replconf", "replicaof", "restore-asking", "script|debug",
-    "shutdown", "slaveof", "swapdb", "sync", "waitaof",
+    "script|show", "shutdown", "slaveof", "swapdb", "sync", "trimslots", "vadd", "vcard", "vdim",
+    "vemb", "vgetattr", "vinfo", "vismember", "vlinks", "vrandmember", "vrange", "vrem", "vsetattr",
+    "vsim", "xcfgset", "xidmprecord", "xnack",
 };
 // clang-format on
 static_assert(std::ranges::is_sorted(kNames));

@@ -1,4 +1,4 @@
-// Commands of Redis 7 that DistKV lacks. Clients get "not implemented" for them, not "unknown".
+// Commands of Redis 8 and Valkey 9 that DistKV lacks. They are "not implemented", not "unknown".
 #pragma once
 
 #include "base/bytes.h"

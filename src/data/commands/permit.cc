@@ -35,8 +35,10 @@ constexpr KeyUses kKeyUses[] = {
      "object|refcount scard sismember strlen touch type watch xlen zcard"},
     {KeyUse::kReadWrite, KeyUse::kReadWrite,
      "bitfield blmpop blpop brpop bzmpop bzpopmax bzpopmin decr decrby eval evalsha fcall getdel "
-     "getex getset hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop setbit spop "
-     "xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
+     "getex getset hgetdel hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop setbit "
+     "spop xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
+    // A comparison tells of the value.
+    {KeyUse::kReadWrite, KeyUse::kReadWrite, "delex delifeq"},
     {KeyUse::kReadWrite, KeyUse::kReadWrite, "reservation|stock reserve sequence"},
     {KeyUse::kReadWrite, KeyUse::kWrite, "blmove brpoplpush lmove rename renamenx rpoplpush smove"},
     {KeyUse::kReadWrite, KeyUse::kRead, "pfmerge"},
@@ -61,7 +63,7 @@ bool has_keys(const CommandFacts& command) {
 bool works_in_keyspace(const CommandFacts& command) {
     return has_keys(command) || (command.flags & (flag::kReadonly | flag::kWrite)) != 0 ||
            (command.group == "pubsub" && !command.name.ends_with("unsubscribe")) ||
-           command.name == "config|set";
+           command.name == "config|set" || command.name == "memory|stats";
 }
 
 bool has_word(RespArguments words, ByteView name) {
@@ -93,7 +95,8 @@ std::optional<Denial> check_channels(const Grant& grant, ByteView name, RespArgu
 std::optional<Denial> check_keys(const Grant& grant, const CommandFacts& command, KeyUses uses,
                                  RespArguments words) {
     const ByteView name = command.name;
-    if (name == "set" && has_word(words.subspan(3), "GET")) {
+    if (name == "set" &&
+        (has_word(words.subspan(3), "GET") || has_word(words.subspan(3), "IFEQ"))) {
         uses.first = KeyUse::kReadWrite;
     } else if (name == "bitfield" && !has_word(words.subspan(2), "SET") &&
                !has_word(words.subspan(2), "INCRBY")) {
@@ -150,7 +153,8 @@ access::Categories categories_of(const CommandFacts& command) {
         return all | category("set") | category("sortedset") | category("list");
     }
     return all |
-           category(is_among(name, "asking wait with") || name.starts_with("command") ? "connection"
+           category(is_among(name, "asking wait waitaof with") || name.starts_with("command")
+                        ? "connection"
                     : group == "generic" || is_among(name, "dbsize flushall flushdb") ? "keyspace"
                     : group == "sorted-set"                                           ? "sortedset"
                     : group == "transactions" ? "transaction"

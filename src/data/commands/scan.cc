@@ -104,23 +104,24 @@ Result<std::uint64_t> cursor_in(ByteView word) {
     return *cursor;
 }
 
-Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type) {
+Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanned) {
     ScanOptions options;
-    for (std::size_t i = 0; i < words.size(); i += 2) {
-        if (i + 1 == words.size()) {
-            return refuse(kSyntaxError);
-        }
-        if (says(words[i], "COUNT")) {
-            const std::int64_t count = TRY(integer_in(words[i + 1]));
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        const bool has_value = i + 1 < words.size();
+        if (has_value && says(words[i], "COUNT")) {
+            const std::int64_t count = TRY(integer_in(words[++i]));
             if (count < 1) {
                 return refuse(kSyntaxError);
             }
             options.count =
                 std::min(static_cast<std::size_t>(count), base::limits::kCommandElementsMax);
-        } else if (says(words[i], "MATCH")) {
-            options.pattern = words[i + 1];
-        } else if (takes_type && says(words[i], "TYPE")) {
-            options.type = lower_case(words[i + 1]);
+        } else if (has_value && says(words[i], "MATCH")) {
+            options.pattern = words[++i];
+        } else if (has_value && scanned == crdt::Type::kNone && says(words[i], "TYPE")) {
+            options.type = lower_case(words[++i]);
+        } else if ((scanned == crdt::Type::kMap && says(words[i], "NOVALUES")) ||
+                   (scanned == crdt::Type::kSortedSet && says(words[i], "NOSCORES"))) {
+            options.only_names = true;
         } else {
             return refuse(kSyntaxError);
         }
@@ -131,18 +132,20 @@ Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type) 
 Result<void> scan_collection(Invocation& call, crdt::Type type) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[2]));
     Collection collection = TRY(Collection::open(call.keys, call.words[1], type));
-    const bool with_scores = type == crdt::Type::kSortedSet;
+    const bool is_sorted = type == crdt::Type::kSortedSet;
+    ScanOptions options;
     Page page;
     if (!collection.empty()) {  // Redis reads no options for a missing key.
-        const ScanOptions options = TRY(scan_options_in(call.words.subspan(3), false));
+        options = TRY(scan_options_in(call.words.subspan(3), type));
         page = TRY(collection.is_small() ? only_page(collection, type)
-                   : with_scores         ? page_of_leaves(call, collection, cursor, options)
+                   : is_sorted           ? page_of_leaves(call, collection, cursor, options)
                                          : page_at(collection, cursor, options));
         if (options.pattern) {
             TRY(keep_matching(call.keys, *options.pattern, page.items));
         }
     }
-    const bool with_values = type == crdt::Type::kMap;
+    const bool with_values = type == crdt::Type::kMap && !options.only_names;
+    const bool with_scores = is_sorted && !options.only_names;
     call.out.array(2);
     call.out.bulk(std::to_string(page.next));
     call.out.array(page.items.size() * (with_values || with_scores ? 2 : 1));

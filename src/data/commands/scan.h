@@ -27,9 +27,10 @@ struct ScanOptions {
     std::optional<std::size_t> count;  // Capped at what a page may hold.
     std::optional<base::ByteView> pattern;
     std::optional<std::string> type;  // In lower case.
+    bool only_names = false;          // NOVALUES, or NOSCORES.
 };
-// Reads the words after the cursor. Only the scan of a keyspace takes TYPE.
-base::Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type);
+// Reads the words after the cursor. `scanned` is kNone for a keyspace, which alone takes TYPE.
+base::Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanned);
 
 // Returns what it costs to match so many bytes, for Workspace::count_walked().
 std::uint64_t elements_to_match(base::ByteView pattern, std::uint64_t bytes);

@@ -23,6 +23,7 @@ std::vector<Command> rows_of_all_families() {
     add(flag_and_rwset_commands());
     add(channel_commands());
     add(plan_commands());
+    add(conditional_commands());
     add(guard_commands());
     add(copy_commands());
     add(fill_commands());
@@ -42,6 +43,7 @@ std::vector<Command> rows_of_all_families() {
     add(sorted_set_algebra_commands());
     add(geo_commands());
     add(stream_commands());
+    add(stream_removal_commands());
     add(stream_delivery_commands());
     add(stream_admin_commands());
     add(event_commands());
@@ -57,11 +59,13 @@ std::vector<ByteView> KeyWords::in(RespArguments words) const {
     std::vector<ByteView> keys;
     const auto size = static_cast<int>(words.size());
     const int end = std::min(last < 0 ? size + last : last, size - 1);
-    for (int i = first; step > 0 && i <= end; i += step) {
+    for (int i = first; first > 0 && i <= end; i += step) {
         keys.push_back(words[static_cast<std::size_t>(i)]);
     }
-    if (find != nullptr) {
-        std::ranges::copy(find(words), std::back_inserter(keys));
+    // The step holds for the found words too: those of MSETEX are keys and values.
+    const RespArguments found = find == nullptr ? RespArguments() : find(words);
+    for (std::size_t i = 0; i < found.size(); i += static_cast<std::size_t>(std::max(step, 1))) {
+        keys.push_back(found[i]);
     }
     return keys;
 }

@@ -113,13 +113,13 @@ Words step_of_trimming(RespArguments words) {
     return joined(std::move(step), rest);
 }
 
-// For "key [options] FIELDS count ...". Only options that change nothing here may be there.
-Result<Steps> steps_of_counted(const char* name, RespArguments words) {
+// Fields have no lifetimes here, so only options that change nothing may be there.
+Result<Steps> steps_of_hsetex(RespArguments words) {
     for (std::size_t at = 2; at + 2 < words.size(); ++at) {
-        if (is_one_of(words[at], {"FIELDS", "IDS"})) {
-            return Steps{joined({name, Bytes(words[1])}, words.subspan(at + 2))};
+        if (says(words[at], "FIELDS")) {
+            return Steps{joined({"HSET", Bytes(words[1])}, words.subspan(at + 2))};
         }
-        if (!is_one_of(words[at], {"KEEPTTL", "KEEPREF", "NX", "XX", "FNX", "FXX"})) {
+        if (!is_one_of(words[at], {"KEEPTTL", "NX", "XX", "FNX", "FXX"})) {
             return refuse("DistKV lacks its option " + commands::quoted(words[at]));
         }
     }
@@ -151,9 +151,8 @@ Result<Steps> steps_of(RespArguments words) {
     if (is_one_of(name, {"XADD", "XTRIM"}) && words.size() >= 2) {
         return Steps{step_of_trimming(words)};
     }
-    if (is_one_of(name, {"HSETEX", "HGETDEL", "XDELEX"})) {
-        return steps_of_counted(
-            says(name, "HSETEX") ? "HSET" : (says(name, "HGETDEL") ? "HDEL" : "XDEL"), words);
+    if (says(name, "HSETEX")) {
+        return steps_of_hsetex(words);
     }
     if (is_one_of(name, {"EXPIRE", "PEXPIRE", "SETEX", "PSETEX", "GETEX", "SPOP"})) {
         return refuse("it depends on the clock or on chance");

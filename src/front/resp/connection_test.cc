@@ -131,7 +131,7 @@ TEST(Connections, Commands) {
         {"COMMAND GETKEYS PING", "(error) ERR The command has no key arguments"},
         {"COMMAND GETKEYS FOO", "(error) ERR Invalid command specified"},
         {"COMMAND GETKEYS GET", "(error) ERR Invalid number of arguments specified for command"},
-        {"COMMAND LIST FILTERBY PATTERN mset*", "[\"mset\", \"msetnx\"]"},
+        {"COMMAND LIST FILTERBY PATTERN mset*", "[\"mset\", \"msetex\", \"msetnx\"]"},
         {"COMMAND LIST FILTERBY ACLCAT transaction",
          "[\"begin\", \"commit\", \"discard\", \"exec\", \"multi\", \"rollback\", \"unwatch\", "
          "\"watch\"]"},

@@ -117,9 +117,22 @@ TEST(Rights, NoCommandReachesAKeyspaceThatIsNotTheUsers) {
             for (const std::string& name : co_await not_refused(stage, "AUTH app pw", "NOPERM")) {
                 const Command& command = *command_table().find(name);
                 EXPECT_FALSE(is_planned(command)) << name;
+                EXPECT_NE(name, "memory|stats");
                 EXPECT_EQ(command.flags & (flag::kReadonly | flag::kWrite), 0U) << name;
             }
         });
+}
+
+TEST(Rights, AComparisonNeedsTheRightToRead) {
+    with_user("%W~w* +@all", [](Stage&, Client&, Client& app) -> Task<void> {
+        co_await hears(app, {{"SET w 1", "OK"},
+                             {"SET w 1 IFEQ 1", "NOPERM"},
+                             {"DELIFEQ w 1", "NOPERM"},
+                             {"DELEX w IFNE 1", "NOPERM"},
+                             {"HGETDEL w FIELDS 1 f", "NOPERM"},
+                             {"MSETEX 2 w value other value", "NOPERM"}});
+        EXPECT_EQ(co_await app.ask("MSETEX 2 w value w2 value EX 9"), "1");
+    });
 }
 
 TEST(Rights, LoggingIn) {

@@ -18,11 +18,11 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
     {"sadd flag|enable", "beats a removal"},
     {"rwset|add rwset|rem", "removal wins"},
     {"bcounter|incrby bcounter|decrby", "escrow"},
-    {"del unlink getdel flushdb flushall hdel srem zrem zremrangebylex zremrangebyrank "
-     "zremrangebyscore lrem ltrim xdel xtrim flag|disable",
+    {"del delex delifeq unlink getdel flushdb flushall hdel srem zrem zremrangebylex "
+     "zremrangebyrank zremrangebyscore lrem ltrim xdel xtrim flag|disable",
      "takes what it saw"},
     {"expire expireat pexpire pexpireat persist getex", "longest life"},
-    {"spop smove zpopmin zpopmax zmpop bzpopmin bzpopmax bzmpop @list", "two may take one"},
+    {"hgetdel spop smove zpopmin zpopmax zmpop bzpopmin bzpopmax bzmpop @list", "two may take one"},
     {"lset zadd geoadd conflicts|restore @string @bitmap @hash", "last writer"},
     {"@hyperloglog", "unites"},
     {"bitop @generic @set @sorted-set @geo", "DEL, then writes"}};

@@ -1,5 +1,6 @@
 // The commands on hashes.
 #include <cmath>
+#include <set>
 
 #include "commands/collections/collection.h"
 #include "commands/collections/picks.h"
@@ -61,6 +62,37 @@ Result<void> hsetnx(Invocation& call) {
 
 Result<void> hdel(Invocation& call) {
     call.out.integer(TRY(TRY(open_hash(call)).remove_each(call.words.subspan(2), 'h', "hdel")));
+    return {};
+}
+
+// Reads "FIELDS count field ...".
+Result<wire::RespArguments> counted_fields_in(wire::RespArguments words) {
+    if (!says(words[0], "FIELDS")) {
+        return refuse("ERR Mandatory argument FIELDS is missing or not at the right position");
+    }
+    const std::int64_t count = integer_in(words[1]).value_or(0);
+    if (count < 1) {
+        return refuse("ERR Number of fields must be a positive integer");
+    }
+    if (count != std::ssize(words) - 2) {
+        return refuse("ERR The `numfields` parameter must match the number of arguments");
+    }
+    return words.subspan(2);
+}
+
+Result<void> hgetdel(Invocation& call) {
+    Collection hash = TRY(open_hash(call));
+    const wire::RespArguments fields = TRY(counted_fields_in(call.words.subspan(2)));
+    for (const ByteView field : fields) {
+        hash.want(field);
+    }
+    std::set<ByteView> said;  // A field that is named again is gone by then.
+    call.out.array(fields.size());
+    for (const ByteView field : fields) {
+        const bool is_first = said.insert(field).second;
+        TRY(say_bulk_or_null(call.out, is_first ? TRY(hash.get(field)) : std::nullopt));
+    }
+    static_cast<void>(TRY(hash.remove_each(fields, 'h', "hdel")));
     return {};
 }
 
@@ -226,6 +258,8 @@ constexpr Command kHashCommands[] = {
      "Returns the value of a field.", hget},
     {"hgetall", 2, kReadonly, kOneKey, "hash", "2.0.0",
      "Returns all fields and values of a hash.", hgetall},
+    {"hgetdel", -5, kWrite | kFast, kOneKey, "hash", "8.0.0",
+     "Returns the values of fields, and removes the fields.", hgetdel},
     {"hincrby", 4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.0.0",
      "Increments the integer in a field.", hincrby},
     {"hincrbyfloat", 4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.6.0",

@@ -42,7 +42,7 @@ Result<void> keys_in_request(Invocation& call) {
 // The cursor is a slot, so it survives Lua's tonumber(). A cursor of a node's SCAN works too.
 Result<void> scan_in_request(Invocation& call) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[1]));
-    const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), true));
+    const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), crdt::Type::kNone));
     const model::SlotId from =
         cursor < model::kSlots ? model::SlotId{cursor} : model::ScanPlace{cursor}.slot();
     const ListedKeys page = TRY(call.keys.source().list_keys(from, options.count.value_or(10)));

@@ -155,27 +155,6 @@ Result<void> restore(Invocation& call) {
     return {};
 }
 
-// ---- MSETNX
-
-Result<void> msetnx(Invocation& call) {
-    if (call.words.size() % 2 == 0) {
-        return wrong_arity(call.words[0]);
-    }
-    for (std::size_t i = 1; i < call.words.size(); i += 2) {
-        if (TRY(exists(call, i))) {
-            call.out.integer(0);
-            return {};
-        }
-    }
-    for (std::size_t i = 1; i < call.words.size(); i += 2) {
-        const model::Set set{.value = base::Bytes(call.words[i + 1])};
-        static_cast<void>(TRY(call.keys.act(call.words[i], set)));
-        call.keys.notify('$', "set", call.words[i]);
-    }
-    call.out.integer(1);
-    return {};
-}
-
 constexpr KeyWords kKeysOfSort{.first = 1, .last = 1, .step = 1, .find = key_stored_by_sort};
 
 // clang-format off: a table is read by its columns.
@@ -188,8 +167,6 @@ constexpr Command kKeyCommands[] = {
      "A container for memory commands.", Container{}},
     {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
      "Estimates the bytes that a key takes in the store.", memory_usage},
-    {"msetnx", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
-     "Sets several strings if none of the keys exists.", msetnx},
     {"object", -2, 0, kNoKeys, "generic", "2.2.3",
      "A container for commands that inspect a key.", Container{}},
     {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",

@@ -131,10 +131,7 @@ Result<void> xack(Invocation& call) {
     }
     std::int64_t acknowledged = 0;
     for (const EntryId id : ids) {
-        if (const std::optional<PendingEntry> pending = TRY(group.read(id))) {
-            TRY(group.remove(*pending));
-            ++acknowledged;
-        }
+        acknowledged += TRY(group.acknowledge(id)) ? 1 : 0;
     }
     call.out.integer(acknowledged);
     return {};

@@ -43,6 +43,20 @@ TEST(Streams, EntriesAreIdleSinceTheirLastDelivery) {
     EXPECT_EQ(idle_seconds_of_first(client), 0);
 }
 
+TEST(Streams, AnEntryStaysUntilEveryGroupHasAcknowledgedIt) {
+    Client client = with_pending(3);
+    client.ask("XGROUP CREATE s late 0");
+    client.ask("XREADGROUP GROUP late bob COUNT 1 STREAMS s >");
+    speak(client, {{"XACKDEL s g ACKED IDS 3 1 2 9", "[2, 2, -1]"},
+                   {"XLEN s", "3"},
+                   {"XACKDEL s late ACKED IDS 2 1 2", "[1, -1]"},
+                   {"XDELEX s ACKED IDS 2 1 2", "[-1, 2]"},
+                   {"XDELEX s DELREF IDS 1 3", "[1]"},
+                   {"XPENDING s g - + 9", "[]"},
+                   {"XREAD STREAMS s +", R"([["s", [["2-0", ["f", "v"]]]]])"},
+                   {"XADD s 3-* f v", R"("3-1")"}});
+}
+
 TEST(Streams, AutoclaimGoesOnFromItsCursor) {
     Client client = with_pending(25);
     speak(client, {{"XAUTOCLAIM s g bob 5000 - COUNT 1", R"(["11-0", [], []])"},

@@ -1,6 +1,5 @@
-// The commands that add, read and remove the entries of a stream.
+// The commands that add, read and trim the entries of a stream.
 #include "commands/families.h"
-#include "commands/streams/events.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -13,14 +12,6 @@ using wire::RespArguments;
 using namespace flag;
 
 namespace {
-
-Result<XStream> open_to_change(Invocation& call) {
-    XStream stream = TRY(XStream::open(call.keys, call.words[1]));
-    if (TRY(stream.has_events())) {
-        return std::unexpected(keeps_its_events());
-    }
-    return stream;
-}
 
 // ---- Adding and trimming
 
@@ -49,6 +40,14 @@ Result<std::uint64_t> not_negative_in(ByteView word, const std::string& option) 
 
 // Takes one option off the front of the words. Returns false if none is there.
 Result<bool> take_option(RespArguments& words, Trimming& trimming) {
+    if (says(words[0], "DELREF") || says(words[0], "ACKED")) {
+        return refuse("ERR trimming with " + upper_case(words[0]) +
+                      " is not implemented yet; XDELEX and XACKDEL have that option");
+    }
+    if (says(words[0], "KEEPREF")) {  // It is the default.
+        words = words.subspan(1);
+        return true;
+    }
     if (words.size() < 2) {
         return false;
     }
@@ -191,7 +190,7 @@ Result<void> xadd(Invocation& call) {
     if (wanted.ms == 0U && wanted.sequence == 0U) {
         return refuse("ERR The ID specified in XADD must be greater than 0-0");
     }
-    XStream stream = TRY(open_to_change(call));
+    XStream stream = TRY(XStream::open_to_change(call.keys, call.words[1]));
     if (!stream.exists() && !may_create) {
         call.out.null();
         return {};
@@ -217,36 +216,12 @@ Result<void> xtrim(Invocation& call) {
         }
     }
     TRY(check_options(trimming, true));
-    XStream stream = TRY(open_to_change(call));
+    XStream stream = TRY(XStream::open_to_change(call.keys, call.words[1]));
     call.out.integer(TRY(trim(call, stream, trimming)));
     return {};
 }
 
-// ---- Other changes
-
-Result<void> xdel(Invocation& call) {
-    XStream stream = TRY(open_to_change(call));
-    if (!stream.exists()) {
-        call.out.integer(0);
-        return {};
-    }
-    const std::vector<EntryId> ids = TRY(ids_in(call.words.subspan(2)));
-    StreamFacts facts = TRY(stream.facts());
-    std::int64_t deleted = 0;
-    for (const EntryId id : ids) {
-        if (TRY(stream.remove(id))) {
-            facts.deleted_id_max = std::max(facts.deleted_id_max, id);
-            ++facts.removed;
-            ++deleted;
-        }
-    }
-    if (deleted > 0) {
-        TRY(stream.put(facts));
-        call.keys.notify('t', "xdel", call.words[1]);
-    }
-    call.out.integer(deleted);
-    return {};
-}
+// ---- XSETID
 
 struct IdSetting {
     EntryId last_id;
@@ -280,7 +255,7 @@ Result<IdSetting> id_setting_in(RespArguments words) {
 
 Result<void> xsetid(Invocation& call) {
     const IdSetting setting = TRY(id_setting_in(call.words));
-    XStream stream = TRY(open_to_change(call));
+    XStream stream = TRY(XStream::open_to_change(call.keys, call.words[1]));
     if (!stream.exists()) {
         return refuse(kNoSuchStream);
     }
@@ -337,6 +312,17 @@ Result<void> xrange(Invocation& call) {
     return say_entries(call.out, entries);
 }
 
+// Returns the id after which XREAD reads. "+" asks for the last entry, or else for the next one.
+Result<EntryId> id_seen_by_reader(XStream& stream, ByteView word) {
+    if (word == "+") {
+        const std::vector<EntryId> last = TRY(stream.ids(TRY(stream.entries()).last(1)));
+        if (!last.empty()) {
+            return last.front().previous();
+        }
+    }
+    return word == "$" || word == "+" ? TRY(stream.facts()).last_id : id_in(word);
+}
+
 Result<void> xread(Invocation& call) {
     const StreamReading reading = TRY(reading_in(call.words));
     std::vector<ReadFromStream> found;
@@ -352,8 +338,7 @@ Result<void> xread(Invocation& call) {
                 "ERR The > ID can be specified only when calling XREADGROUP using the GROUP "
                 "<group> <consumer> option.");
         }
-        const EntryId seen =
-            reading.ids[i] == "$" ? TRY(stream.facts()).last_id : TRY(id_in(reading.ids[i]));
+        const EntryId seen = TRY(id_seen_by_reader(stream, reading.ids[i]));
         again.push_back(seen.text());
         const Ranks later = TRY(stream.entries_after(seen));
         if (later.count > 0) {
@@ -370,8 +355,6 @@ Result<void> xread(Invocation& call) {
 constexpr Command kStreamCommands[] = {
     {"xadd", -5, kWrite | kDenyOom | kFast, kOneKey, "stream", "5.0.0",
      "Appends an entry to a stream; returns its id.", xadd},
-    {"xdel", -3, kWrite | kFast, kOneKey, "stream", "5.0.0",
-     "Removes entries of a stream; returns how many existed.", xdel},
     {"xlen", 2, kReadonly | kFast, kOneKey, "stream", "5.0.0",
      "Counts the entries of a stream.", xlen},
     {"xrange", -4, kReadonly, kOneKey, "stream", "5.0.0",

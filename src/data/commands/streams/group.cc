@@ -228,4 +228,17 @@ Result<void> StreamGroup::remove(const PendingEntry& entry) {
     return {};
 }
 
+Result<bool> StreamGroup::acknowledge(EntryId id) {
+    const std::optional<PendingEntry> entry = TRY(read(id));
+    if (entry) {
+        TRY(remove(*entry));
+    }
+    return entry.has_value();
+}
+
+Result<bool> StreamGroup::needs(EntryId id) {
+    const std::optional<GroupFacts> known = TRY(facts());
+    return known && (id > known->last_id || TRY(read(id)).has_value());
+}
+
 }  // namespace distkv::commands

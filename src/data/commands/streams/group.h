@@ -86,6 +86,9 @@ public:
     // Takes the entry away from the consumer that had it.
     base::Result<void> put(const PendingEntry& entry);
     base::Result<void> remove(const PendingEntry& entry);
+    base::Result<bool> acknowledge(EntryId id);  // Returns whether it was pending.
+    // Whether the group has yet to read that entry, or to acknowledge it.
+    base::Result<bool> needs(EntryId id);
 
 private:
     [[nodiscard]] base::Bytes prefix(char kind) const;

@@ -2,6 +2,7 @@
 
 #include "base/format.h"
 #include "base/limits.h"
+#include "commands/streams/events.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"
 
@@ -59,6 +60,14 @@ Result<std::vector<ByteView>> fields_and_values_in(ByteView stored) {
 
 Result<XStream> XStream::open(Workspace& keys, ByteView key) {
     return XStream(TRY(Collection::open(keys, key, crdt::Type::kStream)));
+}
+
+Result<XStream> XStream::open_to_change(Workspace& keys, ByteView key) {
+    XStream stream = TRY(open(keys, key));
+    if (TRY(stream.has_events())) {
+        return std::unexpected(keeps_its_events());
+    }
+    return stream;
 }
 
 // A prefix begins with a letter, so one of its bytes can be raised.

@@ -73,6 +73,8 @@ base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView st
 class XStream {
 public:
     static base::Result<XStream> open(Workspace& keys, base::ByteView key);
+    // Refuses an event stream, whose entries only EAPPEND and DEL may change.
+    static base::Result<XStream> open_to_change(Workspace& keys, base::ByteView key);
 
     [[nodiscard]] bool exists() const { return !all_.empty(); }
     [[nodiscard]] Collection& all() { return all_; }

@@ -15,17 +15,22 @@ namespace {
 // What the options of SET have said so far.
 struct SetOptions {
     Set::When when = Set::When::kAlways;
+    base::ByteView equals;
     bool wants_old = false;
     LifetimeOptions lifetime;
+
+    Result<void> require(Set::When asked) {
+        if (when != Set::When::kAlways && when != asked) {
+            return refuse(kSyntaxError);
+        }
+        when = asked;
+        return {};
+    }
 
     // How many words the option that begins at `at` takes.
     Result<std::size_t> take(Words words, std::size_t at) {
         if (says(words[at], "NX") || says(words[at], "XX")) {
-            const auto asked = says(words[at], "NX") ? Set::When::kAbsent : Set::When::kPresent;
-            if (when != Set::When::kAlways && when != asked) {
-                return refuse(kSyntaxError);
-            }
-            when = asked;
+            TRY(require(says(words[at], "NX") ? Set::When::kAbsent : Set::When::kPresent));
             return 1;
         }
         if (says(words[at], "GET")) {
@@ -33,10 +38,23 @@ struct SetOptions {
             return 1;
         }
         const std::size_t taken = TRY(lifetime.take(words, at));
-        if (taken == 0 || lifetime.is_given(Lifetime::Kind::kStays)) {
+        if (lifetime.is_given(Lifetime::Kind::kStays)) {
             return refuse(kSyntaxError);
         }
-        return taken;
+        return taken > 0 ? taken : take_comparison(words, at);
+    }
+
+    Result<std::size_t> take_comparison(Words words, std::size_t at) {
+        if (says(words[at], "IFNE") || says(words[at], "IFDEQ") || says(words[at], "IFDNE")) {
+            return refuse("ERR SET with " + upper_case(words[at]) +
+                          " is not implemented yet; use IFEQ, or a script");
+        }
+        if (!says(words[at], "IFEQ") || at + 1 == words.size()) {
+            return refuse(kSyntaxError);
+        }
+        TRY(require(Set::When::kEquals));
+        equals = words[at + 1];
+        return 2;
     }
 };
 
@@ -66,6 +84,7 @@ Result<void> set(Words words, Plan& plan) {
     const Lifetime lifetime = TRY(options.lifetime.value("set"));
     plan.ops.push_back({Bytes(words[1]), Set{.value = Bytes(words[2]),
                                              .when = options.when,
+                                             .equals = Bytes(options.equals),
                                              .lifetime = lifetime,
                                              .wants_old = options.wants_old}});
     plan.say = options.wants_old ? say::value : say::ok_if_done;

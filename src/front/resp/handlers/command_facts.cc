@@ -92,7 +92,7 @@ void write_facts(const Command& command, RespWriter& out) {
     }
     out.integer(command.keys.first);
     out.integer(command.keys.last);
-    out.integer(command.keys.step);
+    out.integer(command.keys.first == 0 ? 0 : command.keys.step);
     const auto categories = category_names(command);
     out.set(categories.size());
     for (const std::string& each : categories) {

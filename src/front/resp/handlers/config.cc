@@ -72,6 +72,26 @@ Result<void> parse_number(ByteView value, Changes& changes) {
     return {};
 }
 
+// These only tune Redis's encodings. Scripts that set up a Redis set them, so they are accepted.
+// They have no effect, and keep the defaults of Redis.
+constexpr std::pair<ByteView, int> kEncodingSettings[] = {
+    {"hash-max-listpack-entries", 512}, {"hash-max-listpack-value", 64},
+    {"hash-max-ziplist-entries", 512},  {"hash-max-ziplist-value", 64},
+    {"hll-sparse-max-bytes", 3000},     {"list-compress-depth", 0},
+    {"list-max-listpack-size", -2},     {"list-max-ziplist-size", -2},
+    {"set-max-intset-entries", 512},    {"set-max-listpack-entries", 128},
+    {"set-max-listpack-value", 64},     {"stream-node-max-bytes", 4096},
+    {"stream-node-max-entries", 100},   {"zset-max-listpack-entries", 128},
+    {"zset-max-listpack-value", 64},    {"zset-max-ziplist-entries", 128},
+    {"zset-max-ziplist-value", 64}};
+
+Result<void> parse_and_ignore(ByteView value, Changes& /*changes*/) {
+    if (!integer_in(value) && !model::parse_memory(value)) {
+        return refuse("argument couldn't be parsed into an integer");
+    }
+    return {};
+}
+
 std::vector<Setting> settings_of(Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const auto keyspace = keyspace_of(turn);
@@ -81,7 +101,7 @@ std::vector<Setting> settings_of(Turn& turn) {
     const service::Counters& counters = turn.service.counters();
     constexpr ByteView kLogged = "every write is on disk before it is acknowledged";
     constexpr ByteView kBuiltIn = "it is built in";
-    return {
+    std::vector<Setting> settings{
         {"appendfsync", "always", nullptr, kLogged},
         {"appendonly", "yes", nullptr, kLogged},
         {"databases", std::to_string(service::kDatabases), nullptr,
@@ -100,6 +120,10 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"timeout", std::to_string(counters.silence_max / std::chrono::seconds(1)), nullptr,
          "set limits.idle_seconds in the node's settings file"},
     };
+    for (const auto& [name, value] : kEncodingSettings) {
+        settings.push_back({name, std::to_string(value), parse_and_ignore});
+    }
+    return settings;
 }
 
 std::unexpected<base::Error> failed(ByteView name, ByteView why) {

@@ -15,6 +15,7 @@ Task<void> scan(Turn& turn);
 Task<void> list_hidden(Turn& turn, model::Hidden kind);
 Task<void> keys(Turn& turn);
 Task<void> dbsize(Turn& turn);
+Task<void> memory_stats(Turn& turn);
 Task<void> flushdb(Turn& turn);
 Task<void> flushall(Turn& turn);
 Task<void> randomkey(Turn& turn);
@@ -161,6 +162,7 @@ base::Result<std::int64_t> last_backup_of(const Turn& turn);  // Of the selected
 void lastsave(Turn& turn);
 void save(Turn& turn);
 void wait(Turn& turn);
+void waitaof(Turn& turn);
 void slowlog_get(Turn& turn);
 void slowlog_len(Turn& turn);
 void slowlog_reset(Turn& turn);

@@ -1,5 +1,5 @@
 // Commands about many keys that cannot be expressed as operations on each: SCAN, KEYS, DBSIZE,
-// RANDOMKEY, FLUSHDB, FLUSHALL.
+// MEMORY STATS, RANDOMKEY, FLUSHDB, FLUSHALL.
 #include <algorithm>
 #include <numeric>
 #include <utility>
@@ -34,7 +34,7 @@ Result<ScanWords> scan_words(wire::RespArguments words) {
     // The other options come in pairs.
     scan.from.may_leave_out = words.size() % 2 == 1 && says(words.back(), "WITHHOMES");
     words = words.first(words.size() - (scan.from.may_leave_out ? 1 : 0));
-    scan.options = TRY(commands::scan_options_in(words.subspan(2), true));
+    scan.options = TRY(commands::scan_options_in(words.subspan(2), crdt::Type::kNone));
     scan.from.keys_max = scan.options.count.value_or(scan.from.keys_max);
     return scan;
 }
@@ -226,6 +226,28 @@ Task<void> dbsize(Turn& turn) {
         turn.out.integer(static_cast<std::int64_t>(count->keys));
     } else {
         say_failure(turn, count.error(), false);
+    }
+}
+
+// Like INFO, it leaves out what is not measured.
+Task<void> memory_stats(Turn& turn) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    const auto count = co_await turn.service.cluster().count_keys(*context);
+    if (!count) {
+        say_failure(turn, count.error(), false);
+        co_return;
+    }
+    const std::pair<base::ByteView, std::uint64_t> figures[] = {
+        {"keys.count", count->keys},
+        {"keys.bytes-per-key", count->keys == 0 ? 0 : count->usage.bytes / count->keys},
+        {"dataset.bytes", count->usage.bytes}};
+    turn.out.map(std::size(figures));
+    for (const auto& [name, figure] : figures) {
+        turn.out.bulk(name);
+        turn.out.integer(static_cast<std::int64_t>(figure));
     }
 }
 

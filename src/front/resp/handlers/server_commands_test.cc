@@ -42,6 +42,24 @@ TEST(ServerCommands, ConfigSetChecksAllBeforeItChangesAnything) {
     });
 }
 
+TEST(ServerCommands, SettingsOfEncodingsHaveNoEffect) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        co_await speak(client, {{"CONFIG SET list-max-listpack-size -3", "OK"}});
+        co_await expect_in(client, "CONFIG GET list-max-listpack-size", "\"-2\"");
+        co_await expect_in(client, "CONFIG SET list-max-listpack-size x", "into an integer");
+    });
+}
+
+TEST(ServerCommands, WaitaofVouchesOnlyForALog) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        const std::string others = co_await client.ask("WAIT 0 0");
+        co_await speak(client, {{"WAITAOF 1 0 0", "[1, " + others + "]"},
+                                {"WAITAOF 1 0 -1", "(error) ERR timeout is negative"},
+                                {"CONSISTENCY none", "OK"}});
+        co_await expect_in(client, "WAITAOF 1 0 0", "needs a replicated log");
+    });
+}
+
 TEST(ServerCommands, InfoCountsCommandsAndErrorsUntilItIsReset) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await client.send("SET a x\r\nSET b y\r\nINCR a\r\nHSET a f v\r\nFOO\r\n");

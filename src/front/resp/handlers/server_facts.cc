@@ -1,7 +1,8 @@
-// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, SLOWLOG.
+// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG.
 
 #include <algorithm>
 
+#include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -11,6 +12,40 @@
 namespace distkv::resp::answer {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+// A majority had synced each write before it was acknowledged. Nothing is known of the other
+// replicas, so waiting would not change the answer. The last word is the timeout.
+base::Result<std::int64_t> other_synced_replicas(const Turn& turn) {
+    const auto timeout = integer_in(turn.words.back());
+    if (!timeout || *timeout < 0) {
+        return refuse(timeout ? "ERR timeout is negative"
+                              : "ERR timeout is not an integer or out of range");
+    }
+    service::Cluster& cluster = turn.service.cluster();
+    const auto first = cluster.find_keyspace(service::kDefaultKeyspace);
+    std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
+    for (const model::KeyspaceId keyspace : turn.client.selected) {
+        copies = std::min(copies, cluster.copies_certain(keyspace));
+    }
+    return static_cast<std::int64_t>(copies) - 1;
+}
+
+base::Result<std::int64_t> replicas_for_waitaof(const Turn& turn) {
+    if (const std::int64_t local = TRY(integer_in(turn.words[1])); local != 0 && local != 1) {
+        return refuse("ERR value is out of range, value must between 0 and 1");
+    }
+    if (integer_in(turn.words[2]).value_or(-1) < 0) {
+        return refuse("ERR value is out of range, must be positive");
+    }
+    if (consistency::is_scratch(level_of(turn.client))) {
+        return consistency::needs_replicas("WAITAOF");
+    }
+    return other_synced_replicas(turn);
+}
+
+}  // namespace
 
 void time(Turn& turn) {
     const auto now = turn.service.world().wall_now().time_since_epoch();
@@ -50,26 +85,21 @@ void save(Turn& turn) {
         "`distkv backup run PLACE` makes a backup");
 }
 
-// A majority had each write before it was acknowledged. Nothing is known of the other replicas, so
-// waiting would not change the answer.
 void wait(Turn& turn) {
-    const auto timeout = integer_in(turn.words[2]);
-    if (!integer_in(turn.words[1])) {
-        turn.out.error(kNotAnInteger);
+    const auto others =
+        integer_in(turn.words[1]) ? other_synced_replicas(turn) : refuse(kNotAnInteger);
+    others ? turn.out.integer(*others) : turn.out.error(others.error().detail);
+}
+
+void waitaof(Turn& turn) {
+    const base::Result<std::int64_t> others = replicas_for_waitaof(turn);
+    if (!others) {
+        turn.out.error(error_text(others.error(), false));
         return;
     }
-    if (!timeout || *timeout < 0) {
-        turn.out.error(timeout ? "ERR timeout is negative"
-                               : "ERR timeout is not an integer or out of range");
-        return;
-    }
-    service::Cluster& cluster = turn.service.cluster();
-    const auto first = cluster.find_keyspace(service::kDefaultKeyspace);
-    std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
-    for (const model::KeyspaceId keyspace : turn.client.selected) {
-        copies = std::min(copies, cluster.copies_certain(keyspace));
-    }
-    turn.out.integer(static_cast<std::int64_t>(copies) - 1);
+    turn.out.array(2);
+    turn.out.integer(1);
+    turn.out.integer(*others);
 }
 
 void slowlog_get(Turn& turn) {
