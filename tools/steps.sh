@@ -95,6 +95,7 @@ DEEP_STEPS=(
     "moving_redis  | waits | a real Redis under load moves in and out          | release"
     "moving_faults | waits | an import follows Redis while regions die         | release"
     "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
+    "same_as_newer | fetch | new commands answer as in Redis 8 and Valkey 9    | tests"
     "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
     "backup_faults | waits | backups while they, a node and a region die       | release"
     "backup_memory | waits | a backup of 2 GB takes the memory of 200 MB       | release"
@@ -276,15 +277,20 @@ step_moving() {
 }
 step_moving_redis() { timeout 400 tests/system/moving.py; }
 step_moving_faults() { timeout 400 tests/system/moving.py failover; }
-step_moving_newer() {
+
+# with_newer_servers COMMAND...: runs it with the path of a current Redis, and of a current Valkey.
+with_newer_servers() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches Redis and Valkey" && return; }
     local name
     for name in redis-server valkey-server; do
         [[ -x build/servers/$name/bin/$name ]] ||
             micromamba create -q -y -p "$PWD/build/servers/$name" -c conda-forge "$name"
-        timeout 400 tests/system/moving.py "build/servers/$name/bin/$name"
+        "$@" "build/servers/$name/bin/$name"
     done
 }
+compare_with_newer() { DISTKV_COMPARE_NEWER=$1 timeout 400 tests/system/same_as_redis.py 3000; }
+step_same_as_newer() { with_newer_servers compare_with_newer; }
+step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() {
     timeout 180 tests/system/try_page.sh docs/operate/backup.md

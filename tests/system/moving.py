@@ -17,10 +17,13 @@ import tempfile
 
 from real_nodes import (PATIENCE, PROGRAM, expect, distkv, free_ports, http, is_free, must, says,
                         start_nodes, start_regions, wait)
-from redis_data import (connect, differences, under_load, write_all_forms, write_at_random)
+from redis_data import (GRAMMARS, Grammar, connect, differences, under_load, write_all_forms,
+                        write_at_random)
 
 SERVER = (sys.argv[1:] or ["redis-server"])[0]
 SEED = int((sys.argv[2:] or [1])[0])
+if "/" in SERVER:  # It is not Debian's, and has newer commands.
+    GRAMMARS["newer"] = Grammar(f"newer/{pathlib.Path(SERVER).name}")
 RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
 # The large value puts PERSIST into a later batch.
 LATE_PERSIST = """redis.call('set', 'saved', 'just in time', 'px', 300)

@@ -7,6 +7,9 @@ The grammars of src/front/resp/testdata/redis run against one node in database 1
 database 0 without hash tags, and against three as a cluster client. Stories that need several
 connections are in tests/clients/stories.txt. They are played on one node, on the first of three,
 and spread over three.
+
+With DISTKV_COMPARE_NEWER, the path of a current redis-server or valkey-server, only the commands
+that this server has added are compared.
 """
 import contextlib
 import difflib
@@ -20,11 +23,14 @@ import uuid
 from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, settle, start_nodes,
                         wait)
 
+IS_NEWER = "DISTKV_COMPARE_NEWER" in os.environ
+TESTS = "NewerServer.*" if IS_NEWER else "*Redis*Same*"
+
 
 def compare_grammars(what, port, **more):
     given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), sys.argv[1:] or ["600"]))
     done = subprocess.run(
-        [ROOT / "build/release/bin/resp_test", "--gtest_filter=*Redis*Same*", "--gtest_brief=1"],
+        [ROOT / "build/release/bin/resp_test", f"--gtest_filter={TESTS}", "--gtest_brief=1"],
         env={**os.environ, "DISTKV_COMPARE": f"127.0.0.1:{port}", **given, **more},
         stdout=subprocess.PIPE, text=True, errors="replace", check=False)
     print(done.stdout, end="")
@@ -144,7 +150,7 @@ def compare_stories(what, stories, nodes, is_spread=False):
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
-        told = stories_in_redis(running)
+        told = [] if IS_NEWER else stories_in_redis(running)
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 1)
         compare_grammars("one node", nodes[0].resp, DISTKV_COMPARE_DATABASE="1")

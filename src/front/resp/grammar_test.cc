@@ -107,7 +107,8 @@ bool are_alike_in_order(const RespValue& one, const RespValue& other,
 std::vector<std::string> Grammar::families() {
     std::vector<std::string> names;
     for (const auto& file : std::filesystem::directory_iterator(kGrammars)) {
-        if (file.path().stem() != "common" && file.path().stem() != "large") {
+        if (file.is_regular_file() && file.path().stem() != "common" &&
+            file.path().stem() != "large") {
             names.push_back(file.path().stem());
         }
     }

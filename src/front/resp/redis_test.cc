@@ -5,14 +5,17 @@
 // DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster. Only that one keeps the hash tags.
 // DISTKV_COMPARE_DATABASE=1 uses that database instead of 0.
 // DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
+// DISTKV_COMPARE_NEWER is the path of a current redis-server or valkey-server, for NewerServer.*.
 #include <cstdlib>
 #include <deque>
+#include <filesystem>
 #include <numeric>
 
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
 #include "commands/not_built.h"
+#include "commands/words.h"
 #include "os/child.h"
 #include "os/endpoint.h"
 #include "os/node.h"
@@ -175,13 +178,14 @@ Task<void> prepare(World& world, Client& client) {
 }
 
 // Starts a Redis, and gives `talk` a connection to each server.
-void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& redis)>& talk) {
+void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& redis)>& talk,
+                  const std::string& program = "redis-server") {
     const std::string port = [] {
         const auto held = os::listen_at({.host = "127.0.0.1", .port = 0});
         return std::to_string(os::port_of(held.value()).value());
     }();
-    auto redis = os::Child::start({"redis-server", "--port", port, "--bind", "127.0.0.1", "--save",
-                                   "", "--dir", testing::TempDir()});
+    auto redis = os::Child::start({program, "--port", port, "--bind", "127.0.0.1", "--save", "",
+                                   "--dir", testing::TempDir()});
     ASSERT_TRUE(redis.has_value()) << "redis-server is of the Debian package of that name";
     for (auto line = redis->hear(60s); !line.value_or("").contains("Ready to accept");
          line = redis->hear(60s)) {
@@ -323,23 +327,34 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
     });
 }
 
+Task<void> expect_no_unknown_command(World&, Client&, Client& redis) {
+    co_await redis.send("COMMAND LIST\r\n");
+    const RespValue all = co_await redis.value();
+    EXPECT_GT(all.items.size(), 300U);
+    for (const RespValue& each : all.items) {
+        const std::string name = commands::lower_case(each.text);
+        const bool is_missing =
+            commands::is_not_built(name) || commands::is_not_built(name.substr(0, name.find('|')));
+        EXPECT_NE(command_table().find(name) != nullptr, is_missing) << name;
+    }
+}
+
 TEST(Redis, HasNoCommandThatIsUnknownHere) {
-    beside_redis([](World&, Client&, Client& redis) -> Task<void> {
-        co_await redis.send("COMMAND LIST\r\n");
-        const RespValue all = co_await redis.value();
-        EXPECT_GT(all.items.size(), 300U);
-        for (const RespValue& each : all.items) {
-            const std::size_t bar = each.text.find('|');
-            const bool of_another =
-                bar != std::string::npos && commands::is_not_built(each.text.substr(0, bar));
-            EXPECT_TRUE(command_table().find(each.text) != nullptr ||
-                        commands::is_not_built(each.text) || of_another)
-                << each.text;
-            EXPECT_FALSE(command_table().find(each.text) != nullptr &&
-                         commands::is_not_built(each.text))
-                << each.text;
-        }
-    });
+    beside_redis(expect_no_unknown_command);
+}
+
+TEST(NewerServer, AnswersTheSameToItsNewCommands) {
+    const char* const program = std::getenv("DISTKV_COMPARE_NEWER");
+    if (program == nullptr) {
+        GTEST_SKIP() << "the deep step same_as_newer runs this";
+    }
+    Grammar grammar;
+    grammar.add("newer/" + std::filesystem::path(program).filename().string());
+    const auto both = [&](World& world, Client& ours, Client& redis) -> Task<void> {
+        co_await expect_no_unknown_command(world, ours, redis);
+        co_await compare(world, ours, redis, grammar, number_from("DISTKV_COMPARE_LINES", 4000));
+    };
+    beside_redis(both, program);
 }
 
 }  // namespace
