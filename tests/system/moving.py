@@ -24,6 +24,7 @@ SERVER = (sys.argv[1:] or ["redis-server"])[0]
 SEED = int((sys.argv[2:] or [1])[0])
 if "/" in SERVER:  # It is not Debian's, and has newer commands.
     GRAMMARS["newer"] = Grammar(f"newer/{pathlib.Path(SERVER).name}")
+    GRAMMARS["fields"] = Grammar("newer/field-lifetimes")
 RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
 # The large value puts PERSIST into a later batch.
 LATE_PERSIST = """redis.call('set', 'saved', 'just in time', 'px', 300)

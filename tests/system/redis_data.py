@@ -95,6 +95,8 @@ def write_all_forms(client):
                      ["ZADD", f"zset:{name}", "-inf", "low", "inf", "high",
                       *(word for i, item in enumerate(items) for word in (str(i / 10), item))],
                      ["PFADD", f"hll:{name}", *items], ["EXPIRE", f"hash:{name}", "9000"]]
+        if "fields" in GRAMMARS:
+            commands += [["HEXPIRE", f"hash:{name}", str(8000 + i), "FIELDS", "1", items[i]] for i in (0, 2)]
     commands += [["XADD", "log", f"{i}-1", f"field{i % 7 // 6}", str(i)] for i in range(1, 1500)]
     commands += map(str.split, [
         "SADD set:words a b", "XGROUP CREATE log readers 0", "XGROUP CREATE log idle $",
@@ -131,6 +133,10 @@ def contents(client):
     values = ask_all(client, [[name, *["STREAM"] * (name == "XINFO"), key, *rest]
                               for key, (name, *rest) in zip(keys, reads)])
     ends = ask_all(client, [["PEXPIRETIME", key] for key in keys])
+    for i, key in enumerate(keys):
+        if "fields" in GRAMMARS and kinds[i] == "+hash":
+            names = sorted(pairs(values[i]))
+            ends[i] = ends[i], client.ask(["HPEXPIRETIME", key, "FIELDS", str(len(names)), *names])
     return {key: (kind, end, client.ask(["PFCOUNT", key])
                   if str(value).startswith(("HYLL", "-WRONGTYPE")) else READS[kind][1](value))
             for key, kind, value, end in zip(keys, kinds, values, ends)}

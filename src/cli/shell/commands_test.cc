@@ -49,7 +49,7 @@ TEST(ShellCommands, KeepSecretsOutOfTheHistory) {
 
 TEST(ShellCommands, Complete) {
     for (const auto& [line, found] : {std::pair("hgeta", "hgetall"),
-                                      {"HGE", "HGET HGETALL HGETDEL"},
+                                      {"HGE", "HGET HGETALL HGETDEL HGETEX"},
                                       {"client set", "setinfo setname"},
                                       {"with s", "strong session"},
                                       {"with bounded 1s zsc", "zscan zscore"},

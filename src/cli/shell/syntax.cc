@@ -58,7 +58,10 @@ constexpr Syntax kSyntaxes[] = {
     // Hashes, lists and sets.
     {"hget hexists hstrlen", "key field"},
     {"hdel hmget", "key field [field ...]"},
-    {"hgetdel", "key FIELDS count field [field ...]"},
+    {"hgetdel hpersist httl hpttl hexpiretime hpexpiretime", "key FIELDS count field [field ...]"},
+    {"hexpire hpexpire hexpireat hpexpireat", "key time [NX|XX|GT|LT] FIELDS count field [field ...]"},
+    {"hgetex", "key [EX|PX|EXAT|PXAT time] [PERSIST] FIELDS count field [field ...]"},
+    {"hsetex", "key [FNX|FXX] [EX|PX|EXAT|PXAT time] [KEEPTTL] FIELDS count field value [field value ...]"},
     {"hset hmset", "key field value [field value ...]"},
     {"hsetnx", "key field value"},
     {"hincrby hincrbyfloat", "key field amount"},

@@ -27,6 +27,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .places = options.places,
             .feeds = options.feeds,
             .event_streams = options.event_streams,
+            .lifetimes = options.lifetimes,
             .example = options.example,
             .length = options.length};
 }
@@ -56,14 +57,11 @@ std::string options_of(const SimCluster& options) {
     text += options.active ? " --active" : "";
     text += options.global ? " --global" : "";
     text += options.places ? " --places" : "";
-    if (options.transactions) {
-        text += text.empty() ? "--transactions" : " --transactions";
-    }
-    if (options.feeds) {
-        text += text.empty() ? "--feeds" : " --feeds";
-    }
-    if (options.event_streams) {
-        text += text.empty() ? "--event-streams" : " --event-streams";
+    for (const auto& [name, is_on] : {std::pair("--transactions", options.transactions),
+                                      {"--feeds", options.feeds},
+                                      {"--event-streams", options.event_streams},
+                                      {"--lifetimes", options.lifetimes}}) {
+        text += is_on ? fmt::format("{}{}", text.empty() ? "" : " ", name) : "";
     }
     if (!options.example.empty()) {
         text += fmt::format("{}--example {}", text.empty() ? "" : " ", options.example);

@@ -18,6 +18,7 @@ struct SimCluster : SwarmOptions {
     bool places = false;
     bool feeds = false;
     bool event_streams = false;
+    bool lifetimes = false;
     std::string example;
 };
 

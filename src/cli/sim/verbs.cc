@@ -98,6 +98,7 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--event-streams", cluster_.event_streams,
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");
+    add_flag(app, "--lifetimes", cluster_.lifetimes, "Clients let the fields of hashes expire");
     app.add_option("--example", cluster_.example,
                    "Clients play an application of examples/, and its promise is checked: auction, "
                    "inventory, ledger, chat or all")

@@ -13,6 +13,7 @@ std::span<const Command> fill_commands();
 std::span<const Command> view_commands();
 std::span<const Command> lock_commands();
 std::span<const Command> hash_commands();
+std::span<const Command> hash_field_commands();
 std::span<const Command> set_commands();
 std::span<const Command> sorted_set_commands();
 std::span<const Command> sorted_set_range_commands();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "commands/collections/collection.h"
 #include "commands/key_view.h"
 #include "commands/workspace.h"
 #include "crdt/counted.h"
@@ -85,6 +86,9 @@ base::Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::E
         for (const auto& [field, part] : key.parts) {
             if (part.changed && field.first == tag) {
                 note(field.second, shown_value(part.cells, view.type, field.second, view.header));
+                if (const std::uint64_t ms = expiry_of_field(key, part)) {
+                    label.lifetimes.emplace(field.second, ms);
+                }
             }
         }
     } else if (std::ranges::any_of(effects, is_of_a_value)) {
@@ -138,7 +142,9 @@ void add_changes(const storage::ChangeSet& set, const std::vector<Label>& labels
             if (!crdt::has_element(crdt::tag_of(label.type))) {
                 change.value = value;
             } else {
-                change.elements.push_back({Bytes(name), MaybeBytes(value)});
+                auto& element = change.elements.emplace_back(Bytes(name), MaybeBytes(value));
+                const auto lifetime = label.lifetimes.find(element.name);
+                element.expires_ms = lifetime == label.lifetimes.end() ? 0 : lifetime->second;
             }
         }
     }

@@ -21,6 +21,7 @@ struct Label {
     // By element: the values that differ from their cell's, such as sums. nullopt: it is removed.
     // The value of a string has the empty element.
     std::map<base::Bytes, std::optional<base::Bytes>> values = {};
+    std::map<base::Bytes, std::uint64_t> lifetimes = {};  // Of the changed fields that have one.
 
     bool operator==(const Label&) const = default;
 };

@@ -20,13 +20,12 @@ constexpr base::ByteView kNames[] = {
     "cluster|replicas", "cluster|replicate", "cluster|reset", "cluster|saveconfig",
     "cluster|set-config-epoch", "cluster|setslot", "cluster|slaves", "cluster|slot-stats",
     "cluster|syncslots", "commandlog", "command|getkeysandflags", "config|rewrite", "debug",
-    "failover", "hexpire", "hexpireat", "hexpiretime", "hgetex", "hotkeys", "hpersist", "hpexpire",
-    "hpexpireat", "hpexpiretime", "hpttl", "hsetex", "httl", "increx", "latency", "lolwut",
-    "memory|doctor", "memory|malloc-stats", "memory|purge", "migrate", "module", "monitor", "move",
-    "pfdebug", "pfselftest", "psync", "replconf", "replicaof", "restore-asking", "script|debug",
-    "script|show", "shutdown", "slaveof", "swapdb", "sync", "trimslots", "vadd", "vcard", "vdim",
-    "vemb", "vgetattr", "vinfo", "vismember", "vlinks", "vrandmember", "vrange", "vrem", "vsetattr",
-    "vsim", "xcfgset", "xidmprecord", "xnack",
+    "failover", "hotkeys", "increx", "latency", "lolwut", "memory|doctor", "memory|malloc-stats",
+    "memory|purge", "migrate", "module", "monitor", "move", "pfdebug", "pfselftest", "psync",
+    "replconf", "replicaof", "restore-asking", "script|debug", "script|show", "shutdown", "slaveof",
+    "swapdb", "sync", "trimslots", "vadd", "vcard", "vdim", "vemb", "vgetattr", "vinfo",
+    "vismember", "vlinks", "vrandmember", "vrange", "vrem", "vsetattr", "vsim", "xcfgset",
+    "xidmprecord", "xnack",
 };
 // clang-format on
 static_assert(std::ranges::is_sorted(kNames));

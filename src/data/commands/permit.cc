@@ -35,8 +35,8 @@ constexpr KeyUses kKeyUses[] = {
      "object|refcount scard sismember strlen touch type watch xlen zcard"},
     {KeyUse::kReadWrite, KeyUse::kReadWrite,
      "bitfield blmpop blpop brpop bzmpop bzpopmax bzpopmin decr decrby eval evalsha fcall getdel "
-     "getex getset hgetdel hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop setbit "
-     "spop xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
+     "getex getset hgetdel hgetex hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop "
+     "setbit spop xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
     // A comparison tells of the value.
     {KeyUse::kReadWrite, KeyUse::kReadWrite, "delex delifeq"},
     {KeyUse::kReadWrite, KeyUse::kReadWrite, "reservation|stock reserve sequence"},

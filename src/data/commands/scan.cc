@@ -140,6 +140,7 @@ Result<void> scan_collection(Invocation& call, crdt::Type type) {
         page = TRY(collection.is_small() ? only_page(collection, type)
                    : is_sorted           ? page_of_leaves(call, collection, cursor, options)
                                          : page_at(collection, cursor, options));
+        page.items = collection.without_expired(std::move(page.items));
         if (options.pattern) {
             TRY(keep_matching(call.keys, *options.pattern, page.items));
         }

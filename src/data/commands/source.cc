@@ -1,6 +1,6 @@
 #include "commands/source.h"
 
-#include "commands/collections/index.h"
+#include "commands/collections/lifetimes.h"
 #include "commands/workspace.h"
 #include "crdt/liveness.h"
 
@@ -13,10 +13,11 @@ base::Result<void> count_by_index(Source& source, const model::KeyName& name,
     Workspace keys(source);
     OpenKey key{.name = name, .had_elements = true};
     for (const crdt::Type type : {kRemoveWinsSet, kAddWinsSet, kSortedSet, kList, kMap, kStream}) {
-        const Index::Node root = Index(keys, key, type).read(Index::kRoot).value_or(Index::Node());
-        for (const Index::Entry& entry : root.entries) {
-            core.summary.live[static_cast<std::size_t>(type)] += entry.count;
-        }
+        core.summary.live[static_cast<std::size_t>(type)] +=
+            Index(keys, key, type).size().value_or(0);
+    }
+    if (core.summary.of(kMap) > 0) {
+        core.summary.expiring = TRY(Lifetimes(keys, key).summarize());
     }
     for (const auto& [field, loaded] : key.parts) {
         for (const crdt::Effect& each : loaded.cells.all()) {

@@ -30,6 +30,7 @@ std::vector<Command> rows_of_all_families() {
     add(view_commands());
     add(lock_commands());
     add(hash_commands());
+    add(hash_field_commands());
     add(set_commands());
     add(key_commands());
     add(all_keys_commands());

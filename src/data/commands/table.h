@@ -58,7 +58,7 @@ inline constexpr unsigned kInternal = 4096;    // Only nodes send it. Clients do
 struct KeyWords {
     int first = 0;
     int last = 0;
-    int step = 0;
+    int step = 0;  // It also holds among the words that `find` returns.
     // Returns further keys, whose positions depend on the words; none if the words are wrong.
     wire::RespArguments (*find)(wire::RespArguments words) = nullptr;
 

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "commands/collections/collection.h"
+#include "commands/collections/lifetimes.h"
 #include "commands/collections/sweep.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
@@ -31,7 +32,7 @@ bool OpenKey::is_gone() const {
 }
 
 std::uint64_t OpenKey::reap_at_ms() const {
-    return crdt::has_debris(core) ? 0 : header.expires_ms.value_or(UINT64_MAX);
+    return crdt::has_debris(core) ? 0 : header.first_expiry_ms();
 }
 
 void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
@@ -231,8 +232,11 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     }
     const auto before =
         key.core.summary.nothing_lives() ? std::nullopt : std::optional(key.core.summary);
-    if (key.header.expired(now_)) {
+    if (key.header.expires_ms.value_or(UINT64_MAX) <= now_ms()) {
         notify('x', "expired", key.name.key);
+    } else if (key.header.expired(now_)) {
+        notify('h', "hexpired", key.name.key);
+        notify('g', "del", key.name.key);
     }
     note(key, merge_core(key, std::move(effects)));
     key.written = dot_.hlc;
@@ -272,7 +276,9 @@ Result<void> Workspace::sweep_deleted(OpenKey& key, const crdt::Summary& before)
         const auto type = static_cast<crdt::Type>(i);
         if (before.of(type) > 0 && key.core.summary.of(type) == 0 &&
             crdt::has_element(crdt::tag_of(type))) {
-            TRY(sweep(*this, key, type, swept_bytes_));
+            const crdt::Type trees[] = {type, Lifetimes::kTree};
+            const bool has_both = type == crdt::Type::kMap && before.expiring.count > 0;
+            TRY(sweep(*this, key, std::span(trees).first(has_both ? 2 : 1), swept_bytes_));
         }
     }
     return {};

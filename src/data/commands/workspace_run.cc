@@ -93,9 +93,10 @@ Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
     Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
     const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
     TRY(merge(key, std::move(done.effects)));
-    TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
+    TRY(sweep(*this, key, {}, swept_bytes_));
+    TRY(sweep_expired_fields(*this, key, swept_bytes_));
     key.written = written;
-    if (crdt::has_debris(key.core)) {
+    if (crdt::has_debris(key.core) || key.header.has_expired_fields(now_)) {
         done.reply.answer = model::Reap::kMore;
     }
     return std::move(done.reply);

@@ -155,6 +155,7 @@ constexpr base::ByteView kBodySchemas = R"json({
           "name": {"type": "string"},
           "name_base64": {"type": "string"},
           "removed": {"type": "boolean"},
+          "expires_ms": {"type": "integer", "format": "int64"},
           "values": {"type": "array", "items": {"type": "string"}},
           "values_base64": {"type": "array", "items": {"type": "string"}}}}},
       "expires_ms": {"type": "integer", "format": "int64"},

@@ -26,7 +26,9 @@ constexpr time::Duration kRestAfterRound = std::chrono::milliseconds(500);
 
 // Each side hides a key by its own clock.
 Digest as_of(std::uint64_t now_ms, const Digest& digest) {
-    return digest.type == 0 || digest.expires_ms.value_or(UINT64_MAX) <= now_ms ? Digest() : digest;
+    const std::uint64_t gone_ms =
+        std::min(digest.expires_ms.value_or(UINT64_MAX), digest.emptied_ms.value_or(UINT64_MAX));
+    return digest.type == 0 || gone_ms <= now_ms ? Digest() : digest;
 }
 
 }  // namespace

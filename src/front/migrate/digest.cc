@@ -55,6 +55,9 @@ Result<void> Digest::add(const model::Change& piece) {
             sum += hash_of(is_list ? std::to_string(elements) : element.name,
                            element.value.value_or(""));
             ++elements;
+            const bool stays = element.expires_ms == 0;
+            sum += stays ? 0 : hash_of(element.name, "until " + std::to_string(element.expires_ms));
+            emptied_ms = std::max(emptied_ms.value_or(0), stays ? UINT64_MAX : element.expires_ms);
         }
     }
     return {};

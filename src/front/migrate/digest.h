@@ -15,6 +15,7 @@ struct Digest {
     std::uint64_t sum = 0;
     std::uint64_t elements = 0;
     commands::stream_parts::Id last_id = {};
+    std::optional<std::uint64_t> emptied_ms = {};  // When its last element expires.
 
     base::Result<void> add(const model::Change& piece);
     bool operator==(const Digest&) const = default;

@@ -90,14 +90,15 @@ Task<Result<Exported>> Exporter::run() {
 }
 
 // The elements of a list have no names in Redis, and XADD only appends. Redis may have expired a
-// key whose lifetime was changed just in time.
+// key whose lifetime was changed just in time. A field's new lifetime comes with its value.
 bool Exporter::needs_reading(const model::Change& change) const {
     const auto type = static_cast<Type>(change.type);
     const auto ahead = ahead_.find(change.key);
+    const Bytes events = " " + change.event;
     return !change.is_whole &&
            (!mark_ ||
             (type != Type::kMap && type != Type::kAddWinsSet && type != Type::kSortedSet) ||
-            change.event.contains("expire") || change.event.contains("persist") ||
+            events.contains(" expire") || events.contains(" persist") ||
             (ahead != ahead_.end() && ahead->second.type != change.type));
 }
 

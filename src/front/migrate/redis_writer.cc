@@ -98,6 +98,11 @@ void RedisWriter::add_elements(const model::Change& change) {
     if (removing.size() > 2 && !change.is_whole) {
         command(removing);
     }
+    for (const auto& [name, value, expires_ms] : change.elements) {
+        if (expires_ms != 0) {
+            command({"HPEXPIREAT", change.key, std::to_string(expires_ms), "FIELDS", "1", name});
+        }
+    }
 }
 
 Result<void> RedisWriter::add_part(const parts::Part& part) {

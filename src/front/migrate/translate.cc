@@ -113,17 +113,25 @@ Words step_of_trimming(RespArguments words) {
     return joined(std::move(step), rest);
 }
 
-// Fields have no lifetimes here, so only options that change nothing may be there.
+// As for SET, its conditions have held.
 Result<Steps> steps_of_hsetex(RespArguments words) {
-    for (std::size_t at = 2; at + 2 < words.size(); ++at) {
-        if (says(words[at], "FIELDS")) {
-            return Steps{joined({"HSET", Bytes(words[1])}, words.subspan(at + 2))};
+    Words step{"HSETEX", Bytes(words[1])};
+    for (RespArguments rest = words.subspan(2); !rest.empty();) {
+        std::uint64_t count = says(rest[0], "PXAT") ? 2 : 1;
+        if (says(rest[0], "FIELDS")) {
+            count = 2 + (2 * std::min<std::uint64_t>(TRY(number_at(rest, 1)), rest.size()));
         }
-        if (!is_one_of(words[at], {"KEEPTTL", "NX", "XX", "FNX", "FXX"})) {
-            return refuse("DistKV lacks its option " + commands::quoted(words[at]));
+        if (count > rest.size()) {
+            return refuse("it lacks words");
         }
+        if (is_one_of(rest[0], {"FIELDS", "PXAT", "KEEPTTL"})) {
+            step = joined(std::move(step), rest.first(count));
+        } else if (!is_one_of(rest[0], {"NX", "XX", "FNX", "FXX"})) {
+            return refuse("it has the option " + commands::quoted(rest[0]));
+        }
+        rest = rest.subspan(count);
     }
-    return refuse("it lacks words");
+    return Steps{std::move(step)};
 }
 
 Result<Steps> steps_of(RespArguments words) {
@@ -151,10 +159,11 @@ Result<Steps> steps_of(RespArguments words) {
     if (is_one_of(name, {"XADD", "XTRIM"}) && words.size() >= 2) {
         return Steps{step_of_trimming(words)};
     }
-    if (says(name, "HSETEX")) {
+    if (says(name, "HSETEX") && words.size() >= 2) {
         return steps_of_hsetex(words);
     }
-    if (is_one_of(name, {"EXPIRE", "PEXPIRE", "SETEX", "PSETEX", "GETEX", "SPOP"})) {
+    if (is_one_of(name, {"EXPIRE", "PEXPIRE", "SETEX", "PSETEX", "GETEX", "HEXPIRE", "HPEXPIRE",
+                         "HGETEX", "SPOP"})) {
         return refuse("it depends on the clock or on chance");
     }
     return Steps{joined({}, words)};

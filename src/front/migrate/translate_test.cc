@@ -34,7 +34,7 @@ TEST(Translate, NewerCommandsBecomeOlderOnes) {
         {"set a 2 ifeq 1 PXAT 9", "SET a 2 PXAT 9;"},
         {"msetex 2 a 1 b 2 NX KEEPTTL", "SET a 1 KEEPTTL;SET b 2 KEEPTTL;"},
         {"unlink a b", "DEL a;DEL b;"},
-        {"HSETEX h KEEPTTL FIELDS 1 f 1.5", "HSET h f 1.5;"},
+        {"HSETEX h FNX FIELDS 1 nx 1.5 PXAT 9", "HSETEX h FIELDS 1 nx 1.5 PXAT 9;"},
         {"xackdel s g delref ids 1 1-1", "xackdel s g delref ids 1 1-1;"},
         {"xadd s KEEPREF maxlen = 3 limit 9 5-0 limit 1", "xadd s maxlen = 3 5-0 limit 1;"},
         {"copy a b db 0", "COPY a b REPLACE;"},
@@ -57,8 +57,8 @@ TEST(Translate, OtherDatabasesAreNoticed) {
 
 TEST(Translate, WhatCannotBeFollowedIsNamed) {
     for (const std::string line :
-         {"HPEXPIREAT h 9 fields 1 f", "HSETEX h PXAT 9 FIELDS 1 f v", "JSON.SET h $ 1",
-          "SET h 1 EX 9", "EXPIRE h 9", "SORT h by w* store b", "XNACK h g FAIL IDS 1 1-1"}) {
+         {"HPEXPIRE h 9 fields 1 f", "HSETEX h PX 9 FIELDS 1 f v", "JSON.SET h $ 1", "SET h 1 EX 9",
+          "EXPIRE h 9", "SORT h by w* store b", "XNACK h g FAIL IDS 1 1-1"}) {
         EXPECT_TRUE(translated(line).contains(line.substr(0, line.find(' ')) + " 'h'")) << line;
     }
 }

@@ -350,11 +350,19 @@ TEST(NewerServer, AnswersTheSameToItsNewCommands) {
     }
     Grammar grammar;
     grammar.add("newer/" + std::filesystem::path(program).filename().string());
+    Grammar lifetimes;
+    lifetimes.add("newer/field-lifetimes");
     const auto both = [&](World& world, Client& ours, Client& redis) -> Task<void> {
         co_await expect_no_unknown_command(world, ours, redis);
         co_await compare(world, ours, redis, grammar, number_from("DISTKV_COMPARE_LINES", 4000));
     };
     beside_redis(both, program);
+    beside_redis(
+        [&](World& world, Client& ours, Client& redis) {
+            return compare(world, ours, redis, lifetimes,
+                           number_from("DISTKV_COMPARE_LINES", 4000));
+        },
+        program);
 }
 
 }  // namespace

@@ -19,7 +19,16 @@ void fields(auto& f, Like<Change> auto& change) {
     f.maybe(change.value, "has a value", kAnyBytes);
     f.list(change.elements, base::kUnbounded, "element", [&](auto& f, auto& element) {
         kAnyBytes(f, element.name);
-        f.maybe(element.value, "has a value", kAnyBytes);
+        bool has_value = element.value.has_value();
+        bool expires = element.expires_ms != 0;
+        f.bits(has_value, expires);
+        if (has_value) {
+            kAnyBytes(f, f.present(element.value));
+        }
+        if (expires) {
+            f(element.expires_ms);
+            f.check(element.expires_ms != 0, "it lacks the expiry that it announces");
+        }
     });
     f.maybe(change.expires_ms, "expires");
     f.number(change.flushed_until, kSlots, "end of the flushed slots");

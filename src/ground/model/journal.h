@@ -21,6 +21,7 @@ struct Change {
     struct Element {
         base::Bytes name;
         std::optional<base::Bytes> value;  // nullopt: it is removed.
+        std::uint64_t expires_ms = 0;      // Of a hash's field. 0: it stays.
 
         bool operator==(const Element&) const = default;
     };

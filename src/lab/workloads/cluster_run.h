@@ -43,6 +43,7 @@ struct ClusterRun {
     bool places = false;
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
+    bool lifetimes = false;      // More clients let the fields of hashes expire.
     // More clients play an application of examples/: one of kExamples.
     std::string example = {};
     time::Duration length = std::chrono::seconds(120);

@@ -69,6 +69,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(restores, run.feeds)                           \
     X(anchors, run.feeds&& run.seed % 4 == 2)        \
     X(event_streams, run.event_streams)              \
+    X(lifetimes, run.lifetimes)                      \
     X(views, run.feeds&& run.event_streams)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);

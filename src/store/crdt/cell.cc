@@ -15,7 +15,8 @@ constexpr std::uint8_t kKindMask = 3;
 constexpr std::uint8_t kHasClears = 4;
 constexpr std::uint8_t kHasAbsorbed = 8;
 constexpr std::uint8_t kHasReals = 16;
-constexpr std::uint8_t kKnownBits = 31;
+constexpr std::uint8_t kHasExpiry = 32;
+constexpr std::uint8_t kKnownBits = 63;
 
 bool has_reals(const Cell& cell) {
     bool found = std::bit_cast<std::uint64_t>(cell.amount.real) != 0;
@@ -31,6 +32,7 @@ std::uint8_t bits_of(const Cell& cell) {
     bits |= cell.clears.empty() ? 0 : kHasClears;
     bits |= cell.absorbed.empty() ? 0 : kHasAbsorbed;
     bits |= has_reals(cell) ? kHasReals : 0;
+    bits |= cell.expires_ms == 0 ? 0 : kHasExpiry;
     return bits;
 }
 
@@ -64,6 +66,9 @@ void fields(auto& f, base::Like<Cell> auto& cell) {
             f(absorbed.at);
             amount_fields(f, absorbed.amount, reals);
         });
+    }
+    if ((bits & kHasExpiry) != 0) {
+        f(cell.expires_ms);
     }
     if (f.is_reading()) {
         f.check(bits == bits_of(cell), "it lacks a part that its flags announce");

@@ -9,10 +9,12 @@
 // On disk and wire, behind a key that names field and dot:
 //
 //     byte    version, 1
-//     byte    bits 0 to 1: kind; bit 2: clears; bit 3: absorbed; bit 4: amounts have a real part
+//     byte    bits 0 to 1: kind; bit 2: clears; bit 3: absorbed; bit 4: amounts have a real part;
+//             bit 5: it expires
 //     bit 2   version vector
 //     kind 2  8 bytes since when, amount
 //     bit 3   varint count, then of each, origins ascending: origin, 8 bytes stamp, amount
+//     bit 5   varint milliseconds since 1970
 //     kind 1  the value: all the rest
 //     amount: signed varint whole part; with bit 4 also 8 bytes, the real part as IEEE 754
 #pragma once
@@ -65,6 +67,8 @@ struct Cell {
     Amount amount;
     time::Hlc began;  // When its owner began adding: a cell that was collected begins anew.
     Absorptions absorbed;
+
+    std::uint64_t expires_ms = 0;  // Only the value of a hash's field has one. 0: it stays.
 
     bool operator==(const Cell&) const = default;
 };

@@ -91,6 +91,9 @@ Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag, Byt
     } else {
         // The sum fits, but this origin's own total overflows: set the value instead.
         put_element(state, tag, element, writer, std::to_string(sum), outcome.effects);
+        if (const Effect* const set = winner(state.group(tag, element), writer.header_for(state))) {
+            outcome.effects.front().cell.expires_ms = set->cell.expires_ms;
+        }
     }
     return outcome;
 }

@@ -83,11 +83,20 @@ void join_expiry(Header& header, std::span<const Made> settings, const KeyState&
 }  // namespace
 
 bool Header::expired(time::Hlc now) const {
-    return expires_ms && *expires_ms <= now.micros() / 1000;
+    return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
+}
+
+// A stream hides the hash that another region has made of its key (field.h).
+FieldExpiry field_expiry_of(const Summary& summary) {
+    const auto& [count, first_ms, last_ms] = summary.expiring;
+    if (count == 0 || summary.of(Type::kStream) > 0) {
+        return {};
+    }
+    return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
 }
 
 Header header_of(const KeyState& state) {
-    Header header;
+    Header header{.fields = field_expiry_of(state.summary)};
     const KeyState::Group cells = state.group(Tag::kHeader);
     if (cells.size() == 1) {
         // No other cell can replace its setting, so `seen` need not be decoded. This is the header

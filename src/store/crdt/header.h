@@ -17,6 +17,7 @@
 //     version vector: the settings that it has seen
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -40,13 +41,30 @@ struct ExpirySetting {
 base::Bytes encode_setting(const ExpirySetting& setting);
 base::Result<ExpirySetting> decode_setting(base::ByteView bytes);
 
+// When the first field of a hash expires, and when none is left. UINT64_MAX: never.
+struct FieldExpiry {
+    std::uint64_t first_ms = UINT64_MAX;
+    std::uint64_t all_ms = UINT64_MAX;
+};
+FieldExpiry field_expiry_of(const Summary& summary);
+
 struct Header {
     model::VersionVector cleared;
     std::optional<std::uint64_t> expires_ms;
     bool any_setting_lives = false;  // A writer that sets the value anew must replace it.
     model::Dot newest_setting;       // The newest living setting.
+    FieldExpiry fields = {};         // From the summary, not from the header's cells.
 
+    // A hash also expires with its last field.
     [[nodiscard]] bool expired(time::Hlc now) const;
+    [[nodiscard]] bool has_expired_fields(time::Hlc now) const {
+        return fields.first_ms <= now.micros() / 1000;
+    }
+    // When time alone will first change the key. UINT64_MAX: never.
+    [[nodiscard]] std::uint64_t first_expiry_ms() const {
+        return std::min(expires_ms.value_or(UINT64_MAX), fields.first_ms);
+    }
+    [[nodiscard]] bool depends_on_time() const { return first_expiry_ms() != UINT64_MAX; }
 };
 
 // Header cells come from disk and wire, but only checked ones get into a KeyState: see

@@ -197,6 +197,12 @@ Summary summarize(const KeyState& state) {
         if (!counted_already && shows(group, header)) {
             ++summary.live[static_cast<std::size_t>(type_of(tag))];
         }
+        if (const Effect* const set = winner(group, header);
+            set != nullptr && set->cell.expires_ms != 0) {
+            auto& [count, first_ms, last_ms] = summary.expiring;
+            first_ms = std::min(count++ == 0 ? UINT64_MAX : first_ms, set->cell.expires_ms);
+            last_ms = std::max(last_ms, set->cell.expires_ms);
+        }
     }
     return summary;
 }

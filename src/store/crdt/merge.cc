@@ -67,6 +67,9 @@ base::Result<void> check_cell(const Field& field, const Cell& cell) {
     if (is_amount(field.tag) != (cell.kind == Kind::kAmount)) {
         return bad("of the wrong kind");
     }
+    if (cell.expires_ms != 0 && (field.tag != Tag::kMapField || cell.kind != Kind::kValue)) {
+        return bad("only a hash's field has a lifetime");
+    }
     return check_contents(field, cell);
 }
 
@@ -123,10 +126,11 @@ bool merge_header(KeyState& state, const Effect& effect) {
     const bool changed = put_if_newer(state, effect);
     state.summary.uncounted = true;
     if (changed && count) {
-        state.summary.live = summarize(state).live;
+        const Summary counted = summarize(state);
+        state.summary.live = counted.live;
+        state.summary.expiring = counted.expiring;
     } else if (changed && clears) {
-        state.summary.live = {};
-        state.summary.bytes = 0;
+        state.summary.forget_elements();
     }
     return changed;
 }
@@ -255,6 +259,9 @@ bool digest_cell(const Effect& cell, Group group, const Header& header, base::En
         out.fixed(std::bit_cast<std::uint64_t>(amount->real));
     } else {
         out.bytes(cell.cell.value);
+    }
+    if (cell.cell.expires_ms != 0) {
+        out.varint(cell.cell.expires_ms);
     }
     return true;
 }

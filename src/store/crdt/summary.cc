@@ -12,6 +12,7 @@ constexpr std::uint8_t kUncounted = 1;
 constexpr std::uint8_t kHasBytes = 2;
 constexpr std::uint8_t kHasMerged = 4;
 constexpr std::uint8_t kHasStrays = 8;
+constexpr std::uint8_t kHasExpiring = 16;
 }  // namespace
 
 base::Bytes encode_summary(const Summary& summary) {
@@ -19,7 +20,8 @@ base::Bytes encode_summary(const Summary& summary) {
     out.fixed(kVersion);
     out.fixed(static_cast<std::uint8_t>(
         (summary.uncounted ? kUncounted : 0) | (summary.bytes > 0 ? kHasBytes : 0) |
-        (summary.merged.word > 0 ? kHasMerged : 0) | (summary.has_strays ? kHasStrays : 0)));
+        (summary.merged.word > 0 ? kHasMerged : 0) | (summary.has_strays ? kHasStrays : 0) |
+        (summary.expiring.count > 0 ? kHasExpiring : 0)));
     out.varint(kTypes - static_cast<std::size_t>(std::ranges::count(summary.live, 0U)));
     for (std::uint8_t type = 0; type < kTypes; ++type) {
         if (summary.live[type] > 0) {
@@ -34,6 +36,11 @@ base::Bytes encode_summary(const Summary& summary) {
     if (summary.merged.word > 0) {
         out.varint(summary.merged.word);
     }
+    if (const auto& [count, first_ms, last_ms] = summary.expiring; count > 0) {
+        out.varint(count);
+        out.varint(first_ms);
+        out.varint(last_ms);
+    }
     return std::move(out).take();
 }
 
@@ -42,7 +49,7 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
     Summary summary;
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
-    if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays)) {
+    if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays | kHasExpiring)) {
         return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");
     }
     summary.uncounted = (flags & kUncounted) != 0;
@@ -69,6 +76,12 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
         summary.merged.word = TRY(in.varint());
         if (summary.merged.word == 0) {
             return base::fail(base::Errc::kCorrupt, "a summary that was merged at 0");
+        }
+    }
+    if ((flags & kHasExpiring) != 0) {
+        summary.expiring = {TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
+        if (summary.expiring.count == 0) {
+            return base::fail(base::Errc::kCorrupt, "a summary in which 0 fields expire");
         }
     }
     TRY(in.finish());

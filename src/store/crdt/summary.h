@@ -4,11 +4,12 @@
 //
 //     byte    version, 1
 //     byte    1: there are cells that are not counted; + 2: it has bytes; + 4: it has `merged`;
-//             + 8: it has strays
+//             + 8: it has strays; + 16: it has fields that expire
 //     varint  how many types follow, then of each, types ascending: byte type, varint live elements
 //     version vector of what was written
 //     varint  bytes, unless they are 0
 //     varint  merged, unless it is 0
+//     of the fields that expire, if any: varint count, varint first, varint last
 #pragma once
 
 #include <array>
@@ -21,6 +22,15 @@
 
 namespace distkv::crdt {
 
+// The fields of a hash that have a lifetime. They count as live until they are removed.
+struct ExpiringFields {
+    std::uint64_t count = 0;     // Invariant: count <= Summary::of(Type::kMap)
+    std::uint64_t first_ms = 0;  // Invariant: 0 < first_ms <= last_ms, unless count is 0
+    std::uint64_t last_ms = 0;
+
+    bool operator==(const ExpiringFields&) const = default;
+};
+
 struct Summary {
     std::array<std::uint64_t, kTypes> live{};  // Elements that show. Strings are not counted.
     model::VersionVector written;              // Covers the dot of every cell that is counted.
@@ -31,6 +41,13 @@ struct Summary {
     // There may be *strays*: dead cells of elements that no index lists. Only an active branch
     // leaves them. The header must stay for as long as they do.
     bool has_strays = false;
+    ExpiringFields expiring = {};
+
+    void forget_elements() {
+        live = {};
+        bytes = 0;
+        expiring = {};
+    }
 
     [[nodiscard]] std::uint64_t of(Type type) const { return live[static_cast<std::size_t>(type)]; }
     [[nodiscard]] bool nothing_lives() const { return live == decltype(live){}; }

@@ -206,7 +206,7 @@ KeyState cleared(const KeyState& state, const Effects& clearing) {
     for (const Effect& effect : clearing) {
         left.put(effect);
     }
-    left.summary.live = {};
+    left.summary.forget_elements();
     return left;
 }
 

@@ -69,7 +69,8 @@ Effects combine(Effects first, Effects then);
 // its effects also delete the old one.
 template <class Command>
 auto on_visible(const KeyState& state, const Writer& writer, Command command) {
-    if (state.group(Tag::kHeader).empty() || !header_of(state).expired(writer.now)) {
+    const bool stays = state.group(Tag::kHeader).empty() && state.summary.expiring.count == 0;
+    if (stays || !header_of(state).expired(writer.now)) {
         return command(state);
     }
     Effects clearing = clear_key(state, writer);

@@ -59,7 +59,8 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
             const bool expired = type == crdt::Type::kNone || header.expired(now);
             page.items.push_back({name.name, type, expired, header.expires_ms,
                                   crdt::has_debris(state), crdt::last_written(state),
-                                  name.name.key.size() + crdt::value_bytes(state, header)});
+                                  name.name.key.size() + crdt::value_bytes(state, header),
+                                  header.fields});
         }
         key = behind(prefix);
         if (place != Place::kEnd && walk.raw_key().starts_with(prefix)) {

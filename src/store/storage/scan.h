@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "crdt/key_state.h"
+#include "crdt/header.h"
 #include "model/key_name.h"
 #include "storage/engine.h"
 #include "storage/version_key.h"
@@ -31,6 +31,7 @@ struct ScannedKey {
     bool has_debris = false;                  // If it has nothing else, it counts as expired.
     time::Hlc written = {};
     std::uint64_t bytes = 0;  // The size of its name and value.
+    crdt::FieldExpiry fields = {};
 };
 
 struct PageLimit {

@@ -27,8 +27,8 @@ constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
 // Only the leader knows whether a transaction has committed, and what has expired for good.
 Result<void> check_needs_no_leader(const Record& record, Evaluation& evaluation) {
     const auto needs_leader = [&](const auto& at) {
-        return record.transactions.intent_on(at.first) != nullptr || at.second.header.expires_ms ||
-               model::is_hidden(at.first);
+        return record.transactions.intent_on(at.first) != nullptr ||
+               at.second.header.depends_on_time() || model::is_hidden(at.first);
     };
     if (evaluation.has_listed() ||
         std::ranges::any_of(evaluation.workspace().keys(), needs_leader)) {
@@ -197,7 +197,7 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here, co
             // so a read of this key alone comes before that transaction. But a WATCH of a missing
             // key goes by stamps, and the transaction's may be below that of the read.
             const auto holder = replicas_.writer_of(id, *basis.leading, record, name);
-            if (holder && (keys.size() > 1 || key.is_gone() || key.header.expires_ms ||
+            if (holder && (keys.size() > 1 || key.is_gone() || key.header.depends_on_time() ||
                            !progress.waits.has_met_another(*holder))) {
                 return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
             }

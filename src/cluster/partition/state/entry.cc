@@ -84,12 +84,17 @@ void label_fields(auto& f, Like<commands::Label> auto& label) {
     f.bytes(label.key, base::limits::kKeyBytesMax);
     f.bytes(label.event, kFrameBytesMax);
     f.choice(label.type, crdt::Type::kStream, "type");
-    f(label.is_whole);
+    bool has_lifetimes = !label.lifetimes.empty();
+    f.bits(label.is_whole, has_lifetimes);
     f.maybe(label.expires_ms, "expires");
     constexpr base::BytesUpTo kAnyBytes{kFrameBytesMax};
     f.table(
         label.values, kUnbounded, "value",
         [&](auto& f, auto& value) { f.maybe(value, "shows", kAnyBytes); }, kAnyBytes);
+    if (has_lifetimes) {
+        f.table(label.lifetimes, kUnbounded, "lifetime", base::ByType{}, kAnyBytes);
+        f.check(!label.lifetimes.empty(), "it lacks the lifetimes that it announces");
+    }
 }
 
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {

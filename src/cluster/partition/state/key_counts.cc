@@ -10,7 +10,7 @@ KeyCounts counted(base::ByteView key, const crdt::KeyState& state) {
     const bool exists = crdt::type_at(state, header, {}) != crdt::Type::kNone;
     const auto hidden = exists ? model::hidden_kind(key) : std::nullopt;
     return {.keys = exists ? 1 : 0,
-            .expiring = (exists && header.expires_ms) || crdt::has_debris(state) ? 1 : 0,
+            .expiring = (exists && header.depends_on_time()) || crdt::has_debris(state) ? 1 : 0,
             .bytes = static_cast<std::int64_t>(
                 exists ? key.size() + crdt::value_bytes(state, header) : 0),
             .hidden = hidden ? 1 : 0,

@@ -1,4 +1,4 @@
-// Removes expired keys, at the leader. They are invisible already, so there is no hurry; but they
+// Removes expired keys and fields, at the leader. They are invisible already, so there is no hurry; but they
 // take space, and are still counted.
 #include <algorithm>
 #include <utility>
@@ -65,18 +65,20 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
         leading = CO_TRY(replicas_.lead_now(id));
-        auto found =
-            CO_TRY(storage::scan_keys(store_.engine(), rows, reaped_until(), kLookAtOnce, nullptr));
+        const time::Hlc until = reaped_until();
+        auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
-            const bool is_due = key.expired || key.has_debris;
+            const bool is_due =
+                key.expired || key.has_debris || key.fields.first_ms <= millis_of(until);
             if (is_due && replicas_.holder_of(id, *leading, store_.find(id)->now(), key.name.key)) {
                 next_expiry_ms = 0;
             } else if (is_due) {
                 gone.push_back(std::move(key.name.key));
             }
             if (!key.expired) {
-                next_expiry_ms = std::min(next_expiry_ms, key.expires_ms.value_or(UINT64_MAX));
+                next_expiry_ms = std::min(
+                    {next_expiry_ms, key.expires_ms.value_or(UINT64_MAX), key.fields.first_ms});
             }
         }
         CO_TRY(co_await remove_keys(id, state, std::move(gone)));

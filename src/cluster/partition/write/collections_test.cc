@@ -169,6 +169,35 @@ TEST(Collections, ADeletedOrExpiredOneGivesAllItsRoomBack) {
     }
 }
 
+std::string expire_many_fields(int count, const std::string& ms) {
+    std::string line = "HPEXPIRE h " + ms + " FIELDS " + std::to_string(count);
+    for (int i = 0; i < count; ++i) {
+        line += " field-" + std::to_string(i);
+    }
+    return line;
+}
+
+TEST(Collections, ExpiredFieldsGiveAllTheirRoomBack) {
+    on_one_node([](World& world) -> Task<void> {
+        co_await lead(world, [](Leader& leader) -> Task<void> {
+            static_cast<void>(co_await say(leader, many_fields(2000)));
+            static_cast<void>(co_await say(leader, expire_many_fields(2000, "100000")));
+            static_cast<void>(co_await say(leader, expire_many_fields(1000, "500")));
+        });
+        const auto again = [](Leader& leader) -> Task<void> {
+            world::Scope scope(leader.world.scheduler());
+            scope.spawn("reap", leader.partitions.upkeep.reap());
+            scope.spawn("trim", leader.partitions.upkeep.trim());
+            co_await leader.world.sleep_for(30s);
+            EXPECT_EQ(leader.store.find(kGroup)->now().counts.bytes, 15'001);
+            EXPECT_EQ((co_await say(leader, "HLEN h")).integer, 1000);
+            co_await leader.world.sleep_for(120s);
+            EXPECT_EQ(rows_of(leader.store), 2U);
+        };
+        co_await lead(world, again, {.would_block_ppm = 1'000'000}, std::size_t{10} << 20);
+    });
+}
+
 TEST(Collections, TheSizeIsThatOfKeysAndValues) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const std::pair<std::string, std::int64_t> steps[] = {

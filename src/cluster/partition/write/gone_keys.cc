@@ -30,8 +30,11 @@ time::Hlc LastWrites::last_written(base::ByteView key) const {
 }
 
 time::Hlc gone_since(const crdt::Header& header, time::Hlc now) {
-    return header.expired(now) ? time::Hlc::at(time::WallTime(*header.expires_ms * 1ms))
-                               : time::Hlc{};
+    if (!header.expired(now)) {
+        return header.has_expired_fields(now) ? now : time::Hlc{};
+    }
+    const std::uint64_t ms = std::min(header.expires_ms.value_or(UINT64_MAX), header.fields.all_ms);
+    return time::Hlc::at(time::WallTime(ms * 1ms));
 }
 
 bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,

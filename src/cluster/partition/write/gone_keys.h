@@ -35,7 +35,8 @@ private:
 };
 
 // Returns when the key expired, if it has by `now`; zero if it lives or never existed. Reporting an
-// expiry binds all later leaders: none may judge expiry by an earlier time.
+// expiry binds all later leaders: none may judge expiry by an earlier time. If only some fields
+// have expired, the header does not say when the last did, so the answer is `now`.
 time::Hlc gone_since(const crdt::Header& header, time::Hlc now);
 
 // Returns whether the watched key is unchanged. Expiry is judged as of `now`.

@@ -86,9 +86,10 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
             last = key.name.slot;
             TRY(keys_.count_read(key.name.key.size()));
             if (key.expired) {
-                listed_gone_ =
-                    std::max(listed_gone_,
-                             partition::gone_since({.expires_ms = key.expires_ms}, keys_.now()));
+                listed_gone_ = std::max(
+                    listed_gone_,
+                    partition::gone_since({.expires_ms = key.expires_ms, .fields = key.fields},
+                                          keys_.now()));
             } else if (!model::is_hidden(key.name.key)) {
                 listed.keys.emplace(std::move(key.name.key), key.type);
             }

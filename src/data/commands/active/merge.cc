@@ -122,8 +122,8 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
     }
     if (deletes) {
         const crdt::Summary before = summary;
-        summary.live = {};
-        summary.bytes = 0;
+        summary.forget_elements();
+        key.header.fields = {};
         TRY(keys.sweep_deleted(key, before));
     }
     if (!summary.written.empty()) {

@@ -27,6 +27,8 @@ constexpr std::string_view kMergedCommands[] = {"SET k #",
                                                 "HINCRBY k # #",
                                                 "HINCRBYFLOAT k # 0.#",
                                                 "HDEL k #",
+                                                "HSETEX k PXAT 1# FIELDS 1 # #",
+                                                "HSETEX k PXAT #0 FIELDS 2 # # 3 #",
                                                 "ZADD k # #",
                                                 "ZINCRBY k # #",
                                                 "ZPOPMIN k",
@@ -58,6 +60,7 @@ struct MergingRegion {
     std::vector<TravellingWrite> log = {};
     std::vector<std::pair<base::Bytes, storage::RowName>> superseded = {};
     bool expects_litter = false;
+    time::Hlc now = {1};  // Fields expire by it. Nothing does in a merge.
 
     TravellingWrite with_workspace(const model::Origin& as,
                                    const std::function<void(Workspace&)>& act) {
@@ -66,7 +69,7 @@ struct MergingRegion {
         });
         Workspace workspace(source);
         workspace.set_active({.slots = {{0}, {model::kSlots}}, .merge = merge});
-        workspace.begin({1}, {{clock.word + 2}, as}, seen);
+        workspace.begin(as == origin ? now : time::Hlc{1}, {{clock.word + 2}, as}, seen);
         act(workspace);
         const Written written = workspace.finish().value();
         clock = workspace.writer().dot.hlc;
@@ -170,7 +173,8 @@ struct MergingRegion {
         std::string all;
         for (const char* const read :
              {"GET k", "PEXPIRETIME k", "PFCOUNT k", "HGETALL k", "SMEMBERS k", "LRANGE k 0 -1",
-              "ZRANGE k 0 -1 WITHSCORES", "XRANGE k - +", "RWSET MEMBERS k", "FLAG GET k"}) {
+              "ZRANGE k 0 -1 WITHSCORES", "XRANGE k - +", "RWSET MEMBERS k", "FLAG GET k", "HLEN k",
+              "HPEXPIRETIME k FIELDS 3 1 2 3"}) {
             all += run(read);
         }
         const std::string siblings = run("SIBLINGS GET k");
@@ -203,6 +207,7 @@ void merge_at_random(std::uint64_t seed) {
                 each = each == '#' ? static_cast<char>('1' + rng.below(2)) : each;
             }
             region.clock.word += rng.below(50);
+            region.now = region.now.ahead_by(std::chrono::milliseconds(rng.below(3)));
             region.run(line);
             continue;
         }
@@ -220,6 +225,9 @@ void merge_at_random(std::uint64_t seed) {
     }
     for (MergingRegion& region : regions) {
         region.merge_from(witness, SIZE_MAX);
+        witness.now = region.now;
+        ASSERT_EQ(region.keys["k"].summary.expiring, crdt::summarize(region.keys["k"]).expiring)
+            << seed;
         ASSERT_EQ(region.shown(), witness.shown()) << "seed " << seed;
         ASSERT_EQ(region.keys["k"].summary.live, crdt::summarize(region.keys["k"]).live) << seed;
         region.run("SET k 1");

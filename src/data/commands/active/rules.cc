@@ -32,9 +32,12 @@ bool is_among(ByteView name, ByteView names) {
                                [name](auto one) { return ByteView(one) == name; });
 }
 
-// A late entry of a stream lands before those that were read, so a cursor would skip it.
+// A late entry of a stream lands before those that were read, so a cursor would skip it. A new
+// lifetime rewrites its field, so it would undo a concurrent HSET or HDEL.
 bool needs_one_order(ByteView name, ByteView group) {
     return group == "coordination" ||
+           (group == "hash" &&
+            is_among(name, "hexpire hexpireat hgetex hpersist hpexpire hpexpireat")) ||
            (group == "stream" && !is_among(name, "xadd xdel xlen xrange xrevrange xtrim"));
 }
 

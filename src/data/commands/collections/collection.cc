@@ -3,10 +3,13 @@
 #include <bit>
 #include <cstring>
 
+#include "base/check.h"
 #include "base/format.h"
 #include "base/limits.h"
+#include "base/mutant.h"
 #include "commands/collections/field_order.h"
 #include "commands/collections/index.h"
+#include "commands/collections/lifetimes.h"
 #include "commands/collections/sweep.h"
 #include "commands/step.h"
 #include "commands/words.h"
@@ -53,6 +56,13 @@ Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
     return {};
 }
 
+auto removal_of(crdt::Tag tag, ByteView element) {
+    return [tag, element](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
+        crdt::remove_element(cells, tag, element, writer, effects);
+        return Result<void>();
+    };
+}
+
 Result<bool> unless_missing(Result<bool> changed) {
     return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
 }
@@ -70,6 +80,18 @@ std::uint32_t hash_of_element(ByteView element) {
 Bytes score_prefix(double score) {
     const auto word = std::bit_cast<std::uint64_t>(score + 0.0);
     return big_endian((word & kSignBit) != 0 ? ~word : word | kSignBit);
+}
+
+Bytes expiry_prefix(std::uint64_t ms) {
+    return big_endian(ms);
+}
+
+std::uint64_t expiry_of_field(const OpenKey& key, const Part& part) {
+    const crdt::Effect* const set =
+        key.core.summary.expiring.count == 0
+            ? nullptr
+            : crdt::winner(part.cells.all(crdt::Tag::kMapField), key.header);
+    return set == nullptr ? 0 : set->cell.expires_ms;
 }
 
 ByteView element_of(Type type, ByteView sort_key) {
@@ -97,6 +119,10 @@ std::uint64_t Collection::size() const {
 
 bool Collection::is_small() const {
     return size() <= kSmallElementsMax && key_->core.summary.bytes <= kSmallBytesMax;
+}
+
+bool Collection::has_passed(std::uint64_t expires_ms) const {
+    return expires_ms != 0 && expires_ms <= keys_->now_ms();
 }
 
 MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
@@ -133,9 +159,22 @@ Result<MaybeBytes> Collection::get(ByteView element) {
     if (empty()) {
         return std::nullopt;
     }
-    MaybeBytes value = value_in(*TRY(keys_->part(*key_, tag_, element)), element);
+    const Part& part = *TRY(keys_->part(*key_, tag_, element));
+    if (has_passed(expiry_of_field(*key_, part))) {
+        return std::nullopt;
+    }
+    MaybeBytes value = value_in(part, element);
     TRY(keys_->count_read(value ? value->size() : 0));
     return value;
+}
+
+Result<std::optional<Item>> Collection::find(ByteView field) {
+    MaybeBytes value = TRY(get(field));
+    if (!value) {
+        return std::nullopt;
+    }
+    const std::uint64_t expires_ms = expiry_of_field(*key_, *TRY(keys_->part(*key_, tag_, field)));
+    return Item{.element = Bytes(field), .value = *std::move(value), .expires_ms = expires_ms};
 }
 
 Result<std::optional<double>> Collection::score(ByteView member) {
@@ -179,30 +218,74 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
             item.value = *std::move(lone);
             continue;
         }
-        Result<MaybeBytes> value = get(item.element);  // An error spoils the workspace.
-        if (!value && value.error().code != base::Errc::kRetry) {
-            break;
+        const Result<Part*> part = keys_->part(*key_, tag_, item.element);
+        if (!part && part.error().code == base::Errc::kRetry) {
+            continue;  // The workspace is spoiled. The others are brought in with this one.
         }
-        if (value && !*value) {
+        MaybeBytes value = value_in(*TRY(part), item.element);
+        if (!value) {
             return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
         }
-        if (value) {
-            item.value = **std::move(value);
-        }
+        TRY(keys_->count_read(value->size()));
+        item.value = *std::move(value);
+        item.expires_ms = expiry_of_field(*key_, **part);
     }
     TRY(keys_->check_unspoiled());
     return found;
 }
 
+Result<std::uint64_t> Collection::count_expired() {
+    return empty() ? 0 : Lifetimes(*keys_, *key_).count_expired();
+}
+
+// In a small hash, only the index knows the sort keys (field_order.h).
+Result<std::vector<std::uint64_t>> Collection::ranks_of_expired() {
+    std::vector<std::uint64_t> ranks;
+    const std::vector<Bytes> expired = TRY(Lifetimes(*keys_, *key_).expired(size()));
+    if (!expired.empty() && size() <= kSmallElementsMax) {
+        const std::vector<Item> all = TRY(elements(0, size()));
+        for (const Bytes& field : expired) {
+            ranks.push_back(std::ranges::find(all, field, &Item::element) - all.begin());
+        }
+    } else {
+        Index index(*keys_, *key_, type_);
+        for (const Bytes& field : expired) {  // A missing node spoils the workspace.
+            ranks.push_back(index.rank(hash_prefix(hash_of_element(field)) + field).value_or(0));
+        }
+    }
+    TRY(keys_->check_unspoiled());
+    std::ranges::sort(ranks);
+    return ranks;
+}
+
+std::vector<Item> Collection::without_expired(std::vector<Item> items) const {
+    if (key_->header.has_expired_fields(keys_->now())) {
+        std::erase_if(items, [this](const Item& item) { return has_passed(item.expires_ms); });
+    }
+    return items;
+}
+
 // ---- Writing
 
-// Writes the cells of one element, then makes the index and the summary agree with them.
 template <class MakeEffects>
 Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     TRY(check_length("a field or member", element, base::limits::kElementBytesMax));
-    if (!existed_ && empty() && key_->header.any_setting_lives) {  // First clear an expired key.
+    const bool has_expired_fields = key_->header.has_expired_fields(keys_->now());
+    // First clear what has expired: the key, or this field.
+    if (!existed_ && empty() && (key_->header.any_setting_lives || has_expired_fields)) {
         TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
+    } else if (has_expired_fields && !MUTANT(commands_builds_on_expired_field) &&
+               has_passed(expiry_of_field(*key_, *TRY(keys_->part(*key_, tag_, element))))) {
+        TRY(reap(element));
+        keys_->notify('h', "hexpired", key_->name.key);
+        static_cast<void>(keys_->next_writer());
     }
+    return write_cells(element, make);
+}
+
+// Writes the cells of one element, then makes the index and the summary agree with them.
+template <class MakeEffects>
+Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make) {
     Part& part = *TRY(keys_->part(*key_, tag_, element));
     const Counted before = counted(part, element);
     if (!before.sort_key) {
@@ -224,7 +307,7 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     if (is_resized && before.sort_key && !key_->is_active) {
         TRY(sweep_element(*keys_, *key_, part));  // An active region may have left cleared cells.
     }
-    if (empty() && !key_->is_gone()) {  // A lesser type would show now.
+    if (empty() && !key_->is_gone()) {  // A lesser type, or expired fields, remain.
         TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
     }
     return is_resized;
@@ -235,6 +318,7 @@ Collection::Counted Collection::counted(const Part& part, ByteView element) cons
     if (now.sort_key) {
         const crdt::Effect* const set = crdt::winner(part.cells.group(tag_, element), key_->header);
         now.bytes = element.size() + (set == nullptr ? 0 : set->cell.value.size());
+        now.expires_ms = set == nullptr ? 0 : set->cell.expires_ms;
     }
     return now;
 }
@@ -259,6 +343,7 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
             TRY(index.erase(*before.sort_key));
         }
     }
+    TRY(Lifetimes(*keys_, *key_).follow(element, {before.expires_ms, after.expires_ms}));
     return growth != 0;
 }
 
@@ -271,16 +356,27 @@ Result<void> Collection::keep(ByteView element) {
     if (now.sort_key && TRY(index.insert(*now.sort_key))) {
         ++key_->core.summary.live[static_cast<std::size_t>(type_)];
         key_->core.summary.bytes += now.bytes;
+        TRY(Lifetimes(*keys_, *key_).follow(element, {.to_ms = now.expires_ms}));
     }
     return {};
 }
 
-Result<bool> Collection::put(ByteView element, ByteView value) {
+Result<void> Collection::reap(ByteView field) {
+    static_cast<void>(TRY(unless_missing(write_cells(field, removal_of(tag_, field)))));
+    return {};
+}
+
+Result<bool> Collection::put(ByteView element, ByteView value, std::uint64_t expires_ms) {
+    CHECK(expires_ms == 0 || type_ == Type::kMap);
+    if (has_passed(expires_ms)) {
+        return remove(element);
+    }
     TRY(check_length("a value", value,
                      base::limits::kValueBytesMax - base::limits::kElementBytesMax));
     return unless_missing(
         change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
             crdt::put_element(cells, tag_, element, writer, Bytes(value), effects);
+            effects.front().cell.expires_ms = std::min(expires_ms, kFieldExpiryMsMax);
             return Result<void>();
         }));
 }
@@ -299,11 +395,7 @@ Result<bool> Collection::remove(ByteView element) {
     if (empty()) {
         return false;
     }
-    return unless_missing(
-        change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
-            crdt::remove_element(cells, tag_, element, writer, effects);
-            return Result<void>();
-        }));
+    return unless_missing(change(element, removal_of(tag_, element)));
 }
 
 Result<std::int64_t> Collection::remove_each(std::span<const ByteView> elements, char kind,

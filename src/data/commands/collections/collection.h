@@ -10,6 +10,9 @@
 //
 // Writes become the cells of `crdt`: set, added, or removed as observed. The key exists while it
 // has elements. A collection holds no state, so several may be open on one key, for one command.
+//
+// A hash's field may have a lifetime (lifetimes.h). Once it has expired it is missing for all calls
+// that name it. But until it is reaped it has a rank, and counts in size().
 #pragma once
 
 #include <optional>
@@ -25,6 +28,7 @@ base::Bytes hash_prefix(std::uint32_t hash);
 std::uint32_t hash_of_element(base::ByteView element);
 // Eight bytes that sort as the scores do.
 base::Bytes score_prefix(double score);
+base::Bytes expiry_prefix(std::uint64_t ms);
 base::ByteView element_of(crdt::Type type, base::ByteView sort_key);
 
 // The bounds of a *small* collection. Redis keeps one of this size in a compact form, whose order
@@ -34,9 +38,14 @@ inline constexpr std::uint64_t kSmallBytesMax = std::uint64_t{64} << 10;
 
 struct Item {
     base::Bytes element;
-    base::Bytes value;  // Only items() reads it.
-    double score = 0;   // In a sorted set.
+    base::Bytes value;             // Only items() reads it.
+    double score = 0;              // In a sorted set.
+    std::uint64_t expires_ms = 0;  // In a hash; read with the value. 0: it stays.
 };
+
+inline constexpr std::uint64_t kFieldExpiryMsMax = (std::uint64_t{1} << 46) - 1;  // As Redis.
+// Returns 0 unless the part is a hash's field with a lifetime.
+std::uint64_t expiry_of_field(const OpenKey& key, const Part& part);
 
 class Collection {
 public:
@@ -48,6 +57,7 @@ public:
     [[nodiscard]] bool is_small() const;
 
     base::Result<model::MaybeBytes> get(base::ByteView element);
+    base::Result<std::optional<Item>> find(base::ByteView field);
     base::Result<std::optional<double>> score(base::ByteView member);
     // Call it for each of many elements before reading them: they then come from the disk together.
     void want(base::ByteView element);
@@ -58,9 +68,15 @@ public:
     base::Result<std::vector<Item>> elements(std::uint64_t from, std::uint64_t count);
     base::Result<std::vector<Item>> items(std::uint64_t from, std::uint64_t count);
 
+    // These three are about the expired fields that still have a rank.
+    base::Result<std::uint64_t> count_expired();
+    base::Result<std::vector<std::uint64_t>> ranks_of_expired();  // Ascending.
+    [[nodiscard]] std::vector<Item> without_expired(std::vector<Item> items) const;
+
     // These return whether the size has changed. If something is not in memory they spoil the
     // workspace and return false, so that a loop over many elements finds all that is missing.
-    base::Result<bool> put(base::ByteView element, base::ByteView value = {});
+    base::Result<bool> put(base::ByteView element, base::ByteView value = {},
+                           std::uint64_t expires_ms = 0);
     base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
     base::Result<bool> remove(base::ByteView element);
 
@@ -87,18 +103,24 @@ public:
     struct Counted {
         model::MaybeBytes sort_key;  // nullopt: not at all.
         std::uint64_t bytes = 0;
+        std::uint64_t expires_ms = 0;
     };
     [[nodiscard]] Counted counted(const Part& part, base::ByteView element) const;
     // Makes both agree with the element's cells. Returns whether the size has changed.
     base::Result<bool> recount(const Part& part, base::ByteView element, const Counted& before);
     // Counts an element that shows, unless the index has it.
     base::Result<void> keep(base::ByteView element);
+    // Removes a field that has expired.
+    base::Result<void> reap(base::ByteView field);
 
 private:
     [[nodiscard]] model::MaybeBytes value_in(const Part& part, base::ByteView element) const;
     [[nodiscard]] model::MaybeBytes sort_key_in(const Part& part, base::ByteView element) const;
     template <class MakeEffects>
     base::Result<bool> change(base::ByteView element, const MakeEffects& make);
+    template <class MakeEffects>
+    base::Result<bool> write_cells(base::ByteView element, const MakeEffects& make);
+    [[nodiscard]] bool has_passed(std::uint64_t expires_ms) const;
 
     Workspace* keys_;
     OpenKey* key_;

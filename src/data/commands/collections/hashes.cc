@@ -1,6 +1,5 @@
 // The commands on hashes.
 #include <cmath>
-#include <set>
 
 #include "commands/collections/collection.h"
 #include "commands/collections/picks.h"
@@ -65,37 +64,6 @@ Result<void> hdel(Invocation& call) {
     return {};
 }
 
-// Reads "FIELDS count field ...".
-Result<wire::RespArguments> counted_fields_in(wire::RespArguments words) {
-    if (!says(words[0], "FIELDS")) {
-        return refuse("ERR Mandatory argument FIELDS is missing or not at the right position");
-    }
-    const std::int64_t count = integer_in(words[1]).value_or(0);
-    if (count < 1) {
-        return refuse("ERR Number of fields must be a positive integer");
-    }
-    if (count != std::ssize(words) - 2) {
-        return refuse("ERR The `numfields` parameter must match the number of arguments");
-    }
-    return words.subspan(2);
-}
-
-Result<void> hgetdel(Invocation& call) {
-    Collection hash = TRY(open_hash(call));
-    const wire::RespArguments fields = TRY(counted_fields_in(call.words.subspan(2)));
-    for (const ByteView field : fields) {
-        hash.want(field);
-    }
-    std::set<ByteView> said;  // A field that is named again is gone by then.
-    call.out.array(fields.size());
-    for (const ByteView field : fields) {
-        const bool is_first = said.insert(field).second;
-        TRY(say_bulk_or_null(call.out, is_first ? TRY(hash.get(field)) : std::nullopt));
-    }
-    static_cast<void>(TRY(hash.remove_each(fields, 'h', "hdel")));
-    return {};
-}
-
 Result<void> hincrby(Invocation& call) {
     const std::int64_t by = TRY(integer_in(call.words[3]));
     Collection hash = TRY(open_hash(call));
@@ -123,7 +91,8 @@ Result<void> hincrbyfloat(Invocation& call) {
         return refuse("ERR value is NaN or Infinity");
     }
     Collection hash = TRY(open_hash(call));
-    const auto present = parse_real(TRY(hash.get(call.words[2])).value_or("0"));
+    const Item field = TRY(hash.find(call.words[2])).value_or(Item{.value = "0"});
+    const auto present = parse_real(field.value);
     if (!present) {
         return refuse("ERR hash value is not a float");
     }
@@ -134,7 +103,7 @@ Result<void> hincrbyfloat(Invocation& call) {
     if (call.keys.is_active()) {
         sum = TRY(hash.add_fraction(call.words[2], static_cast<double>(*by)));
     } else {
-        static_cast<void>(TRY(hash.put(call.words[2], sum)));
+        static_cast<void>(TRY(hash.put(call.words[2], sum, field.expires_ms)));
     }
     call.keys.notify('h', "hincrbyfloat", call.words[1]);
     call.out.bulk(sum);
@@ -175,13 +144,18 @@ Result<void> hmget(Invocation& call) {
 }
 
 Result<void> hlen(Invocation& call) {
-    call.out.integer(static_cast<std::int64_t>(TRY(open_hash(call)).size()));
+    Collection hash = TRY(open_hash(call));
+    call.out.integer(static_cast<std::int64_t>(hash.size() - TRY(hash.count_expired())));
     return {};
+}
+
+Result<std::vector<Item>> living_items(Collection& hash) {
+    return hash.without_expired(TRY(hash.items(0, hash.size())));
 }
 
 Result<void> hgetall(Invocation& call) {
     Collection hash = TRY(open_hash(call));
-    const std::vector<Item> items = TRY(hash.items(0, hash.size()));
+    const std::vector<Item> items = TRY(living_items(hash));
     call.out.map(items.size());
     for (const Item& item : items) {
         TRY(say_bulk(call.out, item.element));
@@ -200,12 +174,14 @@ Result<void> say_each(Invocation& call, const std::vector<Item>& items, Bytes It
 
 Result<void> hkeys(Invocation& call) {
     Collection hash = TRY(open_hash(call));
-    return say_each(call, TRY(hash.elements(0, hash.size())), &Item::element);
+    const bool needs_cells = TRY(hash.count_expired()) > 0;
+    return say_each(call, TRY(needs_cells ? living_items(hash) : hash.elements(0, hash.size())),
+                    &Item::element);
 }
 
 Result<void> hvals(Invocation& call) {
     Collection hash = TRY(open_hash(call));
-    return say_each(call, TRY(hash.items(0, hash.size())), &Item::value);
+    return say_each(call, TRY(living_items(hash)), &Item::value);
 }
 
 Result<void> hscan(Invocation& call) {
@@ -258,8 +234,6 @@ constexpr Command kHashCommands[] = {
      "Returns the value of a field.", hget},
     {"hgetall", 2, kReadonly, kOneKey, "hash", "2.0.0",
      "Returns all fields and values of a hash.", hgetall},
-    {"hgetdel", -5, kWrite | kFast, kOneKey, "hash", "8.0.0",
-     "Returns the values of fields, and removes the fields.", hgetdel},
     {"hincrby", 4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.0.0",
      "Increments the integer in a field.", hincrby},
     {"hincrbyfloat", 4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.6.0",

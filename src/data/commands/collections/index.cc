@@ -219,6 +219,10 @@ Result<void> Index::erase(ByteView sort_key) {
     return {};
 }
 
+Result<std::uint64_t> Index::size() {
+    return count_of(TRY(read(kRoot)).entries);
+}
+
 Result<std::uint64_t> Index::rank(ByteView sort_key) {
     const std::vector<Level> way = TRY(descend(sort_key));
     std::uint64_t lower = 0;

@@ -38,6 +38,7 @@ public:
     base::Result<bool> insert(base::ByteView sort_key);
     base::Result<void> erase(base::ByteView sort_key);
 
+    base::Result<std::uint64_t> size();
     // Returns how many sort keys are lower.
     base::Result<std::uint64_t> rank(base::ByteView sort_key);
     // Returns the sort keys of these ranks, which must exist. Valid until the next change.

@@ -16,13 +16,17 @@ using base::Result;
 
 namespace {
 
+struct Draw {
+    std::uint64_t count;
+    std::uint64_t among;
+};
+
 // Floyd's sampling: one draw for each rank, however many are taken already. Its order is not
 // random, so the ranks are shuffled as they come.
-std::vector<std::uint64_t> different_ranks(base::Rng& rng, const Collection& collection,
-                                           std::uint64_t count) {
+std::vector<std::uint64_t> different_ranks(base::Rng& rng, Draw draw) {
     std::set<std::uint64_t> taken;
     std::vector<std::uint64_t> ranks;
-    for (std::uint64_t top = collection.size() - count; top < collection.size(); ++top) {
+    for (std::uint64_t top = draw.among - draw.count; top < draw.among; ++top) {
         const std::uint64_t drawn = rng.below(top + 1);
         ranks.push_back(taken.contains(drawn) ? top : drawn);
         taken.insert(ranks.back());
@@ -31,10 +35,9 @@ std::vector<std::uint64_t> different_ranks(base::Rng& rng, const Collection& col
     return ranks;
 }
 
-std::vector<std::uint64_t> any_ranks(base::Rng& rng, const Collection& collection,
-                                     std::uint64_t count) {
-    std::vector<std::uint64_t> ranks(count);
-    std::ranges::generate(ranks, [&] { return rng.below(collection.size()); });
+std::vector<std::uint64_t> any_ranks(base::Rng& rng, Draw draw) {
+    std::vector<std::uint64_t> ranks(draw.count);
+    std::ranges::generate(ranks, [&] { return rng.below(draw.among); });
     return ranks;
 }
 
@@ -51,20 +54,27 @@ Result<std::int64_t> pick_count_in(base::ByteView word) {
 
 Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count) {
     Workspace& keys = call.keys;
-    const Collection collection = TRY(Collection::open(keys, call.words[1], type));
+    Collection collection = TRY(Collection::open(keys, call.words[1], type));
     std::vector<Bytes> picked;
     if (collection.empty()) {
         return picked;
     }
+    // For each expired field, how many living ones come before it.
+    std::vector<std::uint64_t> gaps = TRY(collection.ranks_of_expired());
+    for (std::size_t i = 0; i < gaps.size(); ++i) {
+        gaps[i] -= i;
+    }
+    const std::uint64_t living = collection.size() - gaps.size();
     const auto asked = static_cast<std::uint64_t>(std::abs(count));
-    const std::uint64_t wanted = count < 0 ? asked : std::min(asked, collection.size());
+    const std::uint64_t wanted = count < 0 ? asked : std::min(asked, living);
     TRY(keys.count_walked(wanted));
     Index index(keys, *TRY(keys.open(call.words[1])), type);
     std::size_t bytes = 0;
-    for (const std::uint64_t rank :
-         (count < 0 ? any_ranks : different_ranks)(keys.rng(), collection, wanted)) {
+    for (const std::uint64_t rank : (count < 0 ? any_ranks : different_ranks)(
+             keys.rng(), {.count = wanted, .among = living})) {
         // A missing node spoils the workspace. Continue, so that the others are brought in with it.
-        const auto sort_keys = index.range(rank, 1);
+        const auto sort_keys =
+            index.range(rank + (std::ranges::upper_bound(gaps, rank) - gaps.begin()), 1);
         if (sort_keys) {
             bytes += picked.emplace_back(element_of(type, sort_keys->front())).size();
         } else {

@@ -3,7 +3,7 @@
 #include "base/fields.h"
 #include "base/mutant.h"
 #include "commands/collections/collection.h"
-#include "commands/collections/index.h"
+#include "commands/collections/lifetimes.h"
 #include "crdt/elements.h"
 
 namespace distkv::commands {
@@ -88,6 +88,9 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
             continue;
         }
         bytes += kSweptBytesOfElement + key.name.key.size() + entry.sort_key.size();
+        if (type == Lifetimes::kTree) {
+            continue;
+        }
         if (key.is_active) {
             debris.passed.emplace_back(type, element_of(type, entry.sort_key));
         }
@@ -127,12 +130,30 @@ Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
     return {};
 }
 
-Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_t& bytes) {
+Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& bytes) {
+    if (!key.header.has_expired_fields(keys.now()) || bytes >= kSweptBytesMax) {
+        return {};
+    }
+    Collection hash(keys, key, crdt::Type::kMap);
+    for (const base::Bytes& field :
+         TRY(Lifetimes(keys, key).expired(kSweptBytesMax / kSweptBytesOfElement))) {
+        if (bytes < kSweptBytesMax) {
+            bytes += kSweptBytesOfElement + key.name.key.size() + field.size();
+            TRY(hash.reap(field));
+        }
+    }
+    keys.notify('h', "hexpired", key.name.key);
+    return {};
+}
+
+Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> deleted,
+                   std::size_t& bytes) {
     Debris debris = TRY(debris_of(key));
-    if (deleted != crdt::Type::kNone) {  // The next collection needs the root's place.
-        debris.nodes.emplace_back(deleted, Index::kRoot);
+    for (const crdt::Type tree : deleted) {  // The next collection needs the root's place.
+        debris.nodes.emplace_back(tree, Index::kRoot);
         TRY(sweep_last_node(keys, key, debris, bytes));
-    } else if (bytes >= kSweptBytesMax) {
+    }
+    if (deleted.empty() && bytes >= kSweptBytesMax) {
         return {};
     }
     while (!debris.nodes.empty() && bytes < kSweptBytesMax) {

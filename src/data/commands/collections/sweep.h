@@ -14,9 +14,13 @@
 
 namespace distkv::commands {
 
-// `deleted` is the type of the collection that was just deleted, if any. `bytes` is what the
+// `deleted` names the trees of the collection that was just deleted, if any. `bytes` is what the
 // request has swept so far; the sweep stops when that reaches a limit.
-base::Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_t& bytes);
+base::Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> deleted,
+                         std::size_t& bytes);
+
+// Removes expired fields of a hash, within the same limit.
+base::Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& bytes);
 
 // Removes the element if it belongs to a deleted collection.
 base::Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part);

@@ -61,9 +61,10 @@ Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& 
         if (bytes > kPieceBytes && !elements.empty()) {
             break;
         }
-        elements.push_back({std::move(item.element), type == Type::kSortedSet
-                                                         ? crdt::encode_score(item.score)
-                                                         : std::move(item.value)});
+        elements.push_back(
+            {std::move(item.element),
+             type == Type::kSortedSet ? crdt::encode_score(item.score) : std::move(item.value),
+             item.expires_ms});
     }
     if (const std::uint64_t next = first + elements.size(); next < collection.size()) {
         piece.next = TRY(Index(keys, key, type).range(next, 1)).front();
@@ -108,8 +109,12 @@ Result<void> write_element(Collection& collection, Type type, const Change::Elem
              : type != Type::kMap && type != Type::kStream && !element.value->empty())) {
         return refuse("ERR an element does not fit the type of its key");
     }
-    static_cast<void>(TRY(element.value ? collection.put(element.name, *element.value)
-                                        : collection.remove(element.name)));
+    if (element.expires_ms != 0 && type != Type::kMap) {
+        return refuse("ERR only the field of a hash can have a lifetime");
+    }
+    static_cast<void>(TRY(element.value
+                              ? collection.put(element.name, *element.value, element.expires_ms)
+                              : collection.remove(element.name)));
     return {};
 }
 

@@ -13,9 +13,10 @@ using crdt::Type;
 std::vector<ShownElement> shown_elements(const model::Change& change) {
     const auto type = static_cast<Type>(change.type);
     std::vector<ShownElement> all;
-    for (const auto& [name, value] : change.elements) {
+    for (const auto& [name, value, expires_ms] : change.elements) {
         ShownElement shown{.name = type == Type::kList ? base::hex(name) : name,
-                           .is_removed = !value};
+                           .is_removed = !value,
+                           .expires_ms = expires_ms};
         if (type == Type::kStream) {
             const base::Result<EntryId> id = id_at_end_of(name);
             if (!name.starts_with('x') || !id) {

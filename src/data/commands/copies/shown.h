@@ -17,6 +17,7 @@ struct ShownElement {
     base::Bytes name;
     bool is_removed = false;
     std::vector<base::Bytes> values = {};
+    std::uint64_t expires_ms = 0;  // 0: it stays.
 };
 
 // Leaves out what a stream knows beside its entries, such as its consumer groups.

@@ -22,11 +22,16 @@ namespace {
 
 constexpr ByteView kMagic = "DKV";
 constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kHashWithLifetimes = 128 + static_cast<std::uint8_t>(Type::kMap);
 constexpr std::size_t kChecksumBytes = 4;
 constexpr ByteView kBadData = "ERR Bad data format";
 
 bool has_values(Type type) {
     return type != Type::kAddWinsSet && type != Type::kSortedSet;
+}
+
+bool any_expires(const std::vector<Item>& items) {
+    return std::ranges::any_of(items, [](const Item& item) { return item.expires_ms != 0; });
 }
 
 // Redis ends a payload with the version of its format in two bytes, and a checksum in eight.
@@ -57,7 +62,7 @@ Result<ByteView> content_of(ByteView payload) {
     return refuse("ERR DUMP payload version or checksum are wrong");
 }
 
-Result<std::vector<Item>> decode_items(base::Decoder& in, Type type) {
+Result<std::vector<Item>> decode_items(base::Decoder& in, Type type, bool has_lifetimes) {
     std::vector<Item> items;
     std::set<ByteView> elements;
     do {
@@ -77,18 +82,23 @@ Result<std::vector<Item>> decode_items(base::Decoder& in, Type type) {
         } else if (type == Type::kSortedSet) {
             item.score = std::bit_cast<double>(TRY(in.fixed<std::uint64_t>()));
         }
-        if (std::isnan(item.score)) {
+        item.expires_ms = has_lifetimes ? TRY(in.varint()) : 0;
+        if (std::isnan(item.score) || item.expires_ms > kFieldExpiryMsMax) {
             return refuse(kBadData);
         }
     } while (!in.rest().empty());
+    if (has_lifetimes != any_expires(items)) {
+        return refuse(kBadData);
+    }
     return items;
 }
 
 Result<WholeValue> decode_content(ByteView content) {
     base::Decoder in(content);
-    WholeValue value{.type = static_cast<Type>(TRY(in.fixed<std::uint8_t>()))};
+    const std::uint8_t form = TRY(in.fixed<std::uint8_t>());
+    WholeValue value{.type = form == kHashWithLifetimes ? Type::kMap : static_cast<Type>(form)};
     if (is_collection(value.type)) {
-        value.items = TRY(decode_items(in, value.type));
+        value.items = TRY(decode_items(in, value.type, form == kHashWithLifetimes));
     } else if (value.type == Type::kHyperLogLog) {
         value.bytes = TRY(crdt::Sketch::decode(in.rest())).encode();
     } else if (value.type == Type::kString && in.rest().size() <= kValueBytesMax) {
@@ -105,7 +115,8 @@ Bytes encode_dump(const WholeValue& value) {
     base::Encoder out;
     out.raw(kMagic);
     out.fixed(kVersion);
-    out.fixed(static_cast<std::uint8_t>(value.type));
+    const bool has_lifetimes = any_expires(value.items);
+    out.fixed(has_lifetimes ? kHashWithLifetimes : static_cast<std::uint8_t>(value.type));
     out.raw(value.bytes);
     for (const Item& item : value.items) {
         if (value.type != Type::kList) {
@@ -115,6 +126,9 @@ Bytes encode_dump(const WholeValue& value) {
             out.bytes(item.value);
         } else if (value.type == Type::kSortedSet) {
             out.fixed(std::bit_cast<std::uint64_t>(item.score));
+        }
+        if (has_lifetimes) {
+            out.varint(item.expires_ms);
         }
     }
     out.fixed(base::crc32c(out.view()));

@@ -2,9 +2,9 @@
 //
 //     3 bytes "DKV"
 //     byte    version, 1
-//     byte    crdt::Type
+//     byte    crdt::Type; + 128 for a hash with lifetimes
 //     of a string: its text; of a HyperLogLog: its crdt::Sketch; else of each element, in order:
-//         hash, stream  bytes element, bytes value
+//         hash, stream  bytes element, bytes value; with lifetimes also varint expiry, or 0
 //         set           bytes member
 //         sorted set    bytes member, 8 bytes score
 //         list          bytes value

@@ -21,7 +21,7 @@ Result<void> put_items(Workspace& keys, ByteView key, const WholeValue& value) {
         } else if (value.type == Type::kSortedSet) {
             static_cast<void>(TRY(collection.put_score(item.element, item.score)));
         } else {
-            static_cast<void>(TRY(collection.put(item.element, item.value)));
+            static_cast<void>(TRY(collection.put(item.element, item.value, item.expires_ms)));
         }
     }
     return {};
@@ -43,7 +43,7 @@ Result<WholeValue> whole_value_of(Workspace& keys, ByteView key) {
     WholeValue value{.type = TRY(keys.type_of(key))};
     if (is_collection(value.type)) {
         Collection collection = TRY(Collection::open(keys, key, value.type));
-        value.items = TRY(collection.items(0, collection.size()));
+        value.items = collection.without_expired(TRY(collection.items(0, collection.size())));
     } else if (value.type == Type::kHyperLogLog) {
         value.bytes = TRY(crdt::sketch_of(TRY(keys.open(key))->core, keys.now())).encode();
     } else {

@@ -199,7 +199,7 @@ constexpr Command kArchiveCommands[] = {
 }  // namespace
 
 Archived archived_in(const model::Change& change) {
-    for (const auto& [name, value] : change.elements) {
+    for (const auto& [name, value, expires_ms] : change.elements) {
         if (change.type == std::to_underlying(crdt::Type::kStream) && value &&
             are_facts_of_events(name, *value)) {
             return from_stream_value<StreamFacts>(*value)->start->archived;

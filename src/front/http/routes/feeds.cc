@@ -40,6 +40,9 @@ Json json_of_changed(const commands::ShownElement& element) {
     } else {
         json.emplace_back(is_text ? "values" : "values_base64", std::move(values));
     }
+    if (element.expires_ms != 0) {
+        json.emplace_back("expires_ms", element.expires_ms);
+    }
     return json;
 }
 

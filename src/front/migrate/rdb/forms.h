@@ -26,8 +26,9 @@ inline constexpr std::uint64_t kListOfListpacks = 18;
 inline constexpr std::uint64_t kStreamWithCounts = 19;
 inline constexpr std::uint64_t kSetListpack = 20;
 inline constexpr std::uint64_t kStreamWithActiveTimes = 21;
-// From here on Redis and Valkey differ. In both, 22 has fields with lifetimes.
-inline constexpr std::uint64_t kFirstWithLifetimes = 22;
+// From here on Redis and Valkey differ. Only Redis's release candidates wrote 22 and 23.
+inline constexpr std::uint64_t kValkeyHashWithLifetimes = 22;
+inline constexpr std::uint64_t kHashWithLifetimes = 24;
 inline constexpr std::uint64_t kHashListpackWithLifetimes = 25;
 inline constexpr std::uint64_t kStreamWithProducers = 26;
 inline constexpr std::uint64_t kStreamWithReleased = 27;

@@ -68,6 +68,7 @@ private:
     // values.cc
     Done read_value(RdbInput& in);
     Done read_element(RdbInput& in);
+    Done read_expiring_field(RdbInput& in);
     Done read_node(RdbInput& in);
     Done read_packed(RdbInput& in, Packing packing);
     Done add_item(base::Bytes first, base::Bytes second = {});
@@ -102,6 +103,7 @@ private:
     model::Change piece_;
     std::size_t piece_bytes_ = 0;
     std::int64_t list_index_ = 0;
+    std::uint64_t first_field_expiry_ms_ = 0;
     std::uint64_t left_ = 0;  // Elements, nodes or pending entries.
     std::uint64_t groups_left_ = 0;
     std::uint64_t consumers_left_ = 0;

@@ -41,6 +41,7 @@ std::string read_text(const Bytes& rdb) {
                 for (const Bytes& value : element.values) {
                     text += " " + value;
                 }
+                text += element.expires_ms == 0 ? "" : "@" + std::to_string(element.expires_ms);
             }
             text += change.expires_ms ? " until " + std::to_string(*change.expires_ms) : "";
         }
@@ -91,6 +92,10 @@ TEST(Rdb, OldAndRareFormsAreRead) {
         {"\x12\x01k\x01\x01\x05plain", "k: plain"},
         {"\x0f\x01k\x01" + sized(Bytes(16, '\0')) + node + "\x01\x01\x02\x00"s, "k: 1-2 m v"},
         {"\x19\x01k" + Bytes(8, '\0') + listpack(3, "\x81m\x02\x81v\x02\x00\x01"s), "k: m v"},
+        {"\x19\x01k" + Bytes(8, '\0') + listpack(3, "\x81m\x02\x81v\x02\x09\x01"), "k: m v@9"},
+        {"\x18\x01k\x07" + Bytes(7, '\0') + "\x02\x03\x01m\x01v\x00\x01n\x01w"s, "k: m v@9 n w"},
+        {"\x16\x01k\x02\x01m\x01v\x09" + Bytes(7, '\0') + "\x01n\x01w" + Bytes(8, '\xff'),
+         "k: m v@9 n w"},
     };
     for (const auto& [records, text] : kCases) {
         EXPECT_EQ(read_text(rdb_of(records)), text);
@@ -103,8 +108,6 @@ TEST(Rdb, WhatCannotBeHeldIsNamed) {
     const std::pair<Bytes, std::string> kCases[] = {
         {"\x07\x01k\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03",
          "key 'k': it has data of the module 'ReJSON-RL'"},
-        {"\x18\x01k", "key 'k': its fields have lifetimes"},
-        {"\x19\x01k" + Bytes(8, '\0') + listpack(3, "\x81m\x02\x81v\x02\x09\x01"), "lifetimes"},
         {"\x1c\x01k", "key 'k': it has type 28"},
         {"\xf3", "unknown kind 243"},
         {"\x00\x01k\x80\x7f\x00\x00\x00"s, "key 'k': it has a value of 2130706432 bytes"},

@@ -39,6 +39,8 @@ constexpr Form kForms[] = {
     {form::kScoresZiplist, Type::kSortedSet, Packing::kZiplist},
     {form::kScoresListpack, Type::kSortedSet, Packing::kListpack},
     {form::kHash, Type::kMap},
+    {form::kValkeyHashWithLifetimes, Type::kMap},
+    {form::kHashWithLifetimes, Type::kMap},
     {form::kHashZipmap, Type::kMap, Packing::kZipmap},
     {form::kHashZiplist, Type::kMap, Packing::kZiplist},
     {form::kHashListpack, Type::kMap, Packing::kListpack},
@@ -49,11 +51,6 @@ constexpr Form kForms[] = {
     {form::kStreamWithProducers, Type::kStream},
     {form::kStreamWithReleased, Type::kStream},
 };
-
-std::unexpected<base::Error> has_lifetimes() {
-    return fail(Errc::kInvalid,
-                "its fields have lifetimes, which DistKV cannot hold; HPERSIST removes them");
-}
 
 double score_of(base::ByteView text) {
     return base::to_number<double>(text).value_or(std::nan(""));
@@ -91,18 +88,16 @@ Result<void> RdbReader::read_value(RdbInput& in) {
     if (form_ == form::kModule || form_ == form::kOldModule) {
         return needs_module(TRY(in.length()));
     }
-    if (form_ >= form::kFirstWithLifetimes && form_ < form::kHashListpackWithLifetimes) {
-        return has_lifetimes();
-    }
     const Form* const found = std::ranges::find(kForms, form_, &Form::byte);
-    if (found == std::end(kForms) || (is_valkey_ && form_ > form::kFirstWithLifetimes)) {
+    if (found == std::end(kForms) || (is_valkey_ && form_ > form::kValkeyHashWithLifetimes)) {
         return fail(Errc::kInvalid,
                     fmt::format("it has type {} of the RDB format, which DistKV lacks", form_));
     }
     piece_.type = std::to_underlying(found->type);
+    if (form_ == form::kHashWithLifetimes || form_ == form::kHashListpackWithLifetimes) {
+        first_field_expiry_ms_ = TRY(in.little(8));
+    }
     if (found->packing) {
-        // The earliest of the lifetimes comes first.
-        static_cast<void>(TRY(in.take(form_ == form::kHashListpackWithLifetimes ? 8 : 0)));
         TRY(read_packed(in, *found->packing));
         return end_key();
     }
@@ -118,6 +113,9 @@ Result<void> RdbReader::read_element(RdbInput& in) {
     if (left_ == 0) {
         return end_key();
     }
+    if (form_ == form::kHashWithLifetimes || form_ == form::kValkeyHashWithLifetimes) {
+        return read_expiring_field(in);
+    }
     Bytes first = TRY(in.string());
     if (form_ == form::kTextScores || form_ == form::kBinaryScores) {
         const double score = form_ == form::kTextScores ? TRY(text_score(in))
@@ -129,6 +127,22 @@ Result<void> RdbReader::read_element(RdbInput& in) {
     }
     --left_;
     return {};
+}
+
+// Redis puts the expiry before the field, counts it from 1 at the first, and has 0 for none.
+// Valkey puts it behind the value, and has -1 for none.
+Result<void> RdbReader::read_expiring_field(RdbInput& in) {
+    const std::uint64_t offset_ms = form_ == form::kHashWithLifetimes ? TRY(in.length()) : 0;
+    model::Change::Element field{.expires_ms =
+                                     offset_ms == 0 ? 0 : first_field_expiry_ms_ + offset_ms - 1};
+    field.name = TRY(in.string());
+    field.value = TRY(in.string());
+    if (form_ == form::kValkeyHashWithLifetimes) {
+        const std::uint64_t ms = TRY(in.little(8));
+        field.expires_ms = ms == UINT64_MAX ? 0 : ms;
+    }
+    --left_;
+    return add(std::move(field));
 }
 
 // A large element of a list is a node of its own, and is not packed.
@@ -158,8 +172,11 @@ Result<void> RdbReader::read_packed(RdbInput& in, Packing packing) {
         return damaged_rdb("a field or a member lacks its value");
     }
     for (std::size_t i = 0; i < items.size(); i += width) {
-        if (width == 3 && items[i + 2] != "0") {
-            return has_lifetimes();
+        if (width == 3) {
+            const auto expires_ms = base::to_number<std::uint64_t>(items[i + 2]);
+            TRY(expires_ms ? add({std::move(items[i]), std::move(items[i + 1]), *expires_ms})
+                           : damaged_rdb("the expiry of a field is no number"));
+            continue;
         }
         Bytes second = width > 1 ? std::move(items[i + 1]) : Bytes();
         TRY(type == Type::kSortedSet ? add_score(std::move(items[i]), score_of(second))

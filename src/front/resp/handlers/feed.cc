@@ -67,11 +67,14 @@ void say_texts(wire::RespWriter& out, std::initializer_list<ByteView> texts) {
 }
 
 void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
-    out.array(2);
+    out.array(element.expires_ms == 0 ? 2 : 3);
     out.bulk(element.name);
     element.is_removed ? out.null() : out.array(element.values.size());
     for (const base::Bytes& value : element.values) {
         out.bulk(value);
+    }
+    if (element.expires_ms != 0) {
+        out.integer(static_cast<std::int64_t>(element.expires_ms));
     }
 }
 

@@ -1,4 +1,4 @@
-// Whole nodes with clients who follow a feed, or append events.
+// Whole nodes with clients who follow a feed, append events, or let fields expire.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -66,6 +66,13 @@ TEST(PlantedBugs, AnEventThatIsAppendedTwiceIsNoticed) {
     expect_caught("events_forget_their_ids", "got another answer", 3, [](std::uint64_t seed) {
         return run_cluster({.seed = seed, .calm = true, .event_streams = true, .length = 60s});
     });
+}
+
+TEST(PlantedBugs, AWriteThatBuildsOnAnExpiredFieldIsNoticed) {
+    expect_caught(
+        "commands_builds_on_expired_field", "leaves the fields", 3, [](std::uint64_t seed) {
+            return run_cluster({.seed = seed, .calm = true, .lifetimes = true, .length = 60s});
+        });
 }
 
 ClusterReport keep_views(std::uint64_t seed) {

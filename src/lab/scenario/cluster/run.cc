@@ -62,7 +62,7 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             // A cluster that is still forming has no keyspace for their clients.
             .calm_for = run.disasters ? run.length / 6
                         : run.transactions || run.active || run.feeds || run.event_streams ||
-                                !run.example.empty()
+                                run.lifetimes || !run.example.empty()
                             ? run.length / 12
                             : 0ns};
 }

@@ -1,0 +1,37 @@
+// The fields of a hash that have a lifetime, in the order of their expiry. The lifetime itself is
+// in the field's cell. This is a second tree (index.h), derived from those cells. Its sort keys are
+// the expiry in 8 bytes, and the field. See docs/decisions/0055-lifetimes-of-fields.md.
+#pragma once
+
+#include <vector>
+
+#include "commands/collections/index.h"
+
+namespace distkv::commands {
+
+class Lifetimes {
+public:
+    // Trees are named by types. Strings have no tree, so their name is free.
+    static constexpr crdt::Type kTree = crdt::Type::kString;
+
+    Lifetimes(Workspace& keys, OpenKey& key) : keys_(keys), key_(key), tree_(keys, key, kTree) {}
+
+    struct Move {
+        std::uint64_t from_ms = 0;  // 0: no lifetime.
+        std::uint64_t to_ms = 0;
+    };
+    // Makes the tree, the summary and the decoded header follow a write to an element.
+    base::Result<void> follow(base::ByteView field, Move move);
+    base::Result<crdt::ExpiringFields> summarize();
+
+    // These two are about fields that have expired, and are still stored.
+    base::Result<std::uint64_t> count_expired();
+    base::Result<std::vector<base::Bytes>> expired(std::uint64_t count_max);
+
+private:
+    Workspace& keys_;
+    OpenKey& key_;
+    Index tree_;
+};
+
+}  // namespace distkv::commands
