@@ -152,8 +152,12 @@ Task<Result<void>> ShellSession::run(CommandWords words) {
     if (has_lost_transaction_) {
         co_return refuse_rest_of_transaction(name);
     }
-    co_return name.ends_with("subscribe") && !is_in_multi_ ? co_await listen(std::move(words))
-                                                           : co_await execute(std::move(words));
+    if (name == "client|reply") {
+        co_return fail(Errc::kInvalid, "not sent: this shell waits for each reply");
+    }
+    const bool listens = name.ends_with("subscribe") || name == "monitor";
+    co_return listens && !is_in_multi_ ? co_await listen(std::move(words))
+                                       : co_await execute(std::move(words));
 }
 
 Task<Result<void>> ShellSession::execute(CommandWords words) {
@@ -202,6 +206,10 @@ Task<Result<RespValue>> ShellSession::exchange(const CommandWords& sent,
         co_return *std::move(reply);
     }
     const std::string_view name = command_name(typed);
+    if (name == "shutdown" && is_closed && !is_interrupted) {
+        reply = RespValue{.kind = RespValue::Kind::kSimple,
+                          .text = "The node has closed the connection."};
+    }
     const bool is_harmless = is_read_only(typed) || (is_in_multi_ && name != "exec") ||
                              (is_interrupted && is_closed && is_blocking(typed));
     const bool ends = name == "exec" || name == "discard";
@@ -224,6 +232,11 @@ Task<Result<void>> ShellSession::listen(CommandWords words) {
     for (bool is_first = true; going && left > 0 && output_.out;) {
         if (take_interrupt()) {
             output_.err << '\n';
+            if (name == "monitor") {  // RESET would also log out.
+                link_.reset();
+                has_lost_transaction_ = std::exchange(is_watching_, false);
+                break;
+            }
             co_return co_await stop_listening(name.insert(name.find("subscribe"), "un"));
         }
         const auto next = co_await link_->next(kLookForInterruptEvery);

@@ -53,7 +53,8 @@ constexpr ByteView kAlwaysAllowed = "auth hello quit reset with";
 
 // These reach beyond one keyspace.
 constexpr ByteView kOfAllKeyspaces =
-    "flushall function|delete function|flush function|load function|restore";
+    "client|pause client|unpause flushall function|delete function|flush function|load "
+    "function|restore monitor shutdown";
 
 bool has_keys(const CommandFacts& command) {
     return command.keys.first != 0 || command.keys.find != nullptr;
@@ -107,8 +108,8 @@ std::optional<Denial> check_keys(const Grant& grant, const CommandFacts& command
             return Denial{Reason::kKey, std::string(key)};
         }
     }
-    const bool reads_any =
-        name == "index" || (name.starts_with("sort") && sorts_by_other_keys(words));
+    const bool reads_any = name == "index" || name == "monitor" ||
+                           (name.starts_with("sort") && sorts_by_other_keys(words));
     const bool lacks_all = name.starts_with("flush")
                                ? !grant.allows_all_keys(KeyUse::kWrite)
                                : reads_any && !grant.allows_all_keys(KeyUse::kRead);

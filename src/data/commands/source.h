@@ -51,6 +51,8 @@ public:
     [[nodiscard]] virtual std::optional<model::SlotRange> slots_of_conflicts() const {
         return std::nullopt;
     }
+    // Returns how often the key was used lately, if this source counts that.
+    virtual std::optional<std::uint64_t> uses_of(base::ByteView /*key*/) { return std::nullopt; }
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.

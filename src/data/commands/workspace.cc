@@ -58,8 +58,24 @@ void Workspace::notify(char kind, ByteView event, ByteView key) {
     if (events_) {
         note_event(event, key);
     }
-    if ((notified_.contains(kind) || notified_.contains('A')) && !model::is_hidden(key)) {
+    if (notified_.empty() || model::is_hidden(key)) {
+        return;
+    }
+    if (notified_.contains('n')) {
+        notify_if_new(key);
+    }
+    if (notified_.contains(kind) || notified_.contains('A')) {
         written_.messages.push_back({model::Event::Kind::kNotified, Bytes(key), Bytes(event)});
+    }
+}
+
+void Workspace::notify_if_new(ByteView name) {
+    if (const auto found = keys_.find(name); found != keys_.end()) {
+        OpenKey& key = found->second;
+        const bool is_missing = crdt::type_at(key.core, key.header, now_) == crdt::Type::kNone;
+        if (std::exchange(key.was_missing, is_missing) && !is_missing) {
+            written_.messages.push_back({model::Event::Kind::kNotified, Bytes(name), "new"});
+        }
     }
 }
 
@@ -115,6 +131,9 @@ Result<void> Workspace::count_written(std::size_t bytes) {
 
 Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
     TRY(count_written(bytes));
+    if (!key.changed && notified_.contains('n')) {
+        key.was_missing = crdt::type_at(key.core, key.header, now_) == crdt::Type::kNone;
+    }
     key.changed = true;
     seen_.raise(dot_);
     return {};

@@ -37,7 +37,8 @@ struct OpenKey {
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;
-    time::Hlc written;       // When a client last changed it.
+    bool was_missing = false;  // At its last notification. Kept only for the class `n`.
+    time::Hlc written;         // When a client last changed it.
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
 
     // Whether it holds no value, not even an expired one.
@@ -159,6 +160,7 @@ private:
     base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     void note(OpenKey& key, storage::KeyChange change);
     void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
+    void notify_if_new(base::ByteView name);
     void note_event(base::ByteView event, base::ByteView key);  // labels.cc
     base::Result<std::vector<Label>> labels();
 

@@ -49,6 +49,9 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
         remember(turn.client, writes ? reply->at : told_by(answer, reply->at, reply->transacted),
                  writes);
     }
+    for (std::size_t i = 0; !writes && i < plan.ops.size(); ++i) {
+        count_lookup(turn.service, turn.client, plan.ops[i], reply->answers[i]);
+    }
     count_guard(turn.service, plan.say, reply->answers);
     plan.say({.of = reply->answers, .at = reply->at}, turn.out);
 }
@@ -91,6 +94,7 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
     time::Hlc at;
     for (Result<Done>& each : results) {
         at = std::max(at, each->at);
+        count_lookup(turn.service, turn.client, plan.ops[answers.size()], each->reply);
         answers.push_back(std::move(each->reply));
     }
     remember(turn.client, at, writes);
@@ -145,6 +149,19 @@ void note_level(const Turn& turn, model::Level level, bool writes) {
 void count_guard(RespService& service, commands::SayAnswers say, std::span<const OpReply> answers) {
     if (say == commands::say::guarded_call) {
         service.counters().count_guard(answers.front());
+    }
+}
+
+void count_lookup(RespService& service, const Connection& client, const model::Op& op,
+                  const OpReply& answer) {
+    if (model::writes(op.action) || model::is_wide(op) || is_keyless(op)) {
+        return;
+    }
+    if (answer.version != model::Version{}) {
+        ++service.statistics().traffic.hits;
+    } else {
+        ++service.statistics().traffic.misses;
+        service.channels().notify_of_miss(*client.keyspace, op.key);
     }
 }
 
@@ -262,6 +279,7 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
+    ++turn.service.statistics().traffic.hits;
     client.last_read = context.level;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);
@@ -319,7 +337,8 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
     const model::KeyspaceId keyspace = context.keyspace;
     std::vector<base::Bytes> awaited;
     turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
-    const auto reply = co_await cluster.run(std::move(context), std::move(plan.ops), {});
+    std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;  // A miss needs its key.
+    const auto reply = co_await cluster.run(std::move(context), std::move(sent), {});
     if (!awaited.empty()) {
         co_await turn.service.waiters().offer(keyspace, std::move(awaited));
     }

@@ -55,4 +55,8 @@ bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context)
 // Takes the operations out of the plan.
 world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context);
 
+// Counts the read of a single key as a hit or a miss, and notifies of a miss.
+void count_lookup(RespService& service, const Connection& client, const model::Op& op,
+                  const model::OpReply& answer);
+
 }  // namespace distkv::resp

@@ -1,4 +1,4 @@
-// How a connection waits in a blocking command.
+// How a connection waits in a blocking command, and through CLIENT PAUSE.
 #include "commands/blocking.h"
 
 #include <algorithm>
@@ -28,6 +28,18 @@ Waiters::Kind kind_of(const Command& command) {
 }
 
 }  // namespace
+
+// Returns false if the connection is to be closed. A node that stops does not wait for the pause.
+Task<bool> RespSession::sit_out_pause(const Command& command) {
+    if (!co_await send() || leaving_) {
+        co_return false;
+    }
+    become_idle();
+    co_await service_.pause().await_turn(command);
+    idle_ = false;
+    stopwatch_.received(service_.world());
+    co_return true;
+}
 
 // The timeout never ends an attempt: that could lose an element that it has taken.
 Task<void> RespSession::block(Turn& turn) {
@@ -74,7 +86,7 @@ Task<void> RespSession::block(Turn& turn) {
                 watching.spawn("watch_client", watch_client(waiter));
             }
             const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
-            if (co_await pause(waiter, began + std::chrono::milliseconds(ms))) {
+            if (co_await await_keys(waiter, began + std::chrono::milliseconds(ms))) {
                 continue;
             }
         } else if (answer != nullptr) {
@@ -94,7 +106,7 @@ Task<void> RespSession::block(Turn& turn) {
 }
 
 // Returns true if the command is to be tried again.
-Task<bool> RespSession::pause(Waiters::Waiter& waiter, time::MonoTime due) {
+Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, time::MonoTime due) {
     waiter.found_nothing();
     stopwatch_.sent(service_.world(), service_.counters());
     client_.closing = !co_await send() || leaving_ || client_.closing;
@@ -119,6 +131,7 @@ Task<void> RespSession::watch_client(Waiters::Waiter& waiter) {
             waiter.release(Release::kClientIsGone);
             co_return;
         }
+        service_.statistics().traffic.bytes_in += received->size();
         early_ += *received;
     }
 }

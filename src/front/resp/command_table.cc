@@ -84,6 +84,10 @@ constexpr Row kCommands[] = {
      "Does nothing: connections are not evicted.", answer::client_on_or_off},
     {"client|no-touch", 3, 0, kNoKeys, "connection", "7.2.0",
      "Does nothing: reads do not change a key's idle time.", answer::client_on_or_off},
+    {"client|pause", -3, kAdmin, kNoKeys, "connection", "3.0.0",
+     "Holds back the commands, or the writes, of this node's clients.", answer::client_pause},
+    {"client|reply", 3, kNoMulti, kNoKeys, "connection", "3.2.0",
+     "Turns replies on or off, or skips the next one.", answer::client_reply},
     {"client|setinfo", 4, 0, kNoKeys, "connection", "7.2.0",
      "Sets the name or version of the client's library.", answer::client_setinfo},
     {"client|setname", 3, 0, kNoKeys, "connection", "2.6.9",
@@ -94,6 +98,8 @@ constexpr Row kCommands[] = {
      "Returns the connection's tracking settings.", answer::client_trackinginfo},
     {"client|unblock", -3, kAdmin, kNoKeys, "connection", "5.0.0",
      "Unblocks a blocked client of this node.", answer::client_unblock},
+    {"client|unpause", 2, kAdmin, kNoKeys, "connection", "6.2.0",
+     "Ends a CLIENT PAUSE.", answer::client_unpause},
     {"cluster", -2, 0, kNoKeys, "cluster", "3.0.0",
      "A container for Redis Cluster commands.", Container{}},
     {"cluster|help", 2, 0, kNoKeys, "cluster", "5.0.0",
@@ -216,6 +222,20 @@ constexpr Row kCommands[] = {
      "Returns the keys that match a pattern, up to a size limit.", answer::keys},
     {"lastsave", 1, kFast, kNoKeys, "server", "1.0.0",
      "Returns the time of the keyspace's last backup, or 0.", answer::lastsave},
+    {"latency", -2, 0, kNoKeys, "server", "2.8.13",
+     "A container for commands about this node's latency.", Container{}},
+    {"latency|doctor", 2, kAdmin, kNoKeys, "server", "2.8.13",
+     "Describes the latency spikes.", answer::latency_doctor},
+    {"latency|help", 2, 0, kNoKeys, "server", "2.8.13",
+     "Lists the subcommands.", answer::help},
+    {"latency|histogram", -2, kAdmin, kNoKeys, "server", "7.0.0",
+     "Returns the distribution of latencies for each command.", answer::latency_histogram},
+    {"latency|history", 3, kAdmin, kNoKeys, "server", "2.8.13",
+     "Returns the latest latency spikes.", answer::latency_history},
+    {"latency|latest", 2, kAdmin, kNoKeys, "server", "2.8.13",
+     "Returns the latest and the worst latency spike.", answer::latency_latest},
+    {"latency|reset", -2, kAdmin, kNoKeys, "server", "2.8.13",
+     "Forgets the latency spikes.", answer::latency_reset},
     {"locks|help", 2, 0, kNoKeys, "coordination", "-",
      "Lists the subcommands.", answer::help},
     {"locks|list", -2, kReadonly | kNoMulti, kNoKeys, "coordination", "-",
@@ -224,6 +244,8 @@ constexpr Row kCommands[] = {
      "Lists the subcommands.", answer::help},
     {"memory|stats", 2, kNoMulti, kNoKeys, "server", "4.0.0",
      "Returns the number and the size of the keyspace's keys.", answer::memory_stats},
+    {"monitor", 1, kAdmin | kNoMulti, kNoKeys, "server", "1.0.0",
+     "Streams the commands that this node receives.", answer::monitor},
     {"multi", 1, kFast | kNotQueued, kNoKeys, "transactions", "1.2.0",
      "Begins a transaction.", answer::multi},
     {"object|help", 2, 0, kNoKeys, "generic", "6.2.0",
@@ -310,6 +332,8 @@ constexpr Row kCommands[] = {
      "Iterates over the sequences.", answer::sequences_list},
     {"session", -1, kFast, kNoKeys, "connection", "-",
      "Returns the session token, or resumes a session from one.", answer::session},
+    {"shutdown", -1, kAdmin | kNoMulti, kNoKeys, "server", "1.0.0",
+     "Stops this node, after it has handed over its groups.", answer::shutdown},
     {"siblings|help", 2, 0, kNoKeys, "active", "-",
      "Lists the subcommands.", answer::help},
     {"slowlog", -2, 0, kNoKeys, "server", "2.2.12",
@@ -371,9 +395,10 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 
 // ACL SETUSER and ACL LOG RESET note themselves.
 constexpr base::ByteView kActs[] = {
-    "acl|deluser",      "client|kill",  "client|unblock",  "config|resetstat", "config|set",
-    "flushall",         "flushdb",      "function|delete", "function|flush",   "function|load",
-    "function|restore", "saga|abandon", "script|flush",    "slowlog|reset"};
+    "acl|deluser",      "client|kill",   "client|unblock",  "config|resetstat", "config|set",
+    "flushall",         "flushdb",       "function|delete", "function|flush",   "function|load",
+    "function|restore", "saga|abandon",  "script|flush",    "slowlog|reset",    "client|pause",
+    "client|unpause",   "latency|reset", "monitor",         "shutdown"};
 
 // A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {

@@ -15,6 +15,7 @@
 
 #include "commands/permit.h"
 #include "commands/plan.h"
+#include "resp/mute.h"
 #include "resp/own_writes.h"
 #include "service/consistency.h"
 #include "service/snapshot.h"
@@ -120,6 +121,7 @@ struct Connection {
 
     wire::RespVersion version = wire::RespVersion::k2;
     Notices notices = Notices::kOff;
+    Mute mute;
     std::string name;
     std::string library;
     std::string library_version;
@@ -205,6 +207,7 @@ struct Connection {
     void forget() {
         version = wire::RespVersion::k2;
         notices = Notices::kOff;
+        mute.ask_for(Mute::Replies::kOn);
         name.clear();
         keyspace.reset();
         consistency = {};

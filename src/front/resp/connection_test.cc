@@ -110,7 +110,7 @@ TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
         {"LOLWUT", "(error) ERR 'LOLWUT'" + is_not},
         {"swapdb 0 1", "(error) ERR 'swapdb'" + is_not},
         {"MOVE a 1", "(error) ERR 'MOVE'" + is_not},
-        {"CLIENT PAUSE 1", "(error) ERR 'client|pause'" + is_not},
+        {"CLIENT CAPA x", "(error) ERR 'client|capa'" + is_not},
         {"MULTI", "OK"},
         {"SWAPDB 1 2", "(error) ERR 'SWAPDB'" + is_not},
         {"EXEC", "(error) EXECABORT Transaction discarded because of previous errors."},

@@ -97,6 +97,7 @@ Task<void> Pipeline::run(RespService& service, model::Context context, Connectio
         }
         if (done_[i]) {
             learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
+            count_lookup(service, client, ops_[i], done_[i]->reply);
             count_guard(service, waiting_[i].say, {&done_[i]->reply, 1});
         }
     }

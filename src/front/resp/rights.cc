@@ -49,6 +49,12 @@ void judge_again(RespService& service, Connection& client) {
          client.permit.check(command_table(), *command_table().row_for(tracking), tracking))) {
         client.hang_up();
     }
+    if (const ByteView monitor[] = {"monitor"};
+        service.sessions().monitors.contains(client.id) &&
+        client.permit.check(command_table(), *command_table().row_for(monitor), monitor)) {
+        service.sessions().monitors.erase(client.id);
+        client.hang_up();
+    }
     const Turn* const blocked = client.blocked_in;
     Waiters::Waiter* const waiter = service.waiters().find(client.id);
     if (waiter != nullptr &&

@@ -406,5 +406,25 @@ TEST(Rights, TheLogsSayWhoDidWhatAndHoldNoPassword) {
     });
 }
 
+TEST(Rights, AMonitorMustBeAllowedToReadAllKeys) {
+    with_user("~a* +@all", [](Stage&, Client& admin, Client& app) -> Task<void> {
+        co_await hears(app, {{"MONITOR", "all keys"}});
+        co_await hears(admin, {{"ACL SETUSER app ~*", "OK"}});
+        co_await hears(app, {{"MONITOR", "OK"}});
+        co_await hears(admin, {{"ACL SETUSER app resetkeys", "OK"}, {"SET secret 1", "OK"}});
+        EXPECT_EQ(co_await app.reply(), "(error) closed");
+    });
+}
+
+TEST(Rights, APausedCommandIsJudgedWhenItRuns) {
+    with_user("~* +@all", [](Stage& stage, Client& admin, Client& app) -> Task<void> {
+        co_await hears(admin, {{"CLIENT PAUSE 9000 WRITE", "OK"}});
+        co_await app.send("SET a 1\r\n");
+        co_await stage.world.sleep_for(1s);
+        co_await hears(admin, {{"ACL SETUSER app -set", "OK"}});
+        EXPECT_TRUE((co_await app.reply()).contains("NOPERM"));
+    });
+}
+
 }  // namespace
 }  // namespace distkv::resp

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "resp/events/channels.h"
 #include "resp/events/departure.h"
 #include "resp/events/tracking.h"
 #include "resp/events/waiters.h"
+#include "resp/pause.h"
 #include "resp/scripting/libraries.h"
 #include "resp/scripting/script_cache.h"
 #include "resp/sequences.h"
@@ -22,6 +24,7 @@ class RespSession;
 // The RESP connections of a node, on both of its ports. Each adds and removes itself.
 struct RespSessions {
     std::map<std::uint64_t, RespSession*> by_id;
+    std::set<std::uint64_t> monitors;
     std::uint64_t last_id = 0;
 
     // Returns null if it has closed. The pointer is valid until the caller waits.
@@ -51,6 +54,7 @@ public:
     [[nodiscard]] Tracking& tracking() { return tracking_; }
     [[nodiscard]] Sequences& sequences() { return sequences_; }
     [[nodiscard]] Statistics& statistics() { return statistics_; }
+    [[nodiscard]] Pause& pause() { return pause_; }
 
     void count_errors(const wire::RespWriter& out) {
         for (const base::Bytes& code : out.error_codes()) {
@@ -74,6 +78,7 @@ private:
     Tracking tracking_;
     Sequences sequences_{*this};
     Statistics statistics_;
+    Pause pause_{world()};
 };
 
 }  // namespace distkv::resp

@@ -11,6 +11,7 @@
 #include "resp/command_table.h"
 #include "resp/error_text.h"
 #include "resp/handlers/guards.h"
+#include "resp/handlers/monitor.h"
 #include "resp/handlers/transaction.h"
 #include "resp/losses.h"
 #include "resp/rights.h"
@@ -66,6 +67,7 @@ RespSession::~RespSession() {
     service_.channels().unsubscribe_all(client_);
     service_.tracking().stop(client_);
     service_.sessions().by_id.erase(client_.id);
+    service_.sessions().monitors.erase(client_.id);
 }
 
 Task<void> RespSession::run() {
@@ -85,7 +87,7 @@ Task<void> RespSession::run() {
         }
         static_cast<void>(client_.login.hold(decoder_.pending()));  // It only shrinks here.
         become_idle();
-        if (client_.subscribed.empty()) {
+        if (client_.subscribed.empty() && !service_.sessions().monitors.contains(client_.id)) {
             begin_waiting();
         }
         const auto received = co_await stream_.read(kReadBytes);
@@ -124,6 +126,7 @@ bool RespSession::take_in(base::ByteView received) {
         return false;
     }
     stopwatch_.received(service_.world());
+    service_.statistics().traffic.bytes_in += received.size();
     decoder_.feed(received);
     replies_.reserve(std::min(sent_last_, kReadBytes));
     return true;
@@ -147,6 +150,13 @@ void RespSession::limit_reply(base::Bytes& replies, std::size_t from, const Comm
     }
 }
 
+void RespSession::note_command(const Turn& turn) {
+    watch_.begin(turn.command, turn.words);
+    if (!service_.sessions().monitors.empty()) {
+        tell_monitors(turn);
+    }
+}
+
 void RespSession::note_act(const Turn& turn) {
     std::string arguments = "in " + std::string(client_.keyspace_name()) + ":";
     for (const base::ByteView word : turn.words.subspan(is_subcommand(turn.command) ? 2 : 1)) {
@@ -167,12 +177,14 @@ Task<bool> RespSession::answer_all() {
     RespRequestDecoder::Found found{};
     while ((found = decoder_.find(words)) == RespRequestDecoder::Found::kRequest) {
         base::Result<const Command*> command = admit(service_, client_, words);
-        if (!pipeline_.is_empty()) {
-            if (command && join_pipeline(**command, words)) {
+        if (const bool is_held = command && is_paused(**command);
+            is_held || !pipeline_.is_empty()) {
+            if (command && !is_held && join_pipeline(**command, words)) {
                 continue;
             }
             const std::uint64_t rights_version = client_.rights_version;
-            if (!co_await answer_pipeline()) {
+            if ((!pipeline_.is_empty() && !co_await answer_pipeline()) ||
+                (command && is_paused(**command) && !co_await sit_out_pause(**command))) {
                 co_return false;
             }
             if (rights_version != client_.rights_version) {
@@ -207,6 +219,7 @@ Task<bool> RespSession::answer_all() {
         if (replies_.size() >= kRepliesBytesMax && command && !blocks(**command)) {
             limit_reply(replies_, before, **command);
         }
+        client_.mute.end_command(replies_);
         if (client_.closing || (replies_.size() >= kRepliesBytesMax && !co_await send())) {
             co_return false;
         }
@@ -224,7 +237,7 @@ Task<bool> RespSession::answer_all() {
 
 RespSession::Begun RespSession::begin(Turn& turn) {
     const Command& command = turn.command;
-    watch_.begin(command, turn.words);
+    note_command(turn);
     if (command.is_act) {
         note_act(turn);
     }
@@ -279,7 +292,8 @@ bool RespSession::answers_get(Turn& turn) const {
 }
 
 bool RespSession::can_join_pipeline() const {
-    return is_planned(*command_) && !blocks(*command_) && !client_.open && Pipeline::takes(plan_);
+    return is_planned(*command_) && !blocks(*command_) && !client_.open &&
+           !client_.mute.skips_one() && Pipeline::takes(plan_);
 }
 
 // Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
@@ -304,7 +318,7 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     stopwatch_.count(measured(command));
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
-    watch_.begin(command, words);
+    note_command(turn);
     if (!is_answered &&
         (is_ordered || pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
         add_to_pipeline();
@@ -386,10 +400,14 @@ void RespSession::answer_protocol_error() {
 
 // Returns false if the connection is broken.
 Task<bool> RespSession::send() {
-    if (replies_.empty()) {
+    if (replies_.empty() && !client_.mute.is_on()) {
         co_return true;
     }
     watch_.sent(client_, stopwatch_.sent(service_.world(), service_.counters()));
+    client_.mute.drop(replies_);
+    if (replies_.empty()) {
+        co_return true;
+    }
     begin_waiting();
     while (writing_) {
         co_await written_.wait();
@@ -399,7 +417,9 @@ Task<bool> RespSession::send() {
     }
     writing_ = true;
     sent_last_ = replies_.size();
+    service_.statistics().traffic.bytes_out += sent_last_;
     const auto sent = co_await stream_.write(std::exchange(replies_, {}));
+    client_.mute.keep(replies_);
     writing_ = false;
     written_.wake_all();
     end_waiting();
@@ -414,8 +434,10 @@ void RespSession::begin_command() {
 
 // Call this only between two commands, when all replies so far are in `replies_`, or sent.
 void RespSession::take_pushes() {
+    client_.mute.drop(replies_);
     if (!client_.pushes.empty()) {
         replies_ += std::exchange(client_.pushes, {});
+        client_.mute.keep(replies_);
     }
 }
 
@@ -433,6 +455,7 @@ Task<void> RespSession::send_pushes() {
             continue;
         }
         writing_ = true;
+        service_.statistics().traffic.bytes_out += client_.pushes.size();
         const auto sent = co_await stream_.write(std::exchange(client_.pushes, {}));
         writing_ = false;
         written_.wake_all();

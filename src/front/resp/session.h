@@ -55,6 +55,7 @@ private:
     void greet();
     bool take_in(base::ByteView received);
     void limit_reply(base::Bytes& replies, std::size_t from, const Command& command);
+    void note_command(const Turn& turn);
     void note_act(const Turn& turn);
     world::Task<bool> send();
     world::Task<void> push_notices();
@@ -63,9 +64,14 @@ private:
     void become_idle();
     world::Task<void> send_pushes();
 
+    [[nodiscard]] bool is_paused(const Command& command) const {
+        return service_.pause().holds(command) && client_.outer == nullptr;
+    }
+
     // blocking.cc
+    world::Task<bool> sit_out_pause(const Command& command);
     world::Task<void> block(Turn& turn);
-    world::Task<bool> pause(Waiters::Waiter& waiter, time::MonoTime due);
+    world::Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
     world::Task<void> watch_client(Waiters::Waiter& waiter);
 
     RespService& service_;

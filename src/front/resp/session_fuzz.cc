@@ -57,10 +57,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     const distkv::base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
+    const std::string words = distkv::commands::lower_case(input);
+    // After these, replies come late, never, or unasked.
+    for (const char* const name : {"monitor", "pause", "reply", "shutdown"}) {
+        if (words.contains(name)) {
+            return 0;
+        }
+    }
     const auto whole = distkv::resp::answered(input, input.size());
     const auto cut = distkv::resp::answered(input, std::size_t{data[0]} + 1);
-    // The reported durations depend on which commands arrived together.
-    CHECK(cut == whole || whole.contains("usec=") ||
-          distkv::commands::lower_case(input).contains("slowlog"));
+    // The reported durations and bytes depend on which commands arrived together.
+    CHECK(cut == whole || whole.contains("usec=") || whole.contains("total_net_") ||
+          words.contains("slowlog") || words.contains("latency"));
     return 0;
 }

@@ -8,9 +8,12 @@
 
 namespace distkv::resp {
 
+using namespace std::chrono_literals;
+
 namespace {
 
 constexpr std::size_t kWordsMax = 32;  // As Redis.
+constexpr std::size_t kSpikesMax = 160;
 constexpr std::size_t kWordBytesMax = 128;
 constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
 
@@ -34,6 +37,17 @@ bool may_precede_secret(base::ByteView word) {
 
 void SlowLog::trim() {
     entries.resize(std::min(entries.size(), static_cast<std::size_t>(entries_max)));
+}
+
+void Spikes::note(Sample sample) {
+    if (samples.empty() || samples.back().second != sample.second) {
+        samples.push_back(sample);
+    }
+    samples.back().ms = std::max(samples.back().ms, sample.ms);
+    worst_ms = std::max(worst_ms, sample.ms);
+    if (samples.size() > kSpikesMax) {
+        samples.pop_front();
+    }
 }
 
 Statistics::Statistics() : calls(all_commands().size()) {
@@ -78,6 +92,14 @@ void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> 
         const time::Duration share = took / static_cast<std::int64_t>(batch_.size());
         for (Statistics::Calls* const calls : batch_) {
             calls->took += share;
+            if (!calls->latencies) {
+                calls->latencies = std::make_unique<metrics::Histogram>();
+            }
+            calls->latencies->record(took);
+        }
+        if (Spikes& spikes = statistics_.spikes;
+            spikes.threshold_ms > 0 && took / 1ms >= spikes.threshold_ms) {
+            spikes.note({world_.wall_now().time_since_epoch() / 1s, took / 1ms});
         }
         SlowLog& log = statistics_.slow;
         if (log.slower_than_us >= 0 && time::to_micros(took) >= log.slower_than_us) {

@@ -1,9 +1,10 @@
-// What INFO and SLOWLOG tell about the commands that this node has answered over RESP.
+// What INFO, SLOWLOG and LATENCY tell about the commands that this node has answered over RESP.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,10 +41,31 @@ struct SlowLog {
     void trim();
 };
 
+// The slowest command of each second in which one has reached the threshold.
+struct Spikes {
+    struct Sample {
+        std::int64_t second = 0;  // Since 1970.
+        std::int64_t ms = 0;
+    };
+    std::int64_t threshold_ms = 0;    // 0: nothing is noted.
+    std::deque<Sample> samples = {};  // Oldest first.
+    std::int64_t worst_ms = 0;
+
+    void note(Sample sample);
+};
+
+struct Traffic {
+    std::uint64_t bytes_in = 0;
+    std::uint64_t bytes_out = 0;
+    std::uint64_t hits = 0;  // These two count reads of single keys, outside transactions.
+    std::uint64_t misses = 0;
+};
+
 struct Statistics {
     struct Calls {
         std::uint64_t count = 0;
         time::Duration took{};
+        std::unique_ptr<metrics::Histogram> latencies;  // Null until a call has been timed.
     };
     Statistics();
 
@@ -59,6 +81,8 @@ struct Statistics {
     service::Counters
         at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
     SlowLog slow;
+    Spikes spikes;
+    Traffic traffic;
 };
 
 // Times the commands of one connection. Like Stopwatch, it reads the clock once for all that are

@@ -255,6 +255,10 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
     evaluation.allow_listing(record.counts);
+    const bool counts_uses = state.limit.is_set() && leading != nullptr;
+    if (counts_uses) {
+        evaluation.show_uses(leading->cache.uses);
+    }
     evaluation.workspace().begin(now);
     evaluation.workspace().set_seed(progress.seed);
     Result<bool> ran = evaluation.open_keys(request);
@@ -289,7 +293,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
         !replicas_.ceiling_covers(id, here, *leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
     }
-    if (state.limit.is_set() && leading != nullptr) {
+    if (counts_uses && !evaluation.has_shown_uses()) {
         replicas_.note_read(*leading, record, evaluation);
     }
     if (request.context.wants_vector) {

@@ -87,6 +87,10 @@ Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const
     return found == ways.end() ? Worth() : found->worth(by, now);
 }
 
+std::uint64_t Uses::count_of(base::ByteView key, time::Hlc now) const {
+    return worth_of(hash_of(key), Eviction::kAllkeysLfu, now).first;
+}
+
 // ---- The size
 
 void Cache::note_appended(std::uint64_t index, const KeyCounts& adds) {

@@ -25,6 +25,7 @@ public:
     void note(base::ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
     // Returns the count of uses, if the policy needs it, and the last use. Zeros if unknown.
     [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, time::Hlc now) const;
+    [[nodiscard]] std::uint64_t count_of(base::ByteView key, time::Hlc now) const;
 
 private:
     struct Use {

@@ -160,6 +160,14 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
     return is_complete();
 }
 
+std::optional<std::uint64_t> Evaluation::uses_of(base::ByteView key) {
+    if (uses_ == nullptr || !model::goes_by_frequency(state_.limit.eviction)) {
+        return std::nullopt;
+    }
+    has_shown_uses_ = true;
+    return uses_->count_of(key, keys_.now());
+}
+
 time::Hlc Evaluation::gone_since() {
     time::Hlc last = listed_gone_;
     for (const auto& [name, key] : keys_.keys()) {

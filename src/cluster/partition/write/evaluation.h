@@ -9,6 +9,7 @@
 #include "partition/machine/store.h"
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
+#include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
 #include "partition/write/overlay.h"
 
@@ -45,6 +46,10 @@ public:
     // So its AwaitLock names no holder (LockWaits).
     [[nodiscard]] bool has_listed() const { return has_listed_; }
 
+    // For OBJECT FREQ, which is itself no use of a key.
+    void show_uses(const Uses& uses) { uses_ = &uses; }
+    [[nodiscard]] bool has_shown_uses() const { return has_shown_uses_; }
+
     // Removes a key that exists, and counts it as evicted.
     base::Result<model::OpReply> evict(base::ByteView key);
 
@@ -68,6 +73,7 @@ private:
     [[nodiscard]] std::optional<model::SlotRange> slots_of_conflicts() const override {
         return state_.was_active ? std::optional(state_.slots) : std::nullopt;
     }
+    std::optional<std::uint64_t> uses_of(base::ByteView key) override;
     base::Result<void> begin_listing();
     base::Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
     base::Result<crdt::KeyState> take(storage::Load load);
@@ -84,6 +90,8 @@ private:
     const KeyCounts* stored_counts_ = nullptr;
     Overlay::Cores pending_;  // Filled by the first listing.
     time::Hlc listed_gone_;   // As gone_since(), for the keys that listings have passed.
+    const Uses* uses_ = nullptr;
+    bool has_shown_uses_ = false;
     bool has_listed_ = false;
     bool rests_on_overlay_ = false;
     bool meets_others_ = false;  // It has met a key of another partition.

@@ -200,5 +200,17 @@ TEST(EvictionMutants, AKeyGoesThatHasLostItsExpiry) {
 }
 #endif
 
+TEST(Eviction, ObjectFreqTellsTheCountAndDoesNotRaiseIt) {
+    on_a_cache(Eviction::kAllkeysLfu, [](Leader& leader) -> Task<void> {
+        EXPECT_EQ(co_await fill(leader, "key", 2), 0);
+        EXPECT_EQ(co_await found(leader, "key", 1), 1);
+        for (const auto& [key, count] :
+             {std::pair("key0", ":2\r\n"), {"key1", ":1\r\n"}, {"key1", ":1\r\n"}}) {
+            const model::Op op{key, model::Call{.words = {"OBJECT", "FREQ", key}}};
+            EXPECT_EQ(first_answer<MaybeBytes>(co_await serve_op(leader, op)), count);
+        }
+    });
+}
+
 }  // namespace
 }  // namespace distkv::partition

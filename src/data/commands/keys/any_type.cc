@@ -172,7 +172,7 @@ constexpr Command kKeyCommands[] = {
     {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
      "Returns Redis's name for the encoding of a value.", object_encoding},
     {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
-     "Fails, as in a Redis without an LFU policy.", object_freq},
+     "Returns how often a key was used lately, under an LFU policy.", object_freq},
     {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
      "Returns the seconds since a key was written.", object_idletime},
     {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",

@@ -91,8 +91,13 @@ Result<void> object_encoding(Invocation& call) {
 
 Result<void> object_freq(Invocation& call) {
     if (TRY(type_or_say_null(call)) != Type::kNone) {
-        return refuse(
-            "ERR 'object|freq' is not implemented yet; accesses are counted only for eviction");
+        const std::optional<std::uint64_t> uses = call.keys.source().uses_of(call.words[2]);
+        if (!uses) {
+            return refuse(
+                "ERR OBJECT FREQ needs maxmemory, an LFU policy, and a strong read outside a "
+                "transaction");
+        }
+        call.out.integer(static_cast<std::int64_t>(*uses));
     }
     return {};
 }

@@ -156,6 +156,19 @@ std::vector<model::Audience> Channels::audiences(const Keyspace& keyspace,
     return found;
 }
 
+void Channels::notify_of_miss(const Keyspace& keyspace, ByteView key) {
+    if (heard_.empty() || !cluster_.settings().text_of(model::kNotifiedSetting).contains('m')) {
+        return;
+    }
+    // A database may be heard under the id that stands in for it.
+    const auto heard = std::ranges::find_if(heard_, [&keyspace](const auto& each) {
+        return each.second.name == keyspace.name && each.second.space == space_of(keyspace);
+    });
+    if (heard != heard_.end()) {
+        hear(heard->first, {model::Event::Kind::kNotified, Bytes(key), "keymiss"});
+    }
+}
+
 bool Channels::wants(KeyspaceId keyspace) const {
     const auto found = spaces_.find(heard_.at(keyspace).space);
     return found != spaces_.end() && !std::ranges::all_of(found->second, &Subscribers::empty);

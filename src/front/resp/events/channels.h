@@ -44,6 +44,9 @@ public:
                                                          wire::RespArguments named) const;
     [[nodiscard]] bool has_subscribers(const service::Keyspace& keyspace) const;
 
+    // A read is in no log, so only this node's subscribers hear of it.
+    void notify_of_miss(const service::Keyspace& keyspace, base::ByteView key);
+
 private:
     struct Heard {
         model::KeyspaceId space;

@@ -1,4 +1,4 @@
-// Commands about the RESP connections of this node: CLIENT INFO, LIST, KILL.
+// Commands about the RESP connections of this node: CLIENT INFO, LIST, KILL, PAUSE, REPLY.
 #include <algorithm>
 #include <set>
 
@@ -21,7 +21,8 @@ std::string seconds_since(distkv::time::MonoTime then, distkv::time::MonoTime no
 std::string flags_of(RespService& service, const Connection& client) {
     const std::string flags =
         std::string(client.subscribed.empty() ? "" : "P") + (client.transaction ? "x" : "") +
-        (service.waiters().find(client.id) == nullptr ? "" : "b") + (client.tracked ? "t" : "");
+        (service.waiters().find(client.id) == nullptr ? "" : "b") + (client.tracked ? "t" : "") +
+        (service.sessions().monitors.contains(client.id) ? "O" : "");
     return flags.empty() ? "N" : flags;
 }
 
@@ -158,6 +159,42 @@ void client_list(Turn& turn) {
         say_lines(turn, *filter);
     } else {
         turn.out.error(filter.error().detail);
+    }
+}
+
+void client_pause(Turn& turn) {
+    constexpr std::int64_t kPauseMsMax = std::int64_t{1} << 40;  // 35 years.
+    const auto ms = integer_in(turn.words[2]);
+    const ByteView mode = turn.words.size() > 3 ? turn.words[3] : "ALL";
+    if (turn.words.size() > 4) {
+        turn.out.error(kSyntaxError);
+    } else if (!says(mode, "ALL") && !says(mode, "WRITE")) {
+        turn.out.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
+    } else if (!ms || *ms > kPauseMsMax) {
+        turn.out.error("ERR timeout is not an integer or out of range");
+    } else if (*ms < 0) {
+        turn.out.error("ERR timeout is negative");
+    } else {
+        turn.service.pause().begin(std::chrono::milliseconds(*ms), says(mode, "ALL"));
+        turn.out.simple("OK");
+    }
+}
+
+void client_unpause(Turn& turn) {
+    turn.service.pause().lift();
+    turn.out.simple("OK");
+}
+
+void client_reply(Turn& turn) {
+    using enum Mute::Replies;
+    const ByteView mode = turn.words[2];
+    if (says(mode, "ON")) {
+        turn.client.mute.ask_for(kOn);
+        turn.out.simple("OK");
+    } else if (says(mode, "OFF") || says(mode, "SKIP")) {
+        turn.client.mute.ask_for(says(mode, "OFF") ? kOff : kSkipNext);
+    } else {
+        turn.out.error(kSyntaxError);
     }
 }
 

@@ -23,6 +23,7 @@ struct Changes {
     service::LimitChange limit;
     std::optional<std::int64_t> slower_than_us;
     std::optional<std::int64_t> slow_entries_max;
+    std::optional<std::int64_t> spike_threshold_ms;
 };
 
 struct Setting {
@@ -106,6 +107,8 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"appendonly", "yes", nullptr, kLogged},
         {"databases", std::to_string(service::kDatabases), nullptr,
          "create more with `distkv keyspace create`"},
+        {"latency-monitor-threshold", std::to_string(turn.service.statistics().spikes.threshold_ms),
+         parse_number<&Changes::spike_threshold_ms, 0, INT64_MAX>},
         {"maxclients", std::to_string(counters.connections_max), nullptr,
          "set limits.connections in the node's settings file"},
         {"maxmemory", std::to_string(limit.bytes), parse_bytes},
@@ -182,6 +185,8 @@ Task<Result<void>> carry_out(Turn& turn) {
     slow.slower_than_us = changes.slower_than_us.value_or(slow.slower_than_us);
     slow.entries_max = changes.slow_entries_max.value_or(slow.entries_max);
     slow.trim();
+    Spikes& spikes = turn.service.statistics().spikes;
+    spikes.threshold_ms = changes.spike_threshold_ms.value_or(spikes.threshold_ms);
     co_return Result<void>();
 }
 
@@ -211,7 +216,10 @@ Task<void> config_set(Turn& turn) {
 
 void config_resetstat(Turn& turn) {
     Statistics& statistics = turn.service.statistics();
-    std::ranges::fill(statistics.calls, Statistics::Calls());
+    for (Statistics::Calls& calls : statistics.calls) {
+        calls = {};
+    }
+    statistics.traffic = {};
     statistics.errors.clear();
     statistics.at_reset = turn.service.counters();
     turn.out.simple("OK");

@@ -227,6 +227,7 @@ void quit(Turn& turn) {
 void reset(Turn& turn) {
     turn.service.channels().unsubscribe_all(turn.client);
     turn.service.tracking().stop(turn.client);
+    turn.service.sessions().monitors.erase(turn.client.id);
     turn.client.forget();
     start_afresh(turn.service, turn.client);
     turn.out.set_version(turn.client.version);

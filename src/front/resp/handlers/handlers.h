@@ -138,6 +138,19 @@ void client_unblock(Turn& turn);
 void client_info(Turn& turn);
 void client_list(Turn& turn);
 void client_kill(Turn& turn);
+void client_pause(Turn& turn);
+void client_unpause(Turn& turn);
+void client_reply(Turn& turn);
+
+// monitor.cc
+void monitor(Turn& turn);
+
+// latency.cc
+void latency_latest(Turn& turn);
+void latency_history(Turn& turn);
+void latency_reset(Turn& turn);
+void latency_doctor(Turn& turn);
+void latency_histogram(Turn& turn);
 
 // config.cc
 void config_get(Turn& turn);
@@ -161,6 +174,7 @@ void role(Turn& turn);
 base::Result<std::int64_t> last_backup_of(const Turn& turn);  // Of the selected keyspace.
 void lastsave(Turn& turn);
 void save(Turn& turn);
+void shutdown(Turn& turn);
 void wait(Turn& turn);
 void waitaof(Turn& turn);
 void slowlog_get(Turn& turn);

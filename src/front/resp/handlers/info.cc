@@ -79,9 +79,14 @@ std::string clients(const Facts& facts) {
         tracked += session->client().tracked ? 1 : 0;
     }
     const Counters& counters = service.counters();
+    const Duration paused = service.pause().left();
     return line("connected_clients", counters.connections_open) +
            line("maxclients", counters.connections_max) + line("blocked_clients", blocked) +
-           line("pubsub_clients", subscribed) + line("tracking_clients", tracked);
+           line("pubsub_clients", subscribed) + line("tracking_clients", tracked) +
+           line("paused_actions", paused == 0s                    ? "none"
+                                  : service.pause().holds_reads() ? "all"
+                                                                  : "write") +
+           line("paused_timeout_milliseconds", paused / 1ms);
 }
 
 std::string memory(const Facts& facts) {
@@ -111,11 +116,24 @@ std::string stats(const Facts& facts) {
     const auto since_reset = [&](ByteView name, std::uint64_t Counters::* what) {
         return line(name, service.counters().*what - service.statistics().at_reset.*what);
     };
+    const auto subscribed = [&](ByteView name, Subscriptions::Kind kind) {
+        return keyspace_of(facts.turn)
+                   ? line(name,
+                          service.channels().subscribers(*facts.turn.client.keyspace, kind).size())
+                   : "";
+    };
+    const Traffic& traffic = service.statistics().traffic;
     return since_reset("total_connections_received", &Counters::connections_accepted) +
            since_reset("rejected_connections", &Counters::connections_refused) +
            since_reset("total_commands_processed", &Counters::commands) +
            since_reset("total_error_replies", &Counters::errors) +
            since_reset("protocol_errors", &Counters::protocol_errors) +
+           line("total_net_input_bytes", traffic.bytes_in) +
+           line("total_net_output_bytes", traffic.bytes_out) + line("keyspace_hits", traffic.hits) +
+           line("keyspace_misses", traffic.misses) +
+           subscribed("pubsub_channels", Subscriptions::kChannel) +
+           subscribed("pubsub_patterns", Subscriptions::kPattern) +
+           subscribed("pubsubshard_channels", Subscriptions::kShard) +
            (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
 }
 
@@ -136,12 +154,37 @@ std::string cpu(const Facts& facts) {
 std::string commandstats(const Facts& facts) {
     std::string text;
     for (std::size_t i = 0; i < all_commands().size(); ++i) {
-        const auto& [count, took] = facts.turn.service.statistics().calls[i];
+        const auto& [count, took, latencies] = facts.turn.service.statistics().calls[i];
         const auto micros = static_cast<std::uint64_t>(took / 1us);
         if (count > 0) {
             text += line("cmdstat_" + std::string(all_commands()[i].name),
                          fmt::format("calls={},usec={},usec_per_call={}", count, micros,
                                      decimal(micros * 100 / count, 100)));
+        }
+    }
+    return text;
+}
+
+// Returns the end of the bucket that holds it, in microseconds.
+std::string percentile(const metrics::Histogram& histogram, std::uint64_t per_thousand) {
+    std::uint64_t all = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        all += histogram.count_in(bucket);
+    }
+    std::size_t bucket = 0;
+    for (std::uint64_t below = histogram.count_in(0); below * 1000 < all * per_thousand;) {
+        below += histogram.count_in(++bucket);
+    }
+    return decimal(static_cast<std::uint64_t>(metrics::Histogram::end_of(bucket) / 1ns), 1000);
+}
+
+std::string latencystats(const Facts& facts) {
+    std::string text;
+    for (std::size_t i = 0; i < all_commands().size(); ++i) {
+        if (const auto& histogram = facts.turn.service.statistics().calls[i].latencies) {
+            text += line("latency_percentiles_usec_" + std::string(all_commands()[i].name),
+                         fmt::format("p50={},p99={},p99.9={}", percentile(*histogram, 500),
+                                     percentile(*histogram, 990), percentile(*histogram, 999)));
         }
     }
     return text;
@@ -187,11 +230,12 @@ constexpr Section kSections[] = {{"Server", server},
                                  {"CPU", cpu},
                                  {"Commandstats", commandstats},
                                  {"Errorstats", errorstats},
+                                 {"Latencystats", latencystats},
                                  {"Cluster", cluster},
                                  {"Keyspace", keyspace}};
 
 bool is_wanted(const Turn& turn, ByteView section) {
-    const bool is_default = section != "Commandstats";
+    const bool is_default = section != "Commandstats" && section != "Latencystats";
     const auto words = turn.words.subspan(1);
     return (words.empty() && is_default) || std::ranges::any_of(words, [&](ByteView word) {
                return says(word, section) || says(word, "ALL") || says(word, "EVERYTHING") ||

@@ -119,5 +119,99 @@ TEST(ServerCommands, WaitAnswersForTheWeakestKeyspaceThatWasSelected) {
                      {"WAIT 1 0", "0"}});
 }
 
+TEST(ServerCommands, AMonitorSeesCommandsAndNoPasswords) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        Client monitor = co_await stage.connect();
+        co_await speak(monitor, {{"MONITOR", "OK"}});
+        co_await client.send(
+            "SET a \"\\r\\n\\xff\"\r\nGET a\r\nCONFIG GET save\r\nAUTH ann pw\r\n");
+        for (const char* const end :
+             {R"(] "SET" "a" "\r\n\xff")", R"(] "GET" "a")", "] \"AUTH\" \"(redacted)\""}) {
+            const std::string line = co_await monitor.reply();
+            EXPECT_TRUE(line.contains(" [0 ") && line.ends_with(end)) << line;
+        }
+        co_await speak(monitor, {{"RESET", "RESET"}});
+        EXPECT_TRUE(stage.service.sessions().monitors.empty());
+    });
+}
+
+TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
+    talk([](Stage& stage, Client& admin) -> Task<void> {
+        Client client = co_await stage.connect();
+        const time::MonoTime began = stage.world.mono_now();
+        co_await speak(admin, {{"CLIENT PAUSE 5000 WRITE", "OK"}, {"CLIENT PAUSE 1 WRITE", "OK"}});
+        co_await client.send("GET a\r\nINCR a\r\nINCR a\r\n");
+        EXPECT_EQ(co_await client.reply(), "(nil)");
+        co_await speak(admin, {{"GET a", "(nil)"}});
+        co_await expect_in(admin, "INFO clients", "paused_actions:write");
+        EXPECT_EQ(co_await client.reply(), "1");
+        EXPECT_EQ(co_await client.reply(), "2");
+        EXPECT_GE(stage.world.mono_now() - began, 5s);
+
+        co_await speak(admin, {{"CLIENT PAUSE 900000", "OK"}});
+        co_await client.send("GET a\r\n");
+        co_await stage.world.sleep_for(1s);
+        co_await expect_in(admin, "INFO commandstats", "cmdstat_get:calls=2,");
+        co_await speak(admin, {{"CLIENT UNPAUSE", "OK"}});
+        EXPECT_EQ(co_await client.reply(), "\"2\"");
+        EXPECT_LT(stage.world.mono_now() - began, 60s);
+    });
+}
+
+TEST(ServerCommands, RepliesCanBeSkippedOrTurnedOff) {
+    for (const time::Duration between : {0s, 1s}) {
+        talk([between](Stage& stage, Client& client) -> Task<void> {
+            std::string lines;
+            for (const char* const line :
+                 {"INCR a", "CLIENT REPLY SKIP", "INCR a", "INCR a", "CLIENT REPLY OFF", "INCR a",
+                  "NONSENSE", "CLIENT REPLY SKIP", "INCR a", "INCR a", "CLIENT REPLY ON",
+                  "INCR a"}) {
+                lines += std::string(line) + "\r\n";
+                if (between > 0s) {
+                    co_await client.send(std::exchange(lines, {}));
+                    co_await stage.world.sleep_for(between);
+                }
+            }
+            co_await client.send(lines + "QUIT\r\n");
+            EXPECT_EQ(co_await client.rest(), ":1\r\n:3\r\n+OK\r\n:7\r\n+OK\r\n");
+        });
+    }
+}
+
+TEST(ServerCommands, HitsMissesAndNewKeysAreTold) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        co_await speak(client, {{"CONFIG SET notify-keyspace-events Knm", "OK"}});
+        Client listener = co_await stage.connect();
+        co_await expect_in(listener, "SUBSCRIBE __keyspace@0__:a", "subscribe");
+        const Dialogue events{{"GET a", "keymiss"}, {"SET a 1", "new"}, {"SET a 2", ""},
+                              {"MGET a a b", ""},   {"DEL a", ""},      {"HLEN a", "keymiss"},
+                              {"HSET a f v", "new"}};
+        for (const auto& [line, event] : events) {
+            co_await client.ask(line);
+            if (!event.empty()) {
+                EXPECT_EQ((co_await listener.value()).items.at(2).text, event) << line;
+            }
+        }
+        co_await expect_in(client, "INFO stats",
+                           "hits:2\r\nkeyspace_misses:3\r\npubsub_channels:1");
+    });
+}
+
+TEST(ServerCommands, LatencyKeepsTheWorstOfEachSecond) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        for (const Spikes::Sample sample : {Spikes::Sample{7, 30}, {7, 20}, {9, 10}}) {
+            stage.service.statistics().spikes.note(sample);
+        }
+        co_await speak(client, {{"LATENCY HISTORY command", "[[7, 30], [9, 10]]"},
+                                {"LATENCY LATEST", R"([["command", 9, 10, 30]])"},
+                                {"LATENCY RESET fork", "0"},
+                                {"LATENCY RESET", "1"},
+                                {"LATENCY LATEST", "[]"},
+                                {"LATENCY HISTOGRAM get nonsense", "[]"}});
+        co_await expect_in(client, "LATENCY HISTOGRAM latency", R"("latency|reset", ["calls", 2,)");
+        co_await expect_in(client, "INFO latencystats", "usec_latency|reset:p50=");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::resp

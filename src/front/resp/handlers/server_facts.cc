@@ -1,4 +1,4 @@
-// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG.
+// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG; and SHUTDOWN.
 
 #include <algorithm>
 
@@ -83,6 +83,24 @@ void save(Turn& turn) {
     turn.out.error(
         "ERR a node writes no dump file; every acknowledged write is on disk already, and "
         "`distkv backup run PLACE` makes a backup");
+}
+
+// The options have no effect: the node always hands over its groups, and has nothing to save.
+void shutdown(Turn& turn) {
+    for (const base::ByteView word : turn.words.subspan(1)) {
+        if (!says(word, "NOSAVE") && !says(word, "SAVE") && !says(word, "NOW") &&
+            !says(word, "FORCE")) {
+            turn.out.error(says(word, "ABORT") ? "ERR a shutdown cannot be aborted" : kSyntaxError);
+            return;
+        }
+    }
+    turn.service.world().log().info("stop_asked", {{"peer", turn.client.peer}});
+    turn.service.world().ask_to_stop();
+    if (turn.client.outer != nullptr) {
+        turn.out.simple("OK");
+    } else {
+        turn.client.closing = true;  // Clients of Redis take any reply for a failure.
+    }
 }
 
 void wait(Turn& turn) {

@@ -1,0 +1,119 @@
+// LATENCY. Its only event is "command": the time from a command's arrival to its reply.
+#include <algorithm>
+#include <bit>
+
+#include "base/format.h"
+#include "resp/command_table.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr base::ByteView kLatencyEvent = "command";
+
+// Redis's buckets end at 2^n times 1,024 ns. So does every fourth of ours.
+void say_histogram(const metrics::Histogram& histogram, wire::RespWriter& out) {
+    std::map<std::int64_t, std::int64_t> calls_up_to_us;
+    std::int64_t calls = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        if (const std::uint64_t count = histogram.count_in(bucket); count > 0) {
+            const auto end_ns =
+                static_cast<std::uint64_t>(metrics::Histogram::end_of(bucket) / 1ns);
+            calls += static_cast<std::int64_t>(count);
+            calls_up_to_us[static_cast<std::int64_t>(std::bit_ceil(end_ns) / 1000)] = calls;
+        }
+    }
+    out.map(2);
+    out.bulk("calls");
+    out.integer(calls);
+    out.bulk("histogram_usec");
+    out.map(calls_up_to_us.size());
+    for (const auto& [us, count] : calls_up_to_us) {
+        out.integer(us);
+        out.integer(count);
+    }
+}
+
+}  // namespace
+
+void latency_latest(Turn& turn) {
+    const Spikes& spikes = turn.service.statistics().spikes;
+    turn.out.array(spikes.samples.empty() ? 0 : 1);
+    if (!spikes.samples.empty()) {
+        turn.out.array(4);
+        turn.out.bulk(kLatencyEvent);
+        turn.out.integer(spikes.samples.back().second);
+        turn.out.integer(spikes.samples.back().ms);
+        turn.out.integer(spikes.worst_ms);
+    }
+}
+
+void latency_history(Turn& turn) {
+    if (!says(turn.words[2], "COMMAND")) {
+        turn.out.array(0);
+        return;
+    }
+    const Spikes& spikes = turn.service.statistics().spikes;
+    turn.out.array(spikes.samples.size());
+    for (const auto& [second, ms] : spikes.samples) {
+        turn.out.array(2);
+        turn.out.integer(second);
+        turn.out.integer(ms);
+    }
+}
+
+void latency_reset(Turn& turn) {
+    Spikes& spikes = turn.service.statistics().spikes;
+    const bool resets =
+        !spikes.samples.empty() &&
+        (turn.words.size() == 2 || std::ranges::count(turn.words, kLatencyEvent) > 0);
+    if (resets) {
+        spikes = {.threshold_ms = spikes.threshold_ms};
+    }
+    turn.out.integer(resets ? 1 : 0);
+}
+
+void latency_doctor(Turn& turn) {
+    const Spikes& spikes = turn.service.statistics().spikes;
+    if (!spikes.samples.empty()) {
+        turn.out.verbatim("txt",
+                          fmt::format("The latest spike took {} ms, and the worst {} ms. SLOWLOG "
+                                      "GET names slow commands.\n"
+                                      "`distkv requests` and EXPLAIN show where the time goes.\n",
+                                      spikes.samples.back().ms, spikes.worst_ms));
+    } else {
+        turn.out.verbatim(
+            "txt", spikes.threshold_ms > 0
+                       ? "No command has reached the threshold.\n"
+                       : "The monitor is off. Try CONFIG SET latency-monitor-threshold 100.\n");
+    }
+}
+
+// The name of a container stands for its subcommands.
+void latency_histogram(Turn& turn) {
+    std::set<const Command*> named;
+    for (const base::ByteView word : turn.words.subspan(2)) {
+        named.insert(command_table().find(word));
+    }
+    std::map<base::ByteView, const metrics::Histogram*> found;
+    for (std::size_t i = 0; i < all_commands().size(); ++i) {
+        const Command& command = all_commands()[i];
+        const auto& histogram = turn.service.statistics().calls[i].latencies;
+        const base::ByteView container = command.name.substr(0, command.name.find('|'));
+        if (histogram && (named.empty() || named.contains(&command) ||
+                          named.contains(command_table().find(container)))) {
+            found[command.name] = histogram.get();
+        }
+    }
+    turn.out.map(found.size());
+    for (const auto& [name, histogram] : found) {
+        turn.out.bulk(name);
+        say_histogram(*histogram, turn.out);
+    }
+}
+
+}  // namespace distkv::resp::answer
