@@ -73,6 +73,7 @@ STEPS=(
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
     "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
     "ipv6          | waits | IPv6 and TLS: init, cli, bench, router, recover   | release"
+    "compaction    | waits | docs/operate/compaction.md, to the letter         | release"
     "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
     "deploy        | waits | docs/operate/deploy.md, to the letter             | release"
 )
@@ -497,6 +498,7 @@ step_places() {
 step_patterns() {
     timeout 300 tests/system/try_page.sh docs/guide/patterns.md
 }
+step_compaction() { timeout 120 tests/system/try_page.sh docs/operate/compaction.md; }
 step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }
 step_advise() {

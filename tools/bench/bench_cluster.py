@@ -70,9 +70,9 @@ class Servers:
 
 
 class DistKv(Servers):
-    def __init__(self, nodes):
+    def __init__(self, nodes, more=""):
         super().__init__()
-        self.nodes = []
+        self.nodes, self.more = [], more
         for _ in range(nodes):
             self.add()
         self.rest()
@@ -80,7 +80,7 @@ class DistKv(Servers):
     def add(self):
         joins = [f"127.0.0.1:{self.nodes[0].http}"] if self.nodes else []
         number = len(self.nodes) + 1
-        node = Node(number, self.folder, self.folder / f"data{number}", free_ports(3), joins)
+        node = Node(number, self.folder, self.folder / f"data{number}", free_ports(3), joins, more=self.more)
         node.start()
         node.wait_until_ready()
         self.nodes.append(node)

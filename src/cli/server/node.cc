@@ -230,13 +230,13 @@ private:
         assembly.meeting = {.cluster = member.cluster,
                             .secret = admission_.secrets.secret,
                             .endpoints = join_endpoints(settings)};
-        assembly.open_engine = [directory =
-                                    std::filesystem::absolute(settings.data).string() + "/store",
-                                cache = settings.cache_bytes,
-                                memtable = options_.memtable_bytes](World& world) {
-            return open_store(
-                world, {.directory = directory, .cache_bytes = cache, .memtable_bytes = memtable});
-        };
+        using enum rocks_engine::Compaction;
+        const rocks_engine::RocksOptions rocks{
+            .directory = std::filesystem::absolute(settings.data).string() + "/store",
+            .cache_bytes = settings.cache_bytes,
+            .memtable_bytes = options_.memtable_bytes,
+            .compaction = settings.compaction == "tiered" ? kTiered : kLeveled};
+        assembly.open_engine = [rocks](World& world) { return open_store(world, rocks); };
         assembly.tier_bytes = settings.keys_bytes;
         assembly.resp = {.endpoint = tls_.endpoint(settings.listen_resp),
                          .connections_max = settings.connections};

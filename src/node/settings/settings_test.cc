@@ -166,6 +166,7 @@ TEST(Settings, TheErrorForAWrongValueSaysWhatToUse) {
         {"[memory]\ncache = -1", "memory.cache cannot be -1; "},
         {"[memory]\ncache = true", "memory.cache cannot be true; "},
         {"[memory]\nkeys = '256KiB'", "from 512KiB (8 keys of 64KiB)"},
+        {"[disk]\ncompaction = 'fifo'", R"("leveled" or "tiered")"},
         {"[disk]\nreserve = 0", "from 64MiB (what is written before the log can be cut)"},
         {"[log]\nlevel = 'verbose'", R"("debug", "info", "warn" or "error")"},
         {"[limits]\nconnections = 10001", "a whole number from 1 to 10000"},

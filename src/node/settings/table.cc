@@ -67,6 +67,9 @@ bool is_listener(std::string_view text) {
 bool is_verification(std::string_view text) {
     return text == "off" || text == "optional" || text == "required";
 }
+bool is_compaction(std::string_view text) {
+    return text == "leveled" || text == "tiered";
+}
 template <bool (*Fits)(std::string_view)>
 bool is_nothing_or(std::string_view text) {
     return text.empty() || Fits(text);
@@ -139,6 +142,8 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"memory.keys", When::kAfterRestart, Size{&S::keys_bytes, kTierBytesMin, "8 keys of 64KiB"}},
     {"disk.reserve", When::kAtOnce,
      Size{&S::reserve_bytes, kReserveBytesMin, "what is written before the log can be cut"}},
+    {"disk.compaction", When::kAfterRestart,
+     Text{&S::compaction, is_compaction, R"("leveled" or "tiered")"}},
     {"clock.error_ms", When::kAfterRestart, Whole{&S::clock_error_ms, 0, kClockErrorMsMax}},
     {"clock.refuse_faster_than_light", When::kAtOnce, Flag{&S::refuse_faster_than_light}},
     {"log.level", When::kAtOnce, Level{&S::log_level}},

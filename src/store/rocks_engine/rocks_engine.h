@@ -26,6 +26,9 @@
 
 namespace distkv::rocks_engine {
 
+// See docs/operate/compaction.md. A store may be opened with either, whatever it had before.
+enum class Compaction : std::uint8_t { kLeveled, kTiered };
+
 struct RocksOptions {
     std::string directory;  // Absolute. Created if its parent exists.
 
@@ -37,6 +40,8 @@ struct RocksOptions {
     std::size_t memtable_bytes = std::size_t{64} << 20;
 
     int background_threads = 2;  // For flushes and compactions; shared by the process's engines.
+
+    Compaction compaction = Compaction::kLeveled;
 };
 
 inline constexpr int kMemtablesMax = 4;

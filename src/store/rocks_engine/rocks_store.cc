@@ -80,9 +80,12 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.max_bgerror_resume_count = 0;
     // Unflushed data is in the node's log, so shutdown need not wait for a flush.
     chosen.avoid_flush_during_shutdown = true;
-    // The load is many small keys, each a version of its own: level compaction keeps space low.
-    chosen.compaction_style = rocksdb::kCompactionStyleLevel;
-    chosen.level_compaction_dynamic_level_bytes = true;
+    const bool is_tiered = options.compaction == Compaction::kTiered;
+    chosen.compaction_style =
+        is_tiered ? rocksdb::kCompactionStyleUniversal : rocksdb::kCompactionStyleLevel;
+    chosen.level_compaction_dynamic_level_bytes = !is_tiered;
+    // Half the default: all runs are merged once the newer ones are as large as the oldest.
+    chosen.compaction_options_universal.max_size_amplification_percent = 100;
     // Twice the default. Adding or removing a partition flushes everything, and each such file
     // would bring the next compaction nearer, which rewrites the level below.
     chosen.level0_file_num_compaction_trigger = 8;
@@ -91,6 +94,9 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     // levels are rewritten all the time, even if they are the bottom of a small store.
     chosen.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
                                     rocksdb::kLZ4Compression, rocksdb::kZSTD};
+    if (is_tiered) {  // Its runs fill the deepest levels first, however small the store is.
+        chosen.compression_per_level = {rocksdb::kLZ4Compression};
+    }
     chosen.bytes_per_sync = 1 << 20;
     // All files stay open: a lookup must never have to open one.
     chosen.max_open_files = -1;

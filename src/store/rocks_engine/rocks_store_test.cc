@@ -57,7 +57,7 @@ TEST(RocksStore, OnlyALargeStoreUsesZstd) {
 }
 
 // The manifest is one of these files, and has the first and the last key of each table.
-TEST(RocksStore, ACompactionLeavesNoFileWithARemovedKey) {
+void expect_no_file_with_a_removed_key(Compaction style) {
     const TemporaryDirectory root;
     const auto files_with = [&root](const char* text) {
         return std::ranges::count_if(
@@ -68,7 +68,9 @@ TEST(RocksStore, ACompactionLeavesNoFileWithARemovedKey) {
             });
     };
     on_one_node([&](world::World& world) -> world::Task<void> {
-        const auto engine = *co_await open_on(world, small_options(root.path()), nullptr);
+        RocksOptions options = small_options(root.path());
+        options.compaction = style;
+        const auto engine = *co_await open_on(world, options, nullptr);
         storage::Batch rows;
         rows.put("kept", "1");
         rows.put("secret", "2");
@@ -81,6 +83,33 @@ TEST(RocksStore, ACompactionLeavesNoFileWithARemovedKey) {
         EXPECT_EQ(files_with("secret"), 0);
         EXPECT_GE(files_with("kept"), 1);
     });
+}
+
+TEST(RocksStore, ACompactionLeavesNoFileWithARemovedKey) {
+    expect_no_file_with_a_removed_key(Compaction::kLeveled);
+    expect_no_file_with_a_removed_key(Compaction::kTiered);
+}
+
+TEST(RocksStore, ADeepStoreChangesItsCompactionBothWays) {
+    using enum Compaction;
+    constexpr std::size_t kRows = 3001;  // A prime.
+    const TemporaryDirectory root;
+    std::map<std::string, std::string> expected;
+    std::size_t writes = 0;
+    for (const Compaction style : {kLeveled, kTiered, kLeveled, kTiered}) {
+        RocksOptions options = small_options(root.path());
+        options.compaction = style;
+        const StoreRef store = Store::open(options, nullptr).value();
+        for (const std::size_t until = writes + 2500; writes < until; ++writes) {
+            const std::string key = std::to_string(writes * 1009 % kRows);
+            ASSERT_TRUE(store->db().Put({}, key, expected[key] = value(writes)).ok());
+        }
+        for (const auto& [key, newest] : expected) {
+            std::string found;
+            ASSERT_TRUE(store->db().Get({}, key, &found).ok() && found == newest) << key;
+        }
+    }
+    EXPECT_TRUE(verify(root.path()).empty());
 }
 
 }  // namespace

@@ -51,17 +51,21 @@ inline RocksOptions small_options(std::string directory) {
 
 class RocksStores : public storage::conformance::Stores {
 public:
-    // Two seeds in three write late, as a node does.
+    // Two seeds in three write late, as a node does. Odd seeds change the compaction at each start.
     RocksStores(std::string root, std::uint64_t seed, rocksdb::Env* env = nullptr)
         : root_(std::move(root)), seed_(seed), env_(env) {}
 
     world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
                                                                      std::string name) override {
-        auto opened = co_await open_on(world, small_options(directory(name)), env_);
+        RocksOptions options = small_options(directory(name));
+        if (seed_ % 2 == 1 && ((seed_ / 2) + starts_[name]++) % 2 == 0) {
+            options.compaction = Compaction::kTiered;
+        }
+        auto opened = co_await open_on(world, options, env_);
         if (!opened && opened.error().code == base::Errc::kRetry) {
             // A write of the previous engine still holds the store.
             co_await world.sleep_for(std::chrono::milliseconds(100));
-            opened = co_await open_on(world, small_options(directory(name)), env_);
+            opened = co_await open_on(world, options, env_);
         }
         auto rocks = CO_TRY(std::move(opened));
         if (seed_ % 3 == 0) {
@@ -79,6 +83,7 @@ private:
     std::string root_;
     std::uint64_t seed_;
     rocksdb::Env* env_;
+    std::map<std::string, std::uint64_t> starts_;
 };
 
 // Asked before a file is made, and before each append. False means that the disk is full.
