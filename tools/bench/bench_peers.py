@@ -5,28 +5,29 @@
 
 DistKV has its default settings. Each peer syncs its log before it answers, as DistKV does. The load
 is redis-benchmark: 50 clients, 100,000 keys, values of 100 bytes. Every figure is the median of N
-runs that alternate between the two. The rows have no targets.
+runs that alternate between the two. Only the rows "cold GET" have targets.
 
 The first peer is Debian's Redis. micromamba installs the others from conda-forge into build/peers;
 without it they are skipped.
 """
+import random
 import re
 import shutil
 import subprocess
 
 from bench_cluster import DistKv, Redis, Servers, Table, options
 from bench_redis import NUMBER, VALUE, Benchmarked
-from real_nodes import ROOT, free_ports, is_free, wait
+from real_nodes import ROOT, Redis as Client, free_ports, is_free, wait
 
 KEYS = 100_000  # As many as Benchmarked draws from.
 
 
 class Kvrocks(Servers):
-    def __init__(self, program):
+    def __init__(self, program, *flags):
         super().__init__()
         port = free_ports(1)[0]
         self.endpoints = [f"127.0.0.1:{port}"]
-        self.spawn(program, "--port", port, "--dir", self.folder, "--rocksdb.write_options.sync", "yes")
+        self.spawn(program, "--port", port, "--dir", self.folder, "--rocksdb.write_options.sync", "yes", *flags)
         wait("Kvrocks listens", lambda: not is_free(port))
 
 
@@ -61,6 +62,26 @@ def beside(table, name, make):
             one.servers.end()
 
 
+def cold_reads(table, program):
+    """1 GB of values, through 96 MiB of caches. The kernel's page cache holds all files."""
+    if table.options.only not in "cold GET":
+        return
+    both = [DistKv(1, more='[memory]\ncache = "64MiB"\nkeys = "32MiB"\n'),
+            Kvrocks(program, "--rocksdb.block_cache_size", 96)]
+    try:
+        for one in both:
+            rng, client = random.Random(1), Client(int(one.endpoints[0].split(":")[1]))
+            for first in range(0, 1_000_000, 1000):
+                client.ask(["MSET", *(word for number in range(first, first + 1000)
+                                      for word in (f"key:{number:012}", rng.randbytes(500).hex()))])
+        for depth, target in ((1, 1.1), (16, 1.0)):
+            table.compare(f"cold GET, pipeline {depth}, Kvrocks", target, *map(Benchmarked, both),
+                          "-r", 1_000_000, "-P", depth, "GET", "key:" + NUMBER)
+    finally:
+        for one in both:
+            one.end()
+
+
 def main():
     table = Table(options(__doc__))
     for name, program, kind in (("Redis", "redis-server", Redis),
@@ -71,6 +92,8 @@ def main():
             print(f"skipped: {name} from conda-forge needs micromamba")
         else:
             beside(table, f"{name} {version_of(program)}", lambda: kind(program))
+            if kind is Kvrocks:
+                cold_reads(table, program)
 
 
 if __name__ == "__main__":

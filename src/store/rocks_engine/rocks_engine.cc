@@ -313,12 +313,14 @@ private:
     }
 
     // Reuses one iterator, because creating one costs more than a seek. Without the upper bound it
-    // would step over all deleted rows that follow the range.
+    // would step over all deleted rows that follow the range. It also reads the page cache. If that
+    // fails for any reason, a prefetch tries again and reports the error.
     rocksdb::Status find_first(ByteView from, ByteView until) {
+        const TableFiles::WithoutWaiting hurried(store_->files());
         const bool of_one_part = may_be_filtered(from, until);
         walks_until_ = until_bytes_.assign(until);
         if (!walk_ || walks_in_part_ != of_one_part) {
-            rocksdb::ReadOptions how = from_memory(nullptr, of_one_part);
+            rocksdb::ReadOptions how = walking(of_one_part);
             how.iterate_upper_bound = &walks_until_;
             walk_.reset(store_->db().NewIterator(how));
             walks_in_part_ = of_one_part;
@@ -329,7 +331,7 @@ private:
         const std::uint64_t misses = store_->cache().misses();
         walk_->Seek(rocksdb::Slice(from.data(), from.size()));
         rocksdb::Status status = walk_->status();
-        if (status.ok() && store_->cache().misses() != misses) {
+        if (store_->cache().misses() != misses) {
             status = rocksdb::Status::Incomplete();  // See WatchedCache.
         }
         if (!status.ok()) {

@@ -2,7 +2,8 @@
 // flush persists a prefix of the batches. RocksDB's write-ahead log is off: the node's log serves.
 //
 // Work that may block (opening, flushing, prefetching, compacting) runs off the reactor. Work on
-// the reactor reads only memory (the memtables and the block cache), and never waits for a stall.
+// the reactor reads only memory (the memtables, the block cache and, for first(), the page cache),
+// and never waits for a stall.
 //
 // After a background error (no space, a failing disk), apply() and flush() return kFull or kUnknown
 // until a flush() succeeds. Once an apply() was refused, the engine retries flushes by itself.

@@ -202,16 +202,20 @@ void Watcher::clear_trouble() {
 
 // ---- the database
 
+Store::Store(const RocksOptions& options, const rocksdb::Env& env)
+    : files_(std::make_shared<TableFiles>(env.GetFileSystem())),
+      env_(rocksdb::NewCompositeEnv(files_)),
+      cache_(std::make_shared<WatchedCache>(make_cache(options))) {}
+
 Result<StoreRef> Store::open(const RocksOptions& options, rocksdb::Env* env) {
     TRY(check_current_is_there(options.directory));
-    auto cache = std::make_shared<WatchedCache>(make_cache(options));
-    rocksdb::Options chosen = settings(options, cache, env);
+    auto store = std::make_shared<Store>(options, env != nullptr ? *env : *rocksdb::Env::Default());
+    rocksdb::Options chosen = settings(options, store->cache_, store->env_.get());
     chosen.info_log = make_info_log(options.directory);
-    auto watcher = std::make_shared<Watcher>();
-    chosen.listeners.push_back(watcher);
+    chosen.listeners.push_back(store->watcher_);
     rocksdb::DB* opened = nullptr;
     const rocksdb::Status status = rocksdb::DB::Open(chosen, options.directory, &opened);
-    std::unique_ptr<rocksdb::DB> db(opened);
+    store->db_.reset(opened);
     if (!status.ok()) {
         base::Error error = to_error(status);
         if (status.IsIOError() && error.detail.contains("lock ")) {
@@ -223,13 +227,15 @@ Result<StoreRef> Store::open(const RocksOptions& options, rocksdb::Env* env) {
         error.detail = options.directory + ": " + error.detail;
         return std::unexpected(std::move(error));
     }
-    watcher->raise_durable(db->GetLatestSequenceNumber());
-    return std::make_shared<const Store>(std::move(db), std::move(watcher), std::move(cache));
+    store->watcher_->raise_durable(store->db_->GetLatestSequenceNumber());
+    return store;
 }
 
 Store::~Store() {
-    rocksdb::CancelAllBackgroundWork(db_.get(), true);
-    static_cast<void>(db_->Close());
+    if (db_) {
+        rocksdb::CancelAllBackgroundWork(db_.get(), true);
+        static_cast<void>(db_->Close());
+    }
 }
 
 // Whether the disk can take the memtables. Resume() flushes them, and hangs if there is no room.

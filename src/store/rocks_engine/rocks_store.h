@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "rocks_engine/rocks_engine.h"
+#include "rocks_engine/table_files.h"
 #include "rocks_engine/watched_cache.h"
 
 namespace distkv::rocks_engine {
@@ -77,9 +78,7 @@ public:
     // Blocks the calling thread.
     static base::Result<std::shared_ptr<const Store>> open(const RocksOptions& options,
                                                            rocksdb::Env* env);
-    Store(std::unique_ptr<rocksdb::DB> db, std::shared_ptr<Watcher> watcher,
-          std::shared_ptr<WatchedCache> cache)
-        : cache_(std::move(cache)), watcher_(std::move(watcher)), db_(std::move(db)) {}
+    Store(const RocksOptions& options, const rocksdb::Env& env);  // For open().
     ~Store();
     Store(const Store&) = delete;
     Store& operator=(const Store&) = delete;
@@ -87,6 +86,7 @@ public:
     [[nodiscard]] rocksdb::DB& db() const { return *db_; }
     [[nodiscard]] Watcher& watcher() const { return *watcher_; }
     [[nodiscard]] WatchedCache& cache() const { return *cache_; }
+    [[nodiscard]] TableFiles& files() const { return *files_; }
 
     // Each of these blocks the calling thread.
     [[nodiscard]] base::Result<void> flush(std::uint64_t applied) const;
@@ -98,9 +98,11 @@ private:
     [[nodiscard]] bool has_room() const;
     [[nodiscard]] base::Result<void> wait_until_flushed(std::uint64_t applied) const;
 
+    std::shared_ptr<TableFiles> files_;
+    std::unique_ptr<rocksdb::Env> env_;
     std::shared_ptr<WatchedCache> cache_;
-    std::shared_ptr<Watcher> watcher_;
-    std::unique_ptr<rocksdb::DB> db_;
+    std::shared_ptr<Watcher> watcher_ = std::make_shared<Watcher>();
+    std::unique_ptr<rocksdb::DB> db_;  // Null only inside open().
     mutable std::mutex flushing_;
 };
 

@@ -22,9 +22,11 @@ namespace distkv::rocks_engine {
 class TemporaryDirectory {
 public:
     // Uses memory if possible. A killed process loses nothing that the kernel has, so a disk would
-    // only be slower.
-    TemporaryDirectory()
-        : path_((std::filesystem::is_directory("/dev/shm") ? "/dev/shm/" : testing::TempDir()) +
+    // only be slower. But files in memory refuse all reads that must not wait (table_files.h).
+    TemporaryDirectory() : TemporaryDirectory(false) {}
+    explicit TemporaryDirectory(bool is_on_disk)
+        : path_((!is_on_disk && std::filesystem::is_directory("/dev/shm") ? "/dev/shm/"
+                                                                          : testing::TempDir()) +
                 std::string("rocks-XXXXXX")) {
         EXPECT_NE(mkdtemp(path_.data()), nullptr);
     }

@@ -4,6 +4,9 @@
 // read, and report no error (fixed upstream in 8.6). For a memory-only read, that includes a file
 // whose block is not in the cache. So if a block was missed during a step, a cursor distrusts its
 // iterator, and answers "would block".
+//
+// A miss is taken back if the same thread inserts the block, which RocksDB does only after it has
+// read and verified it. That is built for version 7. With a later one, the next attempt finds it.
 #pragma once
 
 #include <algorithm>
@@ -25,19 +28,11 @@ namespace distkv::rocks_engine {
 #if ROCKSDB_MAJOR >= 8
 using rocksdb::CacheWrapper;
 #else
-// Forwards all but lookups to another cache.
+// Forwards all but lookups and inserts to another cache.
 class CacheWrapper : public rocksdb::Cache {
 public:
     explicit CacheWrapper(std::shared_ptr<rocksdb::Cache> target) : target_(std::move(target)) {}
 
-    rocksdb::Status Insert(const rocksdb::Slice& key, void* value, std::size_t charge,
-                           DeleterFn deleter, Handle** handle, Priority priority) override {
-        return target_->Insert(key, value, charge, deleter, handle, priority);
-    }
-    rocksdb::Status Insert(const rocksdb::Slice& key, void* value, const CacheItemHelper* helper,
-                           std::size_t charge, Handle** handle, Priority priority) override {
-        return target_->Insert(key, value, helper, charge, handle, priority);
-    }
     bool Ref(Handle* handle) override { return target_->Ref(handle); }
     bool Release(Handle* handle, bool erase) override { return target_->Release(handle, erase); }
     bool Release(Handle* handle, bool useful, bool erase) override {
@@ -82,7 +77,7 @@ public:
     // From now on counts for the calling thread, and only for it.
     void watch_this_thread() { watched_ = std::this_thread::get_id(); }
 
-    // Only the watched thread may call this.
+    // Only the watched thread may call this. Only a difference has a meaning.
     [[nodiscard]] std::uint64_t misses() const { return misses_; }
 
     // Grows the cache if pinned blocks fill it. Otherwise every index and filter would be evicted
@@ -105,6 +100,14 @@ public:
                    rocksdb::Statistics* stats) override {
         return counted(target_->Lookup(key, helper, create, priority, wait, stats));
     }
+    rocksdb::Status Insert(const rocksdb::Slice& key, void* value, std::size_t charge,
+                           DeleterFn deleter, Handle** handle, Priority priority) override {
+        return counted(target_->Insert(key, value, charge, deleter, handle, priority));
+    }
+    rocksdb::Status Insert(const rocksdb::Slice& key, void* value, const CacheItemHelper* helper,
+                           std::size_t charge, Handle** handle, Priority priority) override {
+        return counted(target_->Insert(key, value, helper, charge, handle, priority));
+    }
 #endif
 
     const char* Name() const override { return "WatchedCache"; }
@@ -115,6 +118,12 @@ private:
             ++misses_;
         }
         return found;
+    }
+    rocksdb::Status counted(rocksdb::Status inserted) {
+        if (inserted.ok() && std::this_thread::get_id() == watched_.load()) {
+            --misses_;
+        }
+        return inserted;
     }
 
     std::size_t capacity_;  // The original capacity.
