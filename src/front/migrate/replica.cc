@@ -42,6 +42,11 @@ Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from) {
         from.history = words.size() > 1 ? words[1] : from.history;  // After a failover it is new.
         co_return SyncAnswer{.place = std::move(from)};
     }
+    if (words[0] == "+FULLRESYNC" && words.back() == "-1") {
+        co_return base::fail(Errc::kInvalid,
+                             "the source is a replica that has joined its master by SYNC, so it "
+                             "has no offset; follow its master");
+    }
     const auto offset = base::to_number<std::uint64_t>(words.back());
     if (words.size() != 3 || words[0] != "+FULLRESYNC" || !offset) {
         co_return base::fail(Errc::kCorrupt, "the source does not answer PSYNC as Redis does");
