@@ -1,4 +1,4 @@
-// CLIENT PAUSE holds back the commands of this node's RESP connections. Those that have begun go on.
+// CLIENT PAUSE holds back the commands of this node's RESP connections. Those under way go on.
 #pragma once
 
 #include <optional>

@@ -44,6 +44,7 @@
     X(engine_reads_past_the_buffer, "a stale row is read while its successor is being written")    \
     X(commands_set_keeps_expiry, "SET keeps the expiry that the value before it had")              \
     X(commands_increment_sees_expired, "INCR adds to a value whose time has come")                 \
+    X(commands_builds_on_expired_field, "a write to an expired field finds its old value")         \
     X(commands_version_ignores_expiry, "a version does not tell when an expiry was set")           \
     X(crdt_last_arrival_wins, "a merge keeps what arrived last, not what is newest")               \
     X(crdt_drops_removal_early, "collection drops a removal before what it removed")               \

@@ -1,5 +1,5 @@
-// Removes expired keys and fields, at the leader. They are invisible already, so there is no hurry; but they
-// take space, and are still counted.
+// Removes expired keys and fields, at the leader. They are invisible already, so there is no
+// hurry; but they take space, and are still counted.
 #include <algorithm>
 #include <utility>
 

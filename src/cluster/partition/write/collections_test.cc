@@ -192,6 +192,7 @@ TEST(Collections, ExpiredFieldsGiveAllTheirRoomBack) {
             EXPECT_EQ(leader.store.find(kGroup)->now().counts.bytes, 15'001);
             EXPECT_EQ((co_await say(leader, "HLEN h")).integer, 1000);
             co_await leader.world.sleep_for(120s);
+            EXPECT_TRUE(co_await leader.store.load_rows({storage::Range()}));
             EXPECT_EQ(rows_of(leader.store), 2U);
         };
         co_await lead(world, again, {.would_block_ppm = 1'000'000}, std::size_t{10} << 20);

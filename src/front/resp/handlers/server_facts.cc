@@ -1,4 +1,4 @@
-// Small questions about the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG; and SHUTDOWN.
+// Small commands on the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG, SHUTDOWN.
 
 #include <algorithm>
 
