@@ -44,8 +44,9 @@ Result<Words> step_of_set(ByteView key, ByteView value, RespArguments options) {
     Words step{"SET", Bytes(key), Bytes(value)};
     std::optional<std::uint64_t> expires_ms;
     for (std::size_t at = 0; at < options.size(); ++at) {
-        if (says(options[at], "PXAT")) {
-            expires_ms = TRY(number_at(options, ++at));
+        if (is_one_of(options[at], {"PXAT", "EXAT"})) {
+            const std::uint64_t unit_ms = says(options[at], "EXAT") ? 1000 : 1;
+            expires_ms = TRY(number_at(options, ++at)) * unit_ms;
             step = joined(std::move(step), options.subspan(at - 1, 2));
         } else if (says(options[at], "KEEPTTL")) {
             return joined(std::move(step), options.subspan(at, 1));
@@ -117,14 +118,14 @@ Words step_of_trimming(RespArguments words) {
 Result<Steps> steps_of_hsetex(RespArguments words) {
     Words step{"HSETEX", Bytes(words[1])};
     for (RespArguments rest = words.subspan(2); !rest.empty();) {
-        std::uint64_t count = says(rest[0], "PXAT") ? 2 : 1;
+        std::uint64_t count = is_one_of(rest[0], {"PXAT", "EXAT"}) ? 2 : 1;
         if (says(rest[0], "FIELDS")) {
             count = 2 + (2 * std::min<std::uint64_t>(TRY(number_at(rest, 1)), rest.size()));
         }
         if (count > rest.size()) {
             return refuse("it lacks words");
         }
-        if (is_one_of(rest[0], {"FIELDS", "PXAT", "KEEPTTL"})) {
+        if (is_one_of(rest[0], {"FIELDS", "PXAT", "EXAT", "KEEPTTL"})) {
             step = joined(std::move(step), rest.first(count));
         } else if (!is_one_of(rest[0], {"NX", "XX", "FNX", "FXX"})) {
             return refuse("it has the option " + commands::quoted(rest[0]));

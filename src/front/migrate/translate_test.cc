@@ -33,6 +33,7 @@ TEST(Translate, NewerCommandsBecomeOlderOnes) {
     const std::pair<const char*, const char*> kCases[] = {
         {"set a 2 ifeq 1 PXAT 9", "SET a 2 PXAT 9;"},
         {"msetex 2 a 1 b 2 NX KEEPTTL", "SET a 1 KEEPTTL;SET b 2 KEEPTTL;"},
+        {"msetex 1 a 1 EXAT 9", "SET a 1 EXAT 9;"},
         {"unlink a b", "DEL a;DEL b;"},
         {"HSETEX h FNX FIELDS 1 nx 1.5 PXAT 9", "HSETEX h FIELDS 1 nx 1.5 PXAT 9;"},
         {"xackdel s g delref ids 1 1-1", "xackdel s g delref ids 1 1-1;"},
