@@ -25,14 +25,15 @@ def measure(style, total):
         node, began = servers.nodes[0], time.monotonic()
         client, writes = Redis(node.resp), total // VALUE_BYTES
         for batch in range(writes // PIPELINE):
-            client.send(*(["SET", str(rng.randrange(writes // 2)), rng.randbytes(VALUE_BYTES).decode("latin1")]
-                          for _ in range(PIPELINE)))
+            values = (rng.randbytes(VALUE_BYTES).decode("latin1") for _ in range(PIPELINE))
+            client.send(*(["SET", str(rng.randrange(writes // 2)), value] for value in values))
             assert all(client.read() == "+OK" for _ in range(PIPELINE))
             if batch % 16 == 0:  # du complains of files that vanish.
                 said = subprocess.run(["du", "-sb", node.data / "store"], capture_output=True, check=False)
                 peak = max(peak, int(said.stdout.split()[0]))
         written = int(re.search(r"wchar: (\d+)", pathlib.Path(f"/proc/{node.process.pid}/io").read_text())[1])
-        print(f"{style:8}{total / 1e6 / (time.monotonic() - began):8.0f}{written / 1e9:14.1f}{peak / 1e9:11.1f}")
+        rate = total / (time.monotonic() - began)
+        print(f"{style:8}{rate / 1e6:8.0f}{written / 1e9:14.1f}{peak / 1e9:11.1f}")
     finally:
         servers.end()
 

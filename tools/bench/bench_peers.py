@@ -27,7 +27,8 @@ class Kvrocks(Servers):
         super().__init__()
         port = free_ports(1)[0]
         self.endpoints = [f"127.0.0.1:{port}"]
-        self.spawn(program, "--port", port, "--dir", self.folder, "--rocksdb.write_options.sync", "yes", *flags)
+        self.spawn(program, "--port", port, "--dir", self.folder, "--rocksdb.write_options.sync", "yes",
+                   *flags)
         wait("Kvrocks listens", lambda: not is_free(port))
 
 
