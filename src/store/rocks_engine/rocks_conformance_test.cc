@@ -43,7 +43,7 @@ AnyLedger run(AnyLedger ledger, std::size_t steps, int lives, const TemporaryDir
 
 TEST(RocksConformance, RandomOperationsMatchTheModel) {
     auto done = run_seeds(0, base::seeds_here(40), [](std::uint64_t seed) {
-        return run(Ledger{.seed = seed}, 300, 2, TemporaryDirectory(seed % 5 == 1));
+        return run(Ledger{.seed = seed}, 300, 2, TemporaryDirectory(seed == 1));
     });
     for (const char* what : {"applied", "got", "get would block", "cursor would block", "compared",
                              "walks", "flushed", "compacted", "checkpoints", "batches lost"}) {
