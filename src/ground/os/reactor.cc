@@ -16,6 +16,8 @@ constexpr int kTasksPerPass = 256;
 // pass, and this delay is shorter than a wake-up.
 constexpr time::Duration kPollEvery = 20us;
 
+constexpr time::Duration kStepsOfPassMax = 4ms;
+
 time::Duration read_clock(clockid_t clock) {
     timespec now{};
     CHECK(::clock_gettime(clock, &now) == 0);
@@ -85,6 +87,36 @@ void Reactor::pass() {
     streams_->end_pass();
     run_tasks();
     network_->end_pass();
+    if (!half_steps_.empty() || !tenth_steps_.empty()) {
+        run_steps();  // The replies of this pass have left.
+        network_->end_pass();
+    }
+}
+
+void Reactor::queue_step(world::Timer& step, world::Share share) {
+    (share == world::Share::kHalf ? half_steps_ : tenth_steps_).push_back(step);
+}
+
+// Work with half of the reactor runs for as long as the pass has, and for one step at least.
+void Reactor::run_steps() {
+    if (!half_steps_.empty()) {
+        time::Duration left = std::min(mono_now() - now_, kStepsOfPassMax);
+        do {
+            left -= run_step(half_steps_);
+        } while (left > time::Duration::zero() && !half_steps_.empty());
+    }
+    if (!tenth_steps_.empty() && next_tenth_step_ <= now_) {
+        const time::Duration took = run_step(tenth_steps_);
+        next_tenth_step_ = mono_now() + pacer_.rest_after(took);
+    }
+}
+
+time::Duration Reactor::run_step(world::WaitList& steps) {
+    const time::MonoTime began = mono_now();
+    scheduler().run_now(steps.front());
+    const time::MonoTime ended = mono_now();
+    pacer_.note_spare(began, ended);
+    return ended - began;
 }
 
 void Reactor::run_tasks() {
@@ -98,8 +130,11 @@ void Reactor::sleep_until_something_happens() {
     if (const auto alarm = alarms_.next_due(); alarm && (!due || *alarm < *due)) {
         due = alarm;
     }
-    if ((due && *due <= now_) || scheduler().has_ready() || network_->has_more() ||
-        streams_->has_more() || !mailbox().may_sleep()) {
+    if (!tenth_steps_.empty()) {
+        due = std::min(next_tenth_step_, due.value_or(next_tenth_step_));
+    }
+    if ((due && *due <= now_) || scheduler().has_ready() || !half_steps_.empty() ||
+        network_->has_more() || streams_->has_more() || !mailbox().may_sleep()) {
         if (now_ - polled_ >= kPollEvery) {
             polled_ = now_;
             poller_.wait(time::Duration(0));
@@ -108,7 +143,8 @@ void Reactor::sleep_until_something_happens() {
     }
     poller_.wait(due ? std::optional(*due - now_) : std::nullopt);
     mailbox().awake();
-    polled_ = now_ = mono_now();
+    polled_ = mono_now();
+    pacer_.note_spare(std::exchange(now_, polled_), polled_);
 }
 
 void Reactor::begin_stop() {

@@ -11,6 +11,7 @@
 #include "os/alarm.h"
 #include "os/disk.h"
 #include "os/mailbox.h"
+#include "os/pacer.h"
 #include "os/peers/network.h"
 #include "os/poller.h"
 #include "os/streams.h"
@@ -71,7 +72,11 @@ private:
     [[nodiscard]] bool post(base::ReactorId to, Work work) override;
     void answer(base::ReactorId to, Work work) override;
 
+    void queue_step(world::Timer& step, world::Share share) override;
+
     void pass();
+    void run_steps();
+    time::Duration run_step(world::WaitList& steps);
     void run_tasks();
     void sleep_until_something_happens();
 
@@ -82,6 +87,10 @@ private:
     Alarm grace_;
     time::MonoTime now_;  // When this pass began.
     time::MonoTime polled_;
+    world::WaitList half_steps_;
+    world::WaitList tenth_steps_;
+    time::MonoTime next_tenth_step_{};
+    Pacer pacer_;
     world::Scope scope_;
     std::unique_ptr<Network> network_;
     std::unique_ptr<Streams> streams_;

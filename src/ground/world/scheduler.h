@@ -40,6 +40,11 @@ public:
 
     // Ends cancelled scopes, then resumes one ready task. Returns false if none was ready.
     bool run_one();
+    // Resumes that waiter ahead of the ready tasks.
+    void run_now(Waiter& waiter) {
+        ready_.push_front(waiter);
+        run_one();
+    }
     [[nodiscard]] bool has_ready() const;
 
     // Counts of live tasks and timers. Both are zero once every scope has ended.

@@ -9,6 +9,7 @@
 #include "base/mutant.h"
 #include "base/result.h"
 #include "world/deadline.h"
+#include "world/fiber.h"
 #include "world/queue.h"
 #include "world/scope.h"
 #include "world/signal.h"
@@ -398,6 +399,27 @@ TEST(TaskDeath, AwaitingTwiceAndOutlivingTheSchedulerStopTheProcess) {
             bench.reset();
         },
         "outlived its scheduler");
+}
+
+TEST(Fiber, WaitsInAPlainFunctionWhichReturnsWhenItIsCancelled) {
+    for (const int steps : {2, 100}) {
+        Bench bench;
+        std::string seen;
+        const auto nap = [&bench]() -> Task<void> { co_await bench.sleep(1ms); };
+        {
+            Scope scope(bench.scheduler);
+            scope.spawn("fiber", Fiber::run([&](Fiber& fiber) {
+                            for (int i = 0; i < 3; ++i) {
+                                seen += fiber.await(nap()) ? "y" : "n";
+                            }
+                        }));
+            for (int i = 0; i < steps; ++i) {
+                bench.step();
+            }
+        }
+        EXPECT_EQ(seen, steps == 2 ? "ynn" : "yyy");
+        EXPECT_EQ(bench.scheduler.census(), Scheduler::Census(0, 0));
+    }
 }
 
 }  // namespace

@@ -21,6 +21,12 @@
 
 namespace distkv::world {
 
+// How much of a busy reactor long work may take. On an idle one it runs without rest.
+enum class Share : std::uint8_t {
+    kHalf,   // Someone waits for it, or it must keep up: large requests, repairs, trimming.
+    kTenth,  // Moves, audits and searches.
+};
+
 class World {
 public:
     struct Parts {
@@ -76,6 +82,23 @@ public:
     // Lets other ready tasks, and the outside, have a turn.
     [[nodiscard]] Sleep yield() { return sleep_until(mono_now()); }
 
+    // Long work waits here before each step. A step lasts until the task waits again, and should
+    // take about half a millisecond. All work of one share takes turns.
+    struct Pace {
+        World& world;
+        Share share;
+        Timer timer;
+
+        static bool await_ready() { return false; }
+        template <class P>
+        void await_suspend(std::coroutine_handle<P> waiting) {
+            timer.capture(waiting);
+            world.queue_step(timer, share);
+        }
+        static void await_resume() {}
+    };
+    [[nodiscard]] Pace pace(Share share) { return {*this, share, {}}; }
+
     // True once the node is asked to stop gracefully. It then has a grace period to finish, after
     // which the remaining tasks are cancelled.
     [[nodiscard]] bool stopping() const { return stopping_; }
@@ -86,6 +109,11 @@ public:
     [[nodiscard]] const MarkCounts& marks() const { return marks_; }
 
 private:
+    // Simulated steps take no time, so some passes before each.
+    virtual void queue_step(Timer& step, Share /*share*/) {
+        scheduler_.arm(step, mono_now() + std::chrono::microseconds(100));
+    }
+
     base::NodeId node_;
     base::Rng rng_;
     base::Rng disorder_;
