@@ -24,11 +24,7 @@ void Batch::add(const Change& change) {
 std::vector<Batch::Change> Batch::changes() const {
     std::vector<Change> changes;
     changes.reserve(sizes_.size());
-    const char* at = bytes_.data();
-    for (const Sizes& sizes : sizes_) {
-        changes.push_back({sizes.kind, {at, sizes.key}, {at + sizes.key, sizes.value}});
-        at += sizes.key + sizes.value;
-    }
+    for_each(bytes_, [&changes](const Change& change) { changes.push_back(change); });
     return changes;
 }
 

@@ -38,6 +38,19 @@ public:
         bytes_.append(value);
     }
 
+    // Makes room for that many more bytes of keys and values.
+    void reserve(std::size_t bytes) { bytes_.reserve(bytes_.size() + bytes); }
+
+    // Calls `take` with each change. Its views point into `copy`, which must equal all_bytes().
+    [[nodiscard]] base::ByteView all_bytes() const { return bytes_; }
+    void for_each(base::ByteView copy, std::invocable<Change> auto take) const {
+        const char* at = copy.data();
+        for (const Sizes& sizes : sizes_) {
+            take(Change{sizes.kind, {at, sizes.key}, {at + sizes.key, sizes.value}});
+            at += sizes.key + sizes.value;
+        }
+    }
+
     // The views are valid until the batch changes or moves.
     [[nodiscard]] std::vector<Change> changes() const;
     [[nodiscard]] std::size_t size() const { return sizes_.size(); }

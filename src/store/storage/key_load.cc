@@ -103,9 +103,11 @@ Result<Load> load_key(Engine& engine, const KeyName& name, const Want& want) {
     if (is_in_core(want, {}) && TRY(load_plain(engine, name, load))) {
         return load;
     }
-    const Range range = everything_below(key_prefix(name));
-    auto walk = TRY(VersionWalk::over(engine, range, nullptr, nullptr));
     const Bytes core_end = end_of_core(name);
+    // Engines find one part faster than a whole key (part.h).
+    const Range range = is_in_core(want, {}) && !want.amounts ? Range{key_prefix(name), core_end}
+                                                              : everything_below(key_prefix(name));
+    auto walk = TRY(VersionWalk::over(engine, range, nullptr, nullptr));
     if (!TRY(add_range(walk, range.from, want.whole ? range.until : core_end, load)) ||
         want.whole || is_in_core(want, *load.state)) {
         return load;
@@ -142,6 +144,9 @@ Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView
             }
             put_unless_void(cells,
                             TRY(decode_effect(TRY(decode_version_key(first.key)), first.value)));
+            if (crdt::is_shared(*each)) {
+                break;  // It has only one cell.
+            }
             rows.from = behind(Bytes(first.key.substr(0, TRY(extents_of(first.key)).field)));
         }
     }

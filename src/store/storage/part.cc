@@ -15,13 +15,21 @@ bool has_element_at(ByteView row, std::size_t tag) {
 }  // namespace
 
 ByteView part_of(ByteView row) {
-    const std::size_t key = key_extent(row).value_or(0);
+    return part_of(row, key_extent(row).value_or(0));
+}
+
+ByteView part_of(ByteView row, std::size_t key) {
     if (key == 0 || !has_element_at(row, key)) {
         return row.substr(0, key);
     }
-    // Within an element, ff follows each zero.
-    const std::size_t end = row.find(ByteView("\0\0", 2), key + 1);
-    return end == ByteView::npos ? ByteView() : row.substr(0, end + 2);
+    // Within an element, ff follows each zero. An element with one zero tends to have many.
+    for (std::size_t at = std::min(row.find('\0', key + 1), row.size()); at + 1 < row.size();
+         ++at) {
+        if ((row[at] | row[at + 1]) == 0) {
+            return row.substr(0, at + 2);
+        }
+    }
+    return {};
 }
 
 bool is_of_one_part(ByteView from, ByteView until) {

@@ -6,6 +6,8 @@
 #include <bit>
 #include <utility>
 
+#include <boost/sort/pdqsort/pdqsort.hpp>
+
 #include "storage/part.h"
 #include "storage/version_key.h"
 
@@ -16,7 +18,8 @@ using Kind = storage::Batch::Kind;
 
 namespace {
 
-constexpr std::size_t kRowBytes = 64;  // What a row takes beside its name and value, roughly.
+constexpr std::size_t kSpaceBytes = 4;  // A row begins with them (storage/version_key.h).
+constexpr std::size_t kRowBytes = 64;   // What a row takes beside its name and value, roughly.
 
 // What all rows of the row's key begin with; it ends with a zero. The store's own rows pass for one
 // key. Empty: the row has no key.
@@ -36,22 +39,35 @@ std::uint64_t head_of(ByteView name) {
 }  // namespace
 
 Buffer::Buffer(std::size_t bytes_expected)
-    : last_notes_(std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
+    : last_notes_(2 * std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
 
 void Buffer::add(const storage::Batch& batch) {
-    for (const Change& change : batch.changes()) {
-        const bool is_range = change.kind == Kind::kRemoveRange;
-        if (is_range) {
+    rows_.reserve(std::bit_ceil(rows_.size() + batch.size()));
+    notes_.reserve(std::bit_ceil(notes_.size() + 3 * batch.size()));
+    // The rows of one key come together.
+    ByteView key;
+    Count* of_space = nullptr;
+    Count* of_elements = nullptr;
+    batch.for_each(keep(batch.all_bytes()), [&](const Change& change) {
+        if (change.kind == Kind::kRemoveRange) {
             ranges_.push_back(count());
-        } else {
-            const ByteView key = key_of(change.key);
-            note(key);
-            if (const ByteView part = storage::part_of(change.key); part.size() > key.size()) {
-                note(part);
-            }
+            rows_.push_back({change, true});
+            return;
         }
-        rows_.push_back({{change.kind, keep(change.key), keep(change.value)}, is_range});
-    }
+        if (key.empty() || !change.key.starts_with(key)) {
+            key = key_of(change.key);
+            of_space = &last_note(change.key.substr(0, kSpaceBytes), Under::kWhole);
+            of_elements = &last_note(key, Under::kWhole);
+        }
+        const ByteView part =
+            key.size() > kSpaceBytes ? storage::part_of(change.key, key.size()) : key;
+        note(last_note(part.size() > key.size() ? part : key, Under::kPart));
+        if (part.size() > key.size()) {
+            note(*of_elements);
+        }
+        note(*of_space);
+        rows_.push_back({change});
+    });
     bytes_ += batch.bytes() + batch.size() * kRowBytes;
 }
 
@@ -63,14 +79,15 @@ ByteView Buffer::keep(ByteView bytes) {
     return {room, bytes.copy(room, bytes.size())};
 }
 
-Buffer::Count& Buffer::last_note(ByteView prefix) {
-    return last_notes_[XXH3_64bits(prefix.data(), prefix.size()) & (last_notes_.size() - 1)];
+Buffer::Count& Buffer::last_note(ByteView prefix, Under under) {
+    const std::uint64_t hash = XXH3_64bits(prefix.data(), prefix.size());
+    return last_notes_[(hash << 1U | std::to_underlying(under)) & (last_notes_.size() - 1)];
 }
 
 // Of the row that is being added.
-void Buffer::note(ByteView prefix) {
+void Buffer::note(Count& last) {
     const auto next = static_cast<Count>(notes_.size());
-    notes_.push_back({.row = count(), .before = std::exchange(last_note(prefix), next)});
+    notes_.push_back({.row = count(), .before = std::exchange(last, next)});
 }
 
 // ---- looking
@@ -79,10 +96,13 @@ bool Buffer::touches(ByteView from, ByteView until) {
     const auto is_below_until = [until](ByteView name) { return until.empty() || name < until; };
     bool may_have_rows = true;
     if (storage::is_of_one_part(from, until)) {
-        may_have_rows = put_noted_in_order(storage::part_of(from));
+        may_have_rows = put_noted_in_order(last_note(storage::part_of(from), Under::kPart));
     } else if (const ByteView key = key_of(from);
                !key.empty() && storage::ends_with_prefix(key, until)) {
-        may_have_rows = put_noted_in_order(key);
+        may_have_rows = put_noted_in_order(last_note(key, Under::kPart));
+        may_have_rows |= put_noted_in_order(last_note(key, Under::kWhole));
+    } else if (from.size() >= kSpaceBytes && until.starts_with(from.substr(0, kSpaceBytes))) {
+        may_have_rows = put_noted_in_order(last_note(from.substr(0, kSpaceBytes), Under::kWhole));
     } else {
         for (; in_order_until_ < count(); ++in_order_until_) {
             put_in_order(in_order_until_);
@@ -96,8 +116,7 @@ bool Buffer::touches(ByteView from, ByteView until) {
 }
 
 // Older rows first, so that each name ends with its newest. False: no row has that prefix.
-bool Buffer::put_noted_in_order(ByteView prefix) {
-    Count& last = last_note(prefix);
+bool Buffer::put_noted_in_order(Count& last) {
     if (last == kNone) {
         return false;
     }
@@ -163,7 +182,8 @@ std::vector<Buffer::Change> Buffer::sorted() const {
         }
     }
     const auto name = [this](const Place& place) { return rows_[place.row].change.key; };
-    std::ranges::sort(places, [&](const Place& a, const Place& b) {
+    // The rows of a collection come in long runs, which make std::sort fall back to a heap.
+    boost::sort::pdqsort(places.begin(), places.end(), [&](const Place& a, const Place& b) {
         if (a.head != b.head) {
             return a.head < b.head;
         }
@@ -171,7 +191,8 @@ std::vector<Buffer::Change> Buffer::sorted() const {
         return order != 0 ? order < 0 : a.row < b.row;
     });
     for (std::size_t i = 0; i < places.size(); ++i) {
-        if (i + 1 == places.size() || name(places[i]) != name(places[i + 1])) {
+        if (i + 1 == places.size() || places[i].head != places[i + 1].head ||
+            name(places[i]) != name(places[i + 1])) {
             changes.push_back(rows_[places[i].row].change);
         }
     }

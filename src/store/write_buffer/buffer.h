@@ -2,7 +2,7 @@
 //
 // A buffer only grows, so a count of changes names one of its states for ever. Adding a row copies
 // its bytes and notes it under the hash of its key, and of its element if it has one. Rows are put
-// in order only when a reader looks for them: those of one element, those of one key, or all.
+// in order only when a reader looks for them: those of one element, key or space, or all.
 //
 // It belongs to the reactor. Once nothing is added any more, any thread may call sorted().
 #pragma once
@@ -55,6 +55,9 @@ private:
 
     static constexpr Count kInOrder = kNone - 1;  // There were notes, and their rows are in order.
 
+    // Each row is noted under its part and its whole space; an element also under its whole key.
+    enum class Under : std::uint8_t { kPart, kWhole };
+
     struct Row {
         Change change;
         bool is_in_order = false;
@@ -66,10 +69,10 @@ private:
     };
 
     base::ByteView keep(base::ByteView bytes);
-    Count& last_note(base::ByteView prefix);
-    void note(base::ByteView prefix);
+    Count& last_note(base::ByteView prefix, Under under);
+    void note(Count& last);
     void put_in_order(Count row);
-    bool put_noted_in_order(base::ByteView prefix);
+    bool put_noted_in_order(Count& last);
     [[nodiscard]] const Change* range_over(base::ByteView name, Count from, Count until) const;
 
     std::pmr::monotonic_buffer_resource memory_;
