@@ -37,6 +37,8 @@ public:
     Sink& operator=(const Sink&) = delete;
 
     virtual world::Task<base::Result<void>> write(base::Bytes piece) = 0;
+
+    bool is_for_repair = true;  // Else the group is whole, and the snapshot may take its time.
 };
 
 class Source {

@@ -115,6 +115,14 @@ Task<Result<void>> Snapshots::save(Group& group) {
     outgoing.file =
         CO_TRY(co_await host_.world.disk().open(outgoing.path, world::OpenMode::kExclusive));
     FileSink sink(*outgoing.file);
+    const auto is_silent = [&](const raft::Member& voter) {
+        const auto where = host_.services.address_of(group.id, voter.id);
+        const Neighbour* const there = where ? sleep_.find(*where) : nullptr;
+        return !where || (there != nullptr && there->silent);
+    };
+    const raft::Membership& members = group.core.membership();
+    sink.is_for_repair = members.learners.empty() || members.voters.size() < 3 ||
+                         std::ranges::any_of(members.voters, is_silent);
     Result<Mark> mark = co_await group.machine->save(sink);
     group.damaged = !mark && mark.error().code == Errc::kCorrupt;
     if (!mark) {

@@ -55,7 +55,7 @@ world::Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell eac
         if (place == WalkPlace::kEnd) {
             co_return Result<void>();
         }
-        co_await store.world().yield();
+        co_await store.world().pace(world::Share::kHalf);
         if (place == WalkPlace::kWouldBlock) {
             CO_TRY(co_await store.engine().prefetch_ranges({cells.rows}, kBytesOfStep,
                                                            cells.at.get()));

@@ -151,12 +151,11 @@ private:
     void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
     bool is_stuck();
-    world::Task<base::Result<Whole>> begin_save(bool may_be_mixed);
+    world::Task<base::Result<Whole>> begin_save(bool may_be_mixed, world::Share share);
     using TakeNamed =
         std::function<world::Task<base::Result<void>>(base::ByteView name, base::Bytes value)>;
     static world::Task<base::Result<void>> save_rows(Store& store, storage::Range rows,
-                                                     const storage::Snapshot& snapshot,
-                                                     const TakeNamed& take);
+                                                     const Whole& whole, const TakeNamed& take);
     world::Task<base::Result<void>> begin_load(const Record& saved);
     world::Task<base::Result<void>> load_rows(PieceReader& in, const Record& saved);
 

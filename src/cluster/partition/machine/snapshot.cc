@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 constexpr std::size_t kSnapshotLoadBytes = std::size_t{1} << 20;
-constexpr int kRowsAtOnce = 256;        // Then the task yields.
+constexpr int kRowsAtOnce = 256;        // One step.
 constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (storage/version_key.h).
 
 }  // namespace
@@ -31,9 +31,10 @@ struct StoreMachine::Whole {
     Record record;
     time::Hlc past_from;
     storage::GroupId rows_id;
+    world::Share share;  // Of the reactor, for reading it.
 };
 
-Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
+Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed, world::Share share) {
     if (!is_exact() && !may_be_mixed) {
         co_return base::fail(Errc::kRetry, "the replica is still replaying its log");
     }
@@ -41,7 +42,7 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
         CO_TRY(write_past_down());  // The names are saved as rows.
     }
     CHECK(past_.empty(), "the snapshot has the names of all superseded versions");
-    Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state)};
+    Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state), share};
     if (!is_exact()) {
         whole.record.rows_until = {std::max(rows_until_.index, now_.rows_until.index),
                                    std::max(rows_until_.term, now_.rows_until.term)};
@@ -51,8 +52,8 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
     }
     // Check the state first: damage must not spread to other replicas.
     const auto keys = static_cast<std::uint64_t>(whole.record.counts.keys);
-    const auto sum =
-        CO_TRY(co_await sum_up(store_, whole.record.state, whole.record.seen, *whole.snapshot, {}));
+    const auto sum = CO_TRY(
+        co_await sum_up(store_, whole.record.state, whole.record.seen, *whole.snapshot, share));
     if (sum.keys != keys) {
         co_return base::fail(
             Errc::kCorrupt,
@@ -73,7 +74,8 @@ bool StoreMachine::is_stuck() {
 }
 
 Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
-    const Whole whole = CO_TRY(co_await begin_save(is_stuck()));
+    const world::Share share = sink.is_for_repair ? world::Share::kHalf : world::Share::kTenth;
+    const Whole whole = CO_TRY(co_await begin_save(is_stuck(), share));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
     const TakeNamed take = [&out](base::ByteView name, base::Bytes value) -> Task<Result<void>> {
@@ -81,7 +83,7 @@ Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
         co_return co_await out.add(value);
     };
     for (storage::Range& rows : rows_of(whole.record)) {
-        CO_TRY(co_await save_rows(store_, std::move(rows), *whole.snapshot, take));
+        CO_TRY(co_await save_rows(store_, std::move(rows), whole, take));
     }
     CO_TRY(co_await out.finish());
     co_return whole.record.mark;
@@ -93,7 +95,7 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     if (!now_.is_whole()) {
         co_return base::fail(Errc::kRetry, "the branch has not been copied yet");
     }
-    const Whole whole = CO_TRY(co_await begin_save(false));
+    const Whole whole = CO_TRY(co_await begin_save(false, world::Share::kHalf));
     CHECK(whole.record.is_whole());
     const GroupState& state = whole.record.state;
     using enum Copied::Row::Of;
@@ -109,14 +111,14 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
                                       base::Bytes value) -> Task<Result<void>> {
             return take({kind, base::Bytes(name.substr(shared)), std::move(value)});
         };
-        CO_TRY(co_await save_rows(store, rows, *whole.snapshot, pass_on));
+        CO_TRY(co_await save_rows(store, rows, whole, pass_on));
     }
     co_return Copy{whole.record, whole.past_from};
 }
 
-Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows,
-                                           const storage::Snapshot& snapshot,
+Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows, const Whole& whole,
                                            const TakeNamed& take) {
+    const storage::Snapshot& snapshot = *whole.snapshot;
     const auto cursor = CO_TRY(store.engine().cursor(rows, &snapshot));
     auto place = CO_TRY(cursor->seek(rows.from));
     for (int n = 1; place != storage::Cursor::Place::kEnd; ++n) {
@@ -129,7 +131,7 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows,
         CO_TRY(co_await take(base::ByteView(rows.from).substr(0, rows.from.size() - 1),
                              base::Bytes(cursor->value())));
         if (n % kRowsAtOnce == 0) {
-            co_await store.world().yield();
+            co_await store.world().pace(whole.share);
         }
         place = CO_TRY(cursor->next());
     }
@@ -172,6 +174,7 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
         }
         batch.put(*std::move(name), *std::move(value));
         if (batch.bytes() >= kBatchBytes) {
+            co_await store_.world().pace(world::Share::kHalf);
             CO_TRY(co_await store_.apply(std::exchange(batch, {})));
         }
     }

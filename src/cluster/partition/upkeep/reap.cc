@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kReapEvery = 1s;
-constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
+constexpr storage::PageLimit kLookAtOnce{.items = 200, .looked_at = 400};
 constexpr std::size_t kAtOnce = 100;  // Keys per entry.
 
 // The pause between two walks through a partition is this many times as long as a walk.
@@ -47,7 +47,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     const GroupState state = store_.find(id)->now().state;
     const std::uint64_t term = leading->tenure.term;
-    const time::MonoTime began = world_.mono_now();
+    time::MonoTime began = world_.mono_now();
     const auto reaped_until = [&] {
         return state.access != model::Access::kReadWrite
                    ? time::Hlc{}  // The source of an import may still lift an expiry.
@@ -81,11 +81,15 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
                     {next_expiry_ms, key.expires_ms.value_or(UINT64_MAX), key.fields.first_ms});
             }
         }
+        // Where keys are due, the reaper must keep up with the writers.
+        const world::Share share = gone.empty() ? world::Share::kTenth : world::Share::kHalf;
         CO_TRY(co_await remove_keys(id, state, std::move(gone)));
         if (!found.missing.from.empty()) {
             CO_TRY(co_await store_.load_rows({std::move(found.missing)}));
         }
-        co_await world_.yield();
+        const time::MonoTime paused = world_.mono_now();
+        co_await world_.pace(share);
+        began += world_.mono_now() - paused;  // A rest is no part of the walk.
         ended = !found.next;
         rows.from = std::move(found.next).value_or(base::Bytes());
     }
@@ -120,6 +124,7 @@ Task<Result<void>> Upkeep::reap_each(GroupId id, GroupState state, std::vector<m
             request.ops.push_back(std::move(ops.back()));
         }
         CHECK(!request.ops.empty());
+        co_await world_.pace(world::Share::kHalf);
         const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
         // Collections with long members may be too much for one entry together.
         if (!reply &&

@@ -6,7 +6,7 @@ namespace distkv::partition {
 
 namespace {
 
-constexpr std::size_t kCellsAtOnce = 500;
+constexpr std::size_t kCellsAtOnce = 256;
 constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
 
 }  // namespace
@@ -14,7 +14,7 @@ constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
 world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
                                                     model::VersionVector seen,
                                                     const storage::Snapshot& at,
-                                                    time::Duration pause) {
+                                                    world::Share share) {
     storage::Summer summer;
     if (!state.is_decided()) {
         co_return summer.finish();
@@ -26,6 +26,7 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
     }
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (;;) {
+        co_await store.world().pace(share);
         const auto step =
             CO_TRY(storage::checksum(store.engine(), rows, as_of, at, kCellsAtOnce, summer));
         if (!step.next) {
@@ -35,7 +36,6 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
         if (!step.missing.from.empty() || !step.missing.until.empty()) {
             CO_TRY(co_await store.engine().prefetch_ranges({step.missing}, kSumLoadBytes, &at));
         }
-        co_await store.world().sleep_for(pause);
     }
 }
 

@@ -23,12 +23,11 @@ struct Sum {
     bool operator==(const Sum&) const = default;
 };
 
-// Sums up the state's slots in the snapshot, which must hold exactly `seen`. Pauses after each step
-// to leave time for other work.
+// Sums up the state's slots in the snapshot, which must hold exactly `seen`.
 world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
                                                     model::VersionVector seen,
                                                     const storage::Snapshot& at,
-                                                    time::Duration pause);
+                                                    world::Share share);
 
 base::Bytes encode(const Sum& sum);
 base::Result<Sum> decode_sum(base::ByteView bytes);

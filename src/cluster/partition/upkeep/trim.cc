@@ -208,7 +208,7 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
         if (!step.missing.from.empty()) {
             CO_TRY(co_await store_.load_rows({std::move(step.missing)}));
         }
-        co_await world_.yield();
+        co_await world_.pace(world::Share::kHalf);
     }
 }
 

@@ -124,8 +124,8 @@ private:
             }
             const partition::Record record = machine->now();
             const auto snapshot = running.store.engine().snapshot();
-            const auto sum =
-                co_await partition::sum_up(running.store, record.state, record.seen, *snapshot, {});
+            const auto sum = co_await partition::sum_up(running.store, record.state, record.seen,
+                                                        *snapshot, world::Share::kHalf);
             if (!sum) {
                 bed_.violate(
                     fmt::format("the checksum of group {} failed: {}", group, sum.error()));
