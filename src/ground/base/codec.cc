@@ -60,7 +60,10 @@ void Encoder::bytes(ByteView value) {
 Result<std::uint64_t> Decoder::long_varint() {
     std::uint64_t value = 0;
     for (unsigned shift = 0; shift < 64; shift += kVarintBits) {
-        const auto byte = static_cast<std::uint64_t>(TRY(fixed<std::uint8_t>()));
+        if (left_.empty()) {
+            return truncated(1);
+        }
+        const std::uint64_t byte = static_cast<std::uint8_t>(take(1)[0]);
         const std::uint64_t bits = byte & ~kMore;
         if (shift == 63 && bits > 1) {
             return fail(Errc::kCorrupt, "a varint above 64 bits");

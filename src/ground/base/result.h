@@ -54,7 +54,7 @@ inline std::unexpected<Error> fail(Errc code, std::string detail) {
 #define DISTKV_TRY(leave, unwrapped, expr)                       \
     __extension__({                                              \
         auto&& unwrapped = (expr);                               \
-        if (!unwrapped) {                                        \
+        if (!unwrapped) [[unlikely]] {                           \
             leave std::unexpected(std::move(unwrapped).error()); \
         }                                                        \
         *std::move(unwrapped);                                   \

@@ -105,7 +105,7 @@ std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVe
     }
     base::Decoder in(bytes.substr(2));
     Result<model::VersionVector> named = model::VersionVector::decode(in);
-    if (!named) {
+    if (!named || named->empty()) {
         return std::nullopt;
     }
     if (clears != nullptr) {

@@ -9,78 +9,122 @@
 namespace distkv::storage {
 
 using base::Bytes;
-using base::kUnbounded;
-using base::Like;
+using base::ByteView;
 using base::Result;
 namespace limits = base::limits;
 
 namespace {
 
-enum class SummaryChange : std::uint8_t { kNone = 0, kPut = 1, kGone = 2 };
+enum WhichDot : std::uint8_t { kLastDot, kEarlierDot, kNewDot };
+constexpr unsigned kWhichDotBits = 2;
+constexpr std::size_t kSharedBytesMax = UINT8_MAX >> kWhichDotBits;
 
-void row_name_fields(auto& f, auto& field, auto& dot) {
-    f.fixed(field.tag);
-    f.bytes(field.element, limits::kElementBytesMax);
-    f(dot);
-    if (f.is_reading()) {
-        f.check(crdt::is_known(field.tag) && field.tag != crdt::Tag::kSummary &&
-                    (crdt::has_element(field.tag) || field.element.empty()),
-                "a change names an invalid cell");
-    }
-    f.derive(field.owner, crdt::is_shared(field.tag) ? model::Origin() : dot.origin);
-}
+class RowWriter {
+public:
+    explicit RowWriter(base::Encoder& out) : out_(out) {}
 
-void effect_fields(auto& f, auto& effect) {
-    row_name_fields(f, effect.field, effect.cell.dot);
-    f.nested(
-        effect.cell, limits::kFrameBytesMax,
-        [&](base::ByteView bytes) { return crdt::decode_cell(bytes, effect.cell.dot); },
-        [](const crdt::Cell& cell, base::Encoder& out) { crdt::encode_cell(cell, out); });
-    if (f.is_reading()) {
-        f.check(crdt::check_cell(effect.field, effect.cell));
+    void name(const crdt::Field& field, const model::Dot& dot) {
+        const ByteView element = field.element;
+        const ByteView last = std::exchange(element_, element).substr(0, kSharedBytesMax);
+        const std::size_t shared = std::ranges::mismatch(last, element).in1 - last.begin();
+        const WhichDot which = dot == last_ ? kLastDot : dot == earlier_ ? kEarlierDot : kNewDot;
+        out_.fixed(std::to_underlying(field.tag));
+        out_.fixed(static_cast<std::uint8_t>(shared << kWhichDotBits | which));
+        out_.bytes(element.substr(shared));
+        if (which == kNewDot) {
+            dot.encode(out_);
+        }
+        if (which != kLastDot) {
+            earlier_ = std::exchange(last_, dot);
+        }
     }
-}
 
-void summary_fields(auto& f, auto& summary) {
-    auto change = !summary                     ? SummaryChange::kNone
-                  : summary == crdt::Summary{} ? SummaryChange::kGone
-                                               : SummaryChange::kPut;
-    f.choice(change, SummaryChange::kGone, "change of a summary");
-    if (change == SummaryChange::kPut) {
-        f.nested(f.present(summary), limits::kFrameBytesMax, crdt::decode_summary,
-                 crdt::encode_summary);
-        f.check(summary != crdt::Summary{}, "an empty summary must be written as a removal");
-    } else if (change == SummaryChange::kGone) {
-        f.derive(summary, crdt::Summary{});
-    }
-}
+private:
+    base::Encoder& out_;
+    ByteView element_;
+    model::Dot last_;
+    model::Dot earlier_;
+};
 
 void slot_and_key_fields(auto& f, auto& name) {
     f.number(name.slot, model::kSlots - 1, "slot");
     f.bytes(name.key, limits::kKeyBytesMax);
 }
 
-}  // namespace
-
-void fields(auto& f, Like<RowName> auto& row) {
-    row_name_fields(f, row.field, row.dot);
+Result<crdt::Summary> summary_in(ByteView bytes) {
+    if (bytes.empty()) {
+        return crdt::Summary();
+    }
+    crdt::Summary summary = TRY(crdt::decode_summary(bytes));
+    if (summary == crdt::Summary{}) {
+        return base::fail(base::Errc::kCorrupt, "an empty summary must be written as a removal");
+    }
+    return summary;
 }
 
-// The reader gives `space` to the keys.
-void fields(auto& f, Like<ChangeSet> auto& changes, model::SpaceId space) {
-    f.version(1);
-    f.list(changes.keys, kUnbounded, "key", [&](auto& f, auto& change) {
-        f.derive(change.name.space, space);
-        slot_and_key_fields(f, change.name);
-        summary_fields(f, change.summary);
-        f.list(change.effects, kUnbounded, "cell",
-               [](auto& f, auto& effect) { effect_fields(f, effect); });
-        f.list(change.superseded, kUnbounded, "superseded version");
+Result<crdt::Cell> checked_cell(const RowName& name, ByteView bytes) {
+    Result<crdt::Cell> cell = crdt::decode_cell(bytes, name.dot);
+    if (cell) {
+        TRY(crdt::check_cell(name.field, *cell));
+    }
+    return cell;
+}
+
+}  // namespace
+
+Result<void> RowReader::next_name() {
+    auto& [field, dot] = name_;
+    field.tag = static_cast<crdt::Tag>(TRY(in_.fixed<std::uint8_t>()));
+    const unsigned bits = TRY(in_.fixed<std::uint8_t>());
+    const std::size_t shared = bits >> kWhichDotBits;
+    const unsigned which = bits & ((1U << kWhichDotBits) - 1);
+    const ByteView rest = TRY(in_.bytes(limits::kElementBytesMax - shared));
+    if (which != kLastDot) {
+        std::swap(dot, earlier_);
+    }
+    if (which == kNewDot) {
+        dot = TRY(model::Dot::decode(in_));
+    }
+    if (which > kNewDot || shared > field.element.size() || dot.hlc == time::Hlc{} ||
+        !crdt::is_known(field.tag) || field.tag == crdt::Tag::kSummary ||
+        (!crdt::has_element(field.tag) && shared + rest.size() > 0)) {
+        return base::fail(base::Errc::kCorrupt, "a change names an invalid cell");
+    }
+    field.element.erase(shared).append(rest);
+    field.owner = crdt::is_shared(field.tag) ? model::Origin() : dot.origin;
+    return {};
+}
+
+Result<ByteView> RowReader::next_cell() {
+    TRY(next_name());
+    return in_.bytes(limits::kFrameBytesMax);
+}
+
+void encode_change(const KeyChange& change, base::Encoder& out) {
+    base::ToBytes f(out);
+    slot_and_key_fields(f, change.name);
+    out.varint(change.summary ? 1 : 0);
+    if (change.summary) {
+        out.bytes(change.summary == crdt::Summary{} ? Bytes() : encode_summary(*change.summary));
+    }
+    out.nested([&] {
+        for (RowWriter rows(out); const auto& [field, cell] : change.effects) {
+            rows.name(field, cell.dot);
+            out.nested([&] { crdt::encode_cell(cell, out); });
+        }
+    });
+    out.nested([&] {
+        for (RowWriter rows(out); const auto& [field, dot] : change.superseded) {
+            rows.name(field, dot);
+        }
     });
 }
 
 void encode_change_set(const ChangeSet& changes, base::Encoder& out) {
-    base::write_fields(out, changes, base::fields_with(model::SpaceId{}));
+    out.raw(kChangeSetHead);
+    for (const KeyChange& change : changes.keys) {
+        encode_change(change, out);
+    }
 }
 
 Bytes encode_change_set(const ChangeSet& changes) {
@@ -89,8 +133,40 @@ Bytes encode_change_set(const ChangeSet& changes) {
     return std::move(out).take();
 }
 
-Result<ChangeSet> decode_change_set(base::ByteView bytes, model::SpaceId space) {
-    return base::from_bytes<ChangeSet>(bytes, "a change set", base::fields_with(space));
+Result<void> split_change_set(ByteView bytes, std::vector<EncodedChange>& into) {
+    base::Decoder in(bytes);
+    base::FromBytes f(in);
+    f.check(f.marker(kChangeSetHead[0], true), "it is of an unknown version");
+    while (!in.rest().empty()) {
+        EncodedChange& change = into.emplace_back();
+        slot_and_key_fields(f, change);
+        f.maybe(change.summary, "changes the summary", base::BytesUpTo{limits::kFrameBytesMax});
+        f.bytes(change.cells, limits::kFrameBytesMax);
+        f.bytes(change.superseded, limits::kFrameBytesMax);
+    }
+    return f.ok() ? Result<void>() : std::move(f).error("a change set");
+}
+
+Result<ChangeSet> decode_change_set(ByteView bytes, model::SpaceId space) {
+    std::vector<EncodedChange> all;
+    TRY(split_change_set(bytes, all));
+    ChangeSet set;
+    for (const EncodedChange& encoded : all) {
+        KeyChange& change = set.keys.emplace_back();
+        change.name = {space, encoded.slot, Bytes(encoded.key)};
+        if (encoded.summary) {
+            change.summary = TRY(summary_in(*encoded.summary));
+        }
+        for (RowReader rows(encoded.cells); rows.has_more();) {
+            const ByteView cell = TRY(rows.next_cell());
+            change.effects.emplace_back(rows.name().field, TRY(checked_cell(rows.name(), cell)));
+        }
+        for (RowReader rows(encoded.superseded); rows.has_more();) {
+            TRY(rows.next_name());
+            change.superseded.push_back(rows.name());
+        }
+    }
+    return set;
 }
 
 KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects) {
@@ -124,19 +200,51 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
 
 namespace {
 
-void put_version(Batch& batch, const model::KeyName& name, const crdt::Effect& effect) {
-    const auto key = [&](Bytes& into) {
-        put_version_key(name, effect.field, effect.cell.dot, into);
-    };
-    batch.add(Batch::Kind::kPut, key, crdt::encode_cell(effect.cell));
+// Most cells need not be decoded to be checked: a bare removal, or a value that may be any bytes.
+bool is_plainly_valid(crdt::Tag tag, ByteView cell) {
+    using enum crdt::Tag;
+    if (cell == ByteView("\1\0", 2)) {
+        return !crdt::is_amount(tag);
+    }
+    return (tag == kRegister || tag == kIndex || tag == kMapField || tag == kMember) &&
+           crdt::plain_value(cell);
 }
 
-void remove_version(Batch& batch, const model::KeyName& name, const RowName& row) {
-    const auto key = [&](Bytes& into) { put_version_key(name, row.field, row.dot, into); };
-    batch.add(Batch::Kind::kRemove, key, {});
-}
+// Adds the rows of one key to a batch. They share a prefix, which is made once.
+class KeyRows {
+public:
+    KeyRows(Batch* batch, model::SpaceId space, const EncodedChange& change) : batch_(batch) {
+        if (batch != nullptr) {
+            put_key_prefix(space, change.slot, change.key, prefix_);
+        }
+    }
 
-void add_summary_to(Batch& batch, const KeyChange& change) {
+    // An empty value removes the row.
+    void add_version(const RowName& row, ByteView value) {
+        add(value, [&](Bytes& into) { put_version_suffix(row.field, row.dot, into += prefix_); });
+    }
+    void add_summary(ByteView value) {
+        add(value,
+            [&](Bytes& into) { (into += prefix_) += static_cast<char>(crdt::Tag::kSummary); });
+    }
+
+private:
+    void add(ByteView value, const auto& write_key) {
+        if (batch_ != nullptr) {
+            batch_->add(value.empty() ? Batch::Kind::kRemove : Batch::Kind::kPut, write_key, value);
+        }
+    }
+
+    Batch* batch_;
+    Bytes prefix_;
+};
+
+}  // namespace
+
+void add_to(Batch& batch, const KeyChange& change) {
+    for (const auto& [field, cell] : change.effects) {
+        batch.put(version_key(change.name, field, cell.dot), crdt::encode_cell(cell));
+    }
     if (change.summary == crdt::Summary{}) {
         batch.remove(summary_key(change.name));
     } else if (change.summary) {
@@ -144,39 +252,43 @@ void add_summary_to(Batch& batch, const KeyChange& change) {
     }
 }
 
-}  // namespace
-
-void add_to(Batch& batch, const KeyChange& change) {
-    for (const crdt::Effect& effect : change.effects) {
-        put_version(batch, change.name, effect);
-    }
-    add_summary_to(batch, change);
-}
-
-void encode_superseded(const ChangeSet& changes, base::Encoder& out) {
-    base::ToBytes f(out);
-    for (const KeyChange& change : changes.keys) {
-        if (!change.superseded.empty()) {
-            slot_and_key_fields(f, change.name);
-            f.list(change.superseded, kUnbounded, "superseded version");
+Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
+    KeyRows key(batch, space, change);
+    for (RowReader rows(change.cells); rows.has_more();) {
+        const ByteView cell = TRY(rows.next_cell());
+        if (!is_plainly_valid(rows.name().field.tag, cell)) {
+            static_cast<void>(TRY(checked_cell(rows.name(), cell)));
         }
+        key.add_version(rows.name(), cell);
+    }
+    if (change.summary) {
+        static_cast<void>(TRY(summary_in(*change.summary)));
+        key.add_summary(*change.summary);
+    }
+    for (RowReader rows(change.superseded); rows.has_more();) {
+        TRY(rows.next_name());
+    }
+    return {};
+}
+
+void encode_superseded(const EncodedChange& change, base::Encoder& out) {
+    if (base::ToBytes f(out); !change.superseded.empty()) {
+        slot_and_key_fields(f, change);
+        out.bytes(change.superseded);
     }
 }
 
-// Reads one row at a time, so that it builds no list.
-Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch) {
+Result<void> remove_superseded(ByteView names, model::SpaceId space, Batch& batch) {
     base::Decoder in(names);
     base::FromBytes f(in);
-    model::KeyName name{.space = space};
-    RowName row;
     while (!in.rest().empty()) {
-        std::uint64_t rows = 0;
-        slot_and_key_fields(f, name);
-        for (f(rows); rows > 0 && f.ok(); --rows) {
-            f(row);
-            if (f.ok()) {
-                remove_version(batch, name, row);
-            }
+        EncodedChange change;
+        slot_and_key_fields(f, change);
+        f.bytes(change.superseded, limits::kFrameBytesMax);
+        KeyRows key(&batch, space, change);
+        for (RowReader rows(change.superseded); rows.has_more();) {
+            TRY(rows.next_name());
+            key.add_version(rows.name(), {});
         }
     }
     return f.ok() ? Result<void>() : std::move(f).error();

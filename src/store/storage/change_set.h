@@ -1,15 +1,20 @@
 // What one log entry does to the store: cells of keys, and what its evaluator counted about them.
 // It is made where a command is evaluated or a stream merged; all replicas apply it blindly.
 //
-//     byte    version, 1
-//     varint  number of keys, then of each:
+//     byte    version, 2
+//     of each key:
 //       varint slot, bytes key
-//       byte   1: a summary follows, 2: the summary goes, 0: neither
-//       bytes  summary, of 1
-//       varint number of cells, then of each:
-//         byte tag, bytes element, dot, bytes cell (crdt/cell.h)
-//       varint number of superseded versions, then of each:
-//         byte tag, bytes element, dot
+//       byte   1: bytes of its new summary follow, empty if the summary goes; else 0
+//       bytes  of each cell: its name, then bytes cell (crdt/cell.h)
+//       bytes  of each superseded version: its name
+//
+// A name leaves out what it shares with those before it in its list:
+//
+//     byte    tag
+//     byte    bits 0 to 1: its dot is 0 the last one, 1 the one before that, 2 new;
+//             bits 2 to 7: how many bytes of the last element it begins with
+//     bytes   the rest of its element
+//     dot     if it is new
 #pragma once
 
 #include <optional>
@@ -47,25 +52,55 @@ struct ChangeSet {
 };
 
 // The encoding omits the space of the keys: each replica keeps them in its own.
+inline constexpr base::ByteView kChangeSetHead = "\2";
+void encode_change(const KeyChange& change, base::Encoder& out);
 void encode_change_set(const ChangeSet& changes, base::Encoder& out);
 base::Bytes encode_change_set(const ChangeSet& changes);
 base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
                                           model::SpaceId space);  // Checks every cell.
 
+// A KeyChange within an encoded set. Replicas apply it from there, and build no cells.
+struct EncodedChange {
+    model::SlotId slot;
+    base::ByteView key;
+    std::optional<base::ByteView> summary;
+    base::ByteView cells;
+    base::ByteView superseded;
+};
+// Adds the changes of an encoded set. Their summaries, cells and names are not checked yet.
+base::Result<void> split_change_set(base::ByteView bytes, std::vector<EncodedChange>& into);
+
+// Reads `cells` or `superseded` of an EncodedChange.
+class RowReader {
+public:
+    explicit RowReader(base::ByteView list) : in_(list) {}
+
+    [[nodiscard]] bool has_more() const { return !in_.rest().empty(); }
+    base::Result<void> next_name();
+    base::Result<base::ByteView> next_cell();  // Reads its name too.
+    [[nodiscard]] const RowName& name() const { return name_; }
+
+private:
+    base::Decoder in_;
+    RowName name_;
+    model::Dot earlier_;  // The last dot that differs from that of `name_`.
+};
+
 // Merges the effects into the loaded state of the key, and returns what changes in the store. Cells
 // that are not new there change nothing.
 KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects);
 
-// These two keep the past: superseded versions stay until they are removed later.
+// These keep the past: superseded versions stay until they are removed later. The last one checks
+// all of the change; without a batch it does only that.
 void add_to(Batch& batch, const KeyChange& change);
 Batch to_batch(const ChangeSet& changes);
+base::Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
 
-// Encodes the names of all superseded versions (no bytes if there are none), and removes them by
-// those names. Each key is written once, so the names take no more space than in the entry.
+// Encodes the names of the superseded versions (no bytes if there are none), and removes versions
+// by any number of such encodings.
 //
-//     of each key that has any: varint slot, bytes key, varint number of versions, then of each:
-//       byte tag, bytes element, dot
-void encode_superseded(const ChangeSet& changes, base::Encoder& out);
+//     varint slot, bytes key, bytes names
+void encode_superseded(const EncodedChange& change, base::Encoder& out);
 base::Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch);
 
 }  // namespace distkv::storage

@@ -30,13 +30,13 @@ ChangeSet example() {
 
 TEST(ChangeSet, GoldenBytes) {
     const Bytes golden(
-        "\x01\x02"
-        "\x02\x01k\x00\x01"
-        "\x40\x00\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x03\x01\x01v"
-        "\x01\x40\x00\x08\x00\x00\x00\x00\x00\x00\x00\x01\x00"
+        "\x02"
+        "\x02\x01k\x00"
+        "\x11\x40\x02\x00\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x03\x01\x01v"
+        "\x0d\x40\x02\x00\x08\x00\x00\x00\x00\x00\x00\x00\x01\x00"
         "\x02\x01s\x01\x10\x01\x00\x01\x07\x01\x01\x01\x00\x10\x00\x00\x00\x00\x00\x00\x00"
-        "\x01\x48\x01m\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x02\x01\x01\x00",
-        2 + 5 + 16 + 13 + 21 + 18);
+        "\x11\x48\x02\x01m\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x02\x01\x01\x00",
+        1 + 4 + 18 + 14 + 21 + 19);
     EXPECT_EQ(encode_change_set(example()), golden);
     EXPECT_EQ(decode_change_set(golden, {1}), example());
     ChangeSet elsewhere = example();
@@ -46,10 +46,12 @@ TEST(ChangeSet, GoldenBytes) {
     EXPECT_EQ(decode_change_set(golden, {7}), elsewhere);
 }
 
-TEST(ChangeSet, EveryTruncationIsRefusedAndEveryFlipSurvived) {
+TEST(ChangeSet, EveryTruncationWithinAKeyIsRefusedAndEveryFlipSurvived) {
     const Bytes bytes = encode_change_set(example());
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_FALSE(decode_change_set(bytes.substr(0, size), {1}).has_value()) << size;
+        EXPECT_EQ(decode_change_set(bytes.substr(0, size), {1}).has_value(),
+                  size == 1 || size == 37)
+            << size;
     }
     for (std::size_t bit = 0; bit < bytes.size() * 8; ++bit) {
         Bytes flipped = bytes;
@@ -77,6 +79,31 @@ TEST(ChangeSet, AVersionThatLostStandsBeneath) {
     const KeyChange change = merge_into(state, name, {lost});
     EXPECT_EQ(change.effects.size(), 1U);
     EXPECT_EQ(state.group(Tag::kRegister).front().cell.value, "late");
+}
+
+TEST(ChangeSet, NamesShareTheirBytesAndGiveTheSameRowsAsCells) {
+    ChangeSet set = example();
+    KeyChange& change = set.keys.back();
+    for (int i = 0; i < 1000; ++i) {
+        const crdt::Field field{Tag::kMember, Bytes(60, '\0') + std::to_string(i), kVirginia};
+        change.effects.push_back({field, {.dot = {{32}, kVirginia}}});
+        change.superseded.push_back({field, {{24}, kVirginia}});
+        change.superseded.push_back({field, {{32}, kVirginia}});
+    }
+    const Bytes bytes = encode_change_set(set);
+    EXPECT_LT(bytes.size(), 15'000U);
+    EXPECT_EQ(decode_change_set(bytes, {1}), set);
+
+    std::vector<EncodedChange> changes;
+    ASSERT_TRUE(split_change_set(bytes, changes));
+    Batch batch;
+    for (const EncodedChange& each : changes) {
+        ASSERT_TRUE(add_to(&batch, {1}, each));
+    }
+    const auto tied = [](const Batch::Change& row) {
+        return std::tie(row.kind, row.key, row.value);
+    };
+    EXPECT_TRUE(std::ranges::equal(batch.changes(), to_batch(set).changes(), {}, tied, tied));
 }
 
 }  // namespace

@@ -102,13 +102,26 @@ public:
     bool put(ByteView name, const KeyState& state, Core core) {
         packed_.clear();
         pack(state, packed_);
+        const std::size_t cost = kPartBytes + name.size() + packed_.view().size();
+        make_room(cost > bytes_max_ / 8 ? 0 : cost);
+        return put_packed(name, core);
+    }
+
+    // As rewrite(), for a part without cells that is not here.
+    void put_new(ByteView name, Core core, const auto& change) {
+        packed_.clear();
+        if (change(kNoCells, packed_)) {
+            put_packed(name, core);
+        }
+    }
+
+    bool put_packed(ByteView name, Core core) {
         const std::uint64_t hash = hash_of(name);
         erase(hash);
         Owned part = make({.core = core}, name);
         if (!part) {
             return false;
         }
-        make_room(part->cost());
         if (free_.empty()) {
             free_.push_back(static_cast<std::uint32_t>(slots_.size()));
             slots_.emplace_back();
@@ -148,6 +161,14 @@ public:
         return asked_;
     }
     ByteView name_of(const KeyName& name) { return name_of(name.space, name.slot, name.key); }
+
+    // Extends the last result of name_of(). Amounts go under the name of the element's value.
+    ByteView name_of_element(std::size_t key_bytes, const crdt::Field& field) {
+        put_element_suffix(crdt::value_tag(field.tag), field.element, asked_.erase(key_bytes));
+        return asked_;
+    }
+
+    void forget(ByteView name) { erase(hash_of(name)); }
 
     // Forgotten parts keep their memory until the hand reaches them, or they are replaced.
     void forget(model::SlotRange slots) {
@@ -314,17 +335,20 @@ void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
     }
 }
 
-void MemoryTier::apply(const KeyChange& change) {
+void MemoryTier::apply(model::SpaceId space, const EncodedChange& change) {
     // While the core is not here, none of its elements counts.
-    Parts::Part* core = parts_->find(parts_->name_of(change.name));
-    const auto rewrite = [&](const crdt::Field& field, const auto& how) {
+    const ByteView key = parts_->name_of(space, change.slot, change.key);
+    Parts::Part* core = parts_->find(key);
+    const auto rewrite = [&, key_bytes = key.size()](const crdt::Field& field, const auto& how) {
         if (!crdt::has_element(field.tag)) {
             core = parts_->rewrite(core, how);
-        } else if (core != nullptr) {
-            // An element is named by the prefix of its value cells, even for an amount.
-            const Bytes name =
-                element_prefix(change.name, crdt::value_tag(field.tag), field.element);
-            parts_->rewrite(parts_->find_element(name, core->core), how);
+            return;
+        }
+        const ByteView name = parts_->name_of_element(key_bytes, field);
+        if (Parts::Part* const part = parts_->find_element(name, core->core)) {
+            parts_->rewrite(part, how);
+        } else if (field.tag == Tag::kIndex) {  // A node has only one cell.
+            parts_->put_new(name, core->core, how);
         }
     };
     if (change.summary) {
@@ -333,16 +357,22 @@ void MemoryTier::apply(const KeyChange& change) {
             return true;
         });
     }
-    for (const Effect& effect : change.effects) {
-        rewrite(effect.field, [&](ByteView cells, base::Encoder& out) {
-            return put_if_newer(cells, effect, out);
+    for (RowReader rows(change.cells); core != nullptr && rows.has_more();) {
+        const ByteView cell = rows.next_cell().value();
+        rewrite(rows.name().field, [&](ByteView cells, base::Encoder& out) {
+            return put_if_newer(cells, rows.name(), cell, out);
         });
     }
-    for (const RowName& row : change.superseded) {
-        rewrite(row.field,
-                [&](ByteView cells, base::Encoder& out) { return drop(cells, row, out); });
+    for (RowReader rows(change.superseded); core != nullptr && rows.has_more();) {
+        CHECK(rows.next_name());
+        rewrite(rows.name().field,
+                [&](ByteView cells, base::Encoder& out) { return drop(cells, rows.name(), out); });
     }
     parts_->make_room(0);
+}
+
+void MemoryTier::forget(model::SpaceId space, const EncodedChange& change) {
+    parts_->forget(parts_->name_of(space, change.slot, change.key));
 }
 
 void MemoryTier::forget(model::SlotRange slots) {

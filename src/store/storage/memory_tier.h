@@ -3,7 +3,8 @@
 //
 // It holds parts: the core of a key (every cell that belongs to no element, and the summary), and
 // elements of collections one by one. A part that is here is up to date: the caller that applies a
-// change to the engine tells the tier in the same step. That never adds a missing part.
+// change to the engine tells the tier in the same step. That adds no missing part, except a node
+// of an index: the next write is likely to need it.
 //
 // When the budget is used up, the CLOCK algorithm evicts parts unused since its hand last passed.
 #pragma once
@@ -56,8 +57,10 @@ public:
     // Returns the value of an element if it is here and is the element's only cell.
     std::optional<base::Bytes> find_lone_element(base::ByteView prefix);
 
-    // Applies a result of merge_into(), when the engine applies it.
-    void apply(const KeyChange& change);
+    // Applies a change that add_to() has checked, when the engine applies it.
+    void apply(model::SpaceId space, const EncodedChange& change);
+    // Instead of that: forgets the key, in a time independent of the size of the change.
+    void forget(model::SpaceId space, const EncodedChange& change);
 
     // Forgets the keys of these slots in every space, in a time independent of their number.
     void forget(model::SlotRange slots);

@@ -30,7 +30,10 @@ public:
         take(key, state, {crdt::set_value(state, tag, element, writer(), std::move(value))});
     }
     void take(const KeyName& key, KeyState& state, const crdt::Effects& effects) {
-        tier_.apply(merge_into(state, key, effects));
+        const base::Bytes encoded = encode_change_set({{merge_into(state, key, effects)}});
+        std::vector<EncodedChange> changes;
+        ASSERT_TRUE(split_change_set(encoded, changes));
+        tier_.apply(key.space, changes.at(0));
         for (const crdt::Effect& effect : effects) {
             seen_.raise(effect.cell.dot);
         }

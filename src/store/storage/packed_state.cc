@@ -47,12 +47,16 @@ void put(const crdt::Summary& summary, base::Encoder& out) {
     out.bytes(summary == crdt::Summary{} ? base::Bytes() : crdt::encode_summary(summary));
 }
 
-void put(const crdt::Effect& effect, base::Encoder& out) {
-    out.fixed(static_cast<std::uint8_t>(effect.field.tag));
-    if (crdt::has_element(effect.field.tag)) {
-        out.bytes(effect.field.element);
+void put_name(const crdt::Field& field, const model::Dot& dot, base::Encoder& out) {
+    out.fixed(static_cast<std::uint8_t>(field.tag));
+    if (crdt::has_element(field.tag)) {
+        out.bytes(field.element);
     }
-    effect.cell.dot.encode(out);
+    dot.encode(out);
+}
+
+void put(const crdt::Effect& effect, base::Encoder& out) {
+    put_name(effect.field, effect.cell.dot, out);
     out.nested([&] { crdt::encode_cell(effect.cell, out); });
 }
 
@@ -102,13 +106,14 @@ void unpack(ByteView packed, crdt::KeyState& into) {
     }
 }
 
-bool put_if_newer(ByteView packed, const crdt::Effect& effect, base::Encoder& out) {
-    const Around there = find(packed, effect.field);
-    if (there.dot > effect.cell.dot) {
-        return false;  // The effect is older than the cell that is there.
+bool put_if_newer(ByteView packed, const RowName& row, ByteView cell, base::Encoder& out) {
+    const Around there = find(packed, row.field);
+    if (there.dot > row.dot) {
+        return false;
     }
     out.raw(there.before);
-    put(effect, out);
+    put_name(row.field, row.dot, out);
+    out.bytes(cell);
     out.raw(there.behind);
     return true;
 }
@@ -123,10 +128,10 @@ bool drop(ByteView packed, const RowName& row, base::Encoder& out) {
     return true;
 }
 
-void put_summary(ByteView packed, const crdt::Summary& summary, base::Encoder& out) {
+void put_summary(ByteView packed, ByteView summary, base::Encoder& out) {
     base::Decoder in(packed);
     sure(in.bytes(kFrameBytesMax));
-    put(summary, out);
+    out.bytes(summary);
     out.raw(in.rest());
 }
 

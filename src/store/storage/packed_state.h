@@ -12,6 +12,8 @@
 
 namespace distkv::storage {
 
+inline constexpr base::ByteView kNoCells{"\0", 1};
+
 // Packs the summary too, but not `whole`.
 void pack(const crdt::KeyState& state, base::Encoder& out);
 void pack(const crdt::Effect& only_cell, base::Encoder& out);
@@ -21,9 +23,10 @@ void unpack(base::ByteView packed, crdt::KeyState& into);
 
 // These three write the cells as they are after a change. The first two return false, and write
 // nothing, if the change leaves them as they are.
-bool put_if_newer(base::ByteView packed, const crdt::Effect& effect, base::Encoder& out);
+bool put_if_newer(base::ByteView packed, const RowName& row, base::ByteView cell,
+                  base::Encoder& out);
 bool drop(base::ByteView packed, const RowName& row, base::Encoder& out);
-void put_summary(base::ByteView packed, const crdt::Summary& summary, base::Encoder& out);
+void put_summary(base::ByteView packed, base::ByteView summary, base::Encoder& out);
 
 // Returns the value if its cell is the only one, as in most strings and elements; else nullopt.
 // Such a string is visible at any time. `clears` is as in crdt::plain_value().

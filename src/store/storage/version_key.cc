@@ -34,11 +34,23 @@ void put_big_endian(Bytes& out, T value) {
 }
 
 void put_escaped(Bytes& out, ByteView bytes) {
-    for (std::size_t zero = 0; (zero = bytes.find('\0')) != ByteView::npos;) {
-        out.append(bytes.substr(0, zero)).append("\x00\xff", 2);
-        bytes.remove_prefix(zero + 1);
+    if (!bytes.contains('\0')) {
+        out.append(bytes).append("\0\0", 2);
+        return;
     }
-    out.append(bytes).append(2, '\0');
+    const std::size_t before = out.size();
+    const std::size_t size = before + bytes.size() + std::ranges::count(bytes, '\0') + 2;
+    out.resize_and_overwrite(size, [&](char* all, std::size_t) {
+        char* next = all + before;
+        for (const char byte : bytes) {
+            *next++ = byte;
+            if (byte == '\0') {
+                *next++ = '\xff';
+            }
+        }
+        next[0] = next[1] = '\0';
+        return size;
+    });
 }
 
 void put_origin(Bytes& out, const Origin& origin, std::uint8_t flip) {
@@ -48,10 +60,7 @@ void put_origin(Bytes& out, const Origin& origin, std::uint8_t flip) {
 }
 
 void put_field(Bytes& out, const Field& field) {
-    out += static_cast<char>(field.tag);
-    if (crdt::has_element(field.tag)) {
-        put_escaped(out, field.element);
-    }
+    put_element_suffix(field.tag, field.element, out);
     if (!crdt::is_shared(field.tag)) {
         put_origin(out, field.owner, 0);
     }
@@ -172,11 +181,16 @@ Bytes tag_prefix(const KeyName& name, Tag tag) {
 }
 
 Bytes element_prefix(const KeyName& name, Tag tag, ByteView element) {
-    Bytes out = tag_prefix(name, tag);
-    if (crdt::has_element(tag)) {
-        put_escaped(out, element);
-    }
+    Bytes out = key_prefix(name);
+    put_element_suffix(tag, element, out);
     return out;
+}
+
+void put_element_suffix(Tag tag, ByteView element, Bytes& into) {
+    into += static_cast<char>(tag);
+    if (crdt::has_element(tag)) {
+        put_escaped(into, element);
+    }
 }
 
 Bytes field_prefix(const KeyName& name, const Field& field) {
@@ -188,12 +202,12 @@ Bytes field_prefix(const KeyName& name, const Field& field) {
 Bytes version_key(const KeyName& name, const Field& field, const model::Dot& dot) {
     Bytes out;
     out.reserve(name.key.size() + field.element.size() + kRestOfNameBytes);
-    put_version_key(name, field, dot, out);
+    put_key_prefix(name.space, name.slot, name.key, out);
+    put_version_suffix(field, dot, out);
     return out;
 }
 
-void put_version_key(const KeyName& name, const Field& field, const model::Dot& dot, Bytes& into) {
-    put_key_prefix(name.space, name.slot, name.key, into);
+void put_version_suffix(const Field& field, const model::Dot& dot, Bytes& into) {
     put_field(into, field);
     into += static_cast<char>(kVersionFollows);
     put_big_endian(into, ~dot.hlc.word);

@@ -48,9 +48,9 @@ struct VersionKey {
 
 base::Bytes version_key(const model::KeyName& name, const crdt::Field& field,
                         const model::Dot& dot);
-// The same, appended to `into`.
-void put_version_key(const model::KeyName& name, const crdt::Field& field, const model::Dot& dot,
-                     base::Bytes& into);
+// These append what follows the key's prefix.
+void put_element_suffix(crdt::Tag tag, base::ByteView element, base::Bytes& into);
+void put_version_suffix(const crdt::Field& field, const model::Dot& dot, base::Bytes& into);
 base::Bytes summary_key(const model::KeyName& name);
 
 // Returns kCorrupt if the bytes are not a valid name.

@@ -204,7 +204,10 @@ private:
         if (!co_await write(to_batch(changes))) {
             co_return;
         }
-        tier_->apply(changes.keys.front());
+        const base::Bytes encoded = encode_change_set(changes);
+        std::vector<EncodedChange> split;
+        EXPECT_TRUE(split_change_set(encoded, split));
+        tier_->apply(changes.keys.front().name.space, split.at(0));
         for (const crdt::Effect& effect : arrival.effects) {
             static_cast<void>(crdt::merge(truth_[arrival.name], effect));
         }

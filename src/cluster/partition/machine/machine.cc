@@ -20,6 +20,7 @@ using world::Task;
 namespace {
 
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
+constexpr std::size_t kTierAppliesBytesMax = std::size_t{256} << 10;
 constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
 
 }  // namespace
@@ -68,7 +69,7 @@ Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) con
 // The same for an entry that is to take effect, so that it goes into the journal.
 Result<Entry> StoreMachine::read_and_keep(base::ByteView bytes, Staged& staged) const {
     const GroupState& state = staged.state ? *staged.state : now_.state;
-    Result<Entry> entry = decode_entry(bytes, state.space());
+    Result<Entry> entry = skim_entry(bytes);
     if (state.journal_ms > 0 && entry) {
         add_to_journal(rows_id(state), staged.seen.newest(), *entry, bytes, staged.batch);
     }
@@ -81,6 +82,8 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     }
     const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
     if (staged.done.empty()) {  // Most batches are one entry.
+        staged.batch.reserve(entry.body.size() *
+                             (entry.body.size() > kTierAppliesBytesMax ? 4 : 1));
         staged.done.reserve(bundled.size());
         staged.sets.reserve(bundled.size());
     }
@@ -139,14 +142,19 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
                       staged);
     }
     staged.note_stamp(entry.header);
-    const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
+    const GroupState& state = staged.state ? *staged.state : now_.state;
     for (Outcome& outcome : changes.outcomes) {
-        for (const storage::KeyChange& change : outcome.set.keys) {
-            storage::add_to(staged.batch, change);
+        Staged::Set set{.at = entry.header.hlc,
+                        .space = state.space(),
+                        .encoded = std::make_unique<base::Bytes>(std::move(outcome.encoded_set)),
+                        .epoch = state.is_home() ? std::nullopt : std::optional(entry.header.epoch),
+                        .writer = std::move(outcome.client.name),
+                        .is_transacted = outcome.commits()};
+        TRY(storage::split_change_set(*set.encoded, set.changes));
+        for (const storage::EncodedChange& change : set.changes) {
+            TRY(storage::add_to(&staged.batch, set.space, change));
         }
-        staged.sets.push_back({entry.header.hlc, std::move(outcome.set),
-                               is_home ? std::nullopt : std::optional(entry.header.epoch),
-                               std::move(outcome.client.name), outcome.commits()});
+        staged.sets.push_back(std::move(set));
         if (!outcome.steps.empty()) {
             outcome.raise_by_finish(staged.seen);
             for (TxnStep& step : outcome.steps) {
@@ -270,7 +278,7 @@ Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
 
 void StoreMachine::note_past(const Staged& staged, Past& past) {
     for (const Staged::Set& set : staged.sets) {
-        past.note(set.at, set.changes, set.epoch);
+        past.note(set.at, set.changes, set.epoch, set.is_transacted);
     }
 }
 
@@ -285,10 +293,12 @@ void StoreMachine::note_keys(const Staged& staged) {
         written_ = LastWrites(staged.seen.newest());
     }
     for (const Staged::Set& set : staged.sets) {
-        for (const storage::KeyChange& change : set.changes.keys) {
-            store_.tier().apply(change);
+        const bool is_large = set.is_transacted && set.encoded->size() > kTierAppliesBytesMax;
+        for (const storage::EncodedChange& change : set.changes) {
+            is_large ? store_.tier().forget(set.space, change)
+                     : store_.tier().apply(set.space, change);
             if (by_key) {
-                written_.add(change.name.key, set.at);
+                written_.add(change.key, set.at);
             }
         }
     }
@@ -301,10 +311,10 @@ void StoreMachine::note_keys(const Staged& staged) {
 // Notes the keys of transactions, and wakes the requests that wait for them.
 void StoreMachine::note_steps(const Staged& staged) {
     for (const Staged::Set& set : staged.sets) {
-        for (const storage::KeyChange& change : set.changes.keys) {
+        for (const storage::EncodedChange& change : set.changes) {
             if (set.is_transacted) {
-                transacted_.add(change.name.key, set.at);
-                store_.key_waits().wake(group_, change.name.key);
+                transacted_.add(change.key, set.at);
+                store_.key_waits().wake(group_, change.key);
             }
         }
     }

@@ -12,38 +12,45 @@ using base::Bytes;
 namespace {
 
 // A chunk is removed as a whole, once its last version may go. So it must span little time.
-constexpr std::size_t kChunkBytes = std::size_t{64} << 10;
+constexpr std::size_t kChunkBytes = std::size_t{32} << 10;
 constexpr time::Duration kChunkSpan = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void Past::note(time::Hlc at, const storage::ChangeSet& changes,
-                std::optional<std::uint64_t> epoch) {
-    if (std::ranges::all_of(changes.keys, [](const auto& key) { return key.superseded.empty(); })) {
-        return;
+void Past::note(time::Hlc at, std::span<const storage::EncodedChange> changes,
+                std::optional<std::uint64_t> epoch, bool is_transacted) {
+    std::uint64_t piece = 0;
+    for (const storage::EncodedChange& change : changes) {
+        storage::encode_superseded(change, noted_);
+        if (is_transacted && noted_.view().size() > kChunkBytes) {
+            take_noted(at, epoch, piece++);
+        }
     }
-    if (epoch) {
-        noted_.varint(*epoch);
-        noted_.fixed(at.word);
-        noted_.nested([&] { storage::encode_superseded(changes, noted_); });
-    } else {
-        storage::encode_superseded(changes, noted_);
+    if (!noted_.view().empty()) {
+        take_noted(at, epoch, piece);
     }
+}
+
+// The chunks of one entry need names that ascend, so `first` counts their pieces.
+void Past::take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
     const Bytes& names = noted_.view();
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
         chunks_.back().has_epochs != epoch.has_value()) {
-        chunks_.push_back({.first = at, .has_epochs = epoch.has_value()});
+        chunks_.push_back({.first = {at.word + piece}, .has_epochs = epoch.has_value()});
     }
     Chunk& chunk = chunks_.back();
-    if (epoch && chunk.names.empty()) {
-        base::Encoder out;
-        out.varint(model::kSlots);
-        chunk.names = out.view();
-        bytes_ += chunk.names.size();
+    base::Encoder head;
+    if (epoch) {
+        if (chunk.names.empty()) {
+            head.varint(model::kSlots);
+        }
+        head.varint(*epoch);
+        head.fixed(at.word);
+        head.varint(names.size());
     }
-    bytes_ += names.size();
-    chunk.names += names;
+    bytes_ += head.view().size() + names.size();
+    chunk.names.append(head.view()).append(names);
     chunk.last = at;
     noted_.clear();
 }

@@ -6,7 +6,8 @@
 // again from the log, after all those in the engine. Versions must be removed in order: if a
 // tombstone went before the version that it hides, that version would show again.
 //
-// For the same reason, the versions that one entry names are removed together.
+// For the same reason, the versions that one entry names are removed together. Only those of a
+// transaction, which may be very many, go change by change: each builds on those before it.
 //
 //     name of a chunk's row   storage::past_key()
 //     value                   storage::encode_superseded() of each entry
@@ -29,14 +30,15 @@ namespace distkv::partition {
 class Past {
 public:
     struct Chunk {
-        time::Hlc first;  // The stamps of the entries that named them.
+        time::Hlc first;  // The stamps of the entries that named them. See take_noted().
         time::Hlc last;
         base::Bytes names;
         bool has_epochs = false;
     };
 
     // Notes what the entry stamped `at` supersedes. `epoch` is needed if it may be taken back.
-    void note(time::Hlc at, const storage::ChangeSet& changes, std::optional<std::uint64_t> epoch);
+    void note(time::Hlc at, std::span<const storage::EncodedChange> changes,
+              std::optional<std::uint64_t> epoch, bool is_transacted);
 
     // Adds the removal of the versions that a chunk names to the batch.
     static base::Result<void> remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
@@ -54,6 +56,8 @@ public:
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
 private:
+    void take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece);
+
     std::deque<Chunk> chunks_;
     std::size_t bytes_ = 0;
     base::Encoder noted_;  // The buffer of note().

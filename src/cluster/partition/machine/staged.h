@@ -13,8 +13,10 @@ struct StoreMachine::Staged {
     storage::Batch batch;
     struct Set {
         time::Hlc at;
-        storage::ChangeSet changes;
-        std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
+        model::SpaceId space;
+        std::unique_ptr<base::Bytes> encoded;
+        std::vector<storage::EncodedChange> changes;  // They point into `encoded`.
+        std::optional<std::uint64_t> epoch;           // Set at a branch, which may take it back.
         base::Bytes writer = {};
         bool is_transacted = false;
     };

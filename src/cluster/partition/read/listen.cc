@@ -72,14 +72,12 @@ void StoreMachine::note_events(Staged& staged) {
         return;
     }
     for (const Staged::Set& set : staged.sets) {
-        const base::Bytes* last = nullptr;
-        for (const storage::KeyChange& change : set.changes.keys) {
-            if (last == nullptr || *last != change.name.key) {
-                if (!model::is_hidden(change.name.key)) {
-                    events_.changes.add(set.at, now, {.name = change.name.key, .text = set.writer});
-                }
+        std::optional<base::ByteView> last;
+        for (const storage::EncodedChange& change : set.changes) {
+            if (std::exchange(last, change.key) != change.key && !model::is_hidden(change.key)) {
+                events_.changes.add(set.at, now,
+                                    {.name = base::Bytes(change.key), .text = set.writer});
             }
-            last = &change.name.key;
         }
     }
 }

@@ -34,6 +34,8 @@ enum class Kind : std::uint8_t {
     kMerged = 12,
 };
 
+using SpaceOfKeys = std::optional<model::SpaceId>;  // nullopt: a reader only skims.
+
 constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
 
 constexpr auto kFailureFields = [](auto& f, auto& error) {
@@ -64,7 +66,7 @@ Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& al
 
 }  // namespace
 
-void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
+void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
     f(outcome.request.coordinator, outcome.request.incarnation, outcome.request.sequence);
     f(outcome.needs_from);
     f.bytes(outcome.client.name, model::kClientNameBytesMax);
@@ -72,9 +74,13 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
     f.bytes(outcome.answer, kFrameBytesMax);
     f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
     f(outcome.adds.hidden, outcome.adds.sagas);
+    if (f.is_reading() ? !space : !outcome.encoded_set.empty()) {
+        f.bytes(outcome.encoded_set, kFrameBytesMax);
+        return;
+    }
     f.nested(
         outcome.set, kFrameBytesMax,
-        [space](base::ByteView bytes) { return storage::decode_change_set(bytes, space); },
+        [space](base::ByteView bytes) { return storage::decode_change_set(bytes, *space); },
         [](const storage::ChangeSet& set, base::Encoder& out) {
             storage::encode_change_set(set, out);
         });
@@ -133,14 +139,14 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     }
 }
 
-constexpr auto whole_outcome_fields(model::SpaceId space) {
+constexpr auto whole_outcome_fields(SpaceOfKeys space) {
     return [space](auto& f, auto& outcome) {
         fields(f, outcome, space);
         hint_fields(f, outcome);
     };
 }
 
-void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
+void fields(auto& f, Like<Changes> auto& changes, SpaceOfKeys space) {
     f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
     f.check(!changes.outcomes.empty(), "an entry has no requests");
     if (f.goes_on(has_hints(changes))) {
@@ -191,14 +197,14 @@ void fields(auto& f, Like<TakenBack> auto& back) {
     f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
 }
 
-void fields(auto& f, Like<Merged> auto& merged, model::SpaceId space) {
+void fields(auto& f, Like<Merged> auto& merged, SpaceOfKeys space) {
     f(merged.write, merged.adds_to_seen);
     f.maybe(merged.peering, "changes the peering");
     whole_outcome_fields(space)(f, merged.outcome);
 }
 
 // All that follows the header.
-void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
+void fields(auto& f, Like<Entry> auto& entry, SpaceOfKeys space) {
     using enum Kind;
     // In the order of the variant.
     const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,     kFollowed,
@@ -242,6 +248,10 @@ Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space) {
     return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(space));
 }
 
+Result<Outcome> skim_outcome(base::ByteView bytes) {
+    return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt));
+}
+
 bool Entry::is_firm() const {
     const auto is_strong = [](const Outcome& one) { return one.hints.is_strong; };
     const base::Overloaded by_kind{
@@ -276,7 +286,9 @@ Result<std::vector<base::ByteView>> Followed::unbundled() const {
     return all;
 }
 
-Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
+namespace {
+
+Result<Entry> read_entry(base::ByteView bytes, SpaceOfKeys space) {
     base::Decoder in(bytes);
     Entry entry{.header = TRY(model::EntryHeader::decode(in)), .what = {}};
     const std::uint64_t level = entry.header.feature_level;
@@ -293,6 +305,16 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
         return std::move(f).error();
     }
     return entry;
+}
+
+}  // namespace
+
+Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
+    return read_entry(bytes, space);
+}
+
+Result<Entry> skim_entry(base::ByteView bytes) {
+    return read_entry(bytes, std::nullopt);
 }
 
 Result<model::Dot> write_in(base::ByteView bytes) {

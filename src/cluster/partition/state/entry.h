@@ -98,6 +98,9 @@ struct Outcome {
     time::Hlc cause = {};       // As in model::Change.
     time::Hlc decided_at = {};  // Of a finish.
 
+    // If not empty, this is the change set in its encoding, and `set` is empty.
+    base::Bytes encoded_set = {};
+
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
     // The rows of a finish have the origin of their primary, which may be new here.
@@ -106,9 +109,10 @@ struct Outcome {
     bool operator==(const Outcome&) const = default;
 };
 
-// For Intent::changes. The decoded keys get `space`.
+// For Intent::changes. They decode as decode_entry() and skim_entry() do.
 base::Bytes encode(const Outcome& outcome);
 base::Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space);
+base::Result<Outcome> skim_outcome(base::ByteView bytes);
 
 // One or more requests, each evaluated on top of those before it. They take effect together.
 struct Changes {
@@ -236,6 +240,8 @@ base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 
 // The decoded keys get `space`, the space of the partition that the entry is for.
 base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
+// The same, but change sets stay in Outcome::encoded_set, and are not checked.
+base::Result<Entry> skim_entry(base::ByteView bytes);
 
 // Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or
 // follows a group other than `source`, where positions mean something else. Without a `source`, any

@@ -114,7 +114,7 @@ TEST(PartitionEntry, GoldenBytes) {
                            "ab\0",
                            12)},
         {{.what = Merged{.write = {time::Hlc{5}, {{2}, 3}}}},
-         Bytes("\1\1\0\x0c\5\0\0\0\0\0\0\0\2\3", 14) + Bytes(15, '\0') + Bytes("\2\1\0\0\0\0", 6)},
+         Bytes("\1\1\0\x0c\5\0\0\0\0\0\0\0\2\3", 14) + Bytes(15, '\0') + Bytes("\1\2\0\0\0", 5)},
         {copied(), Bytes("\x01\x01\0\x07\x07\x14\x03\x02\0\x01k\x01v\x01\0\x01w\x01r\x05\x09", 21)},
     };
     for (const auto& [entry, bytes] : cases) {

@@ -21,7 +21,9 @@ Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id)
     }
     const auto life = lives_.find({id.coordinator, id.incarnation});
     const std::uint64_t gone = life == lives_.end() ? forgotten_ : life->second.gone;
-    if (life != lives_.end()) {
+    // Most requests are newer than all that are remembered.
+    if (life != lives_.end() && !life->second.answers.empty() &&
+        id.sequence <= life->second.answers.rbegin()->first) {
         const auto answer = life->second.answers.find(id.sequence);
         if (answer != life->second.answers.end()) {
             return answer->second;
