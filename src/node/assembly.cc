@@ -350,8 +350,6 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     clock::CeilingFile file(world, "clock");
     const time::Hlc floor = CO_TRY(co_await file.load());
     clock::DurableClock clock(world, std::move(file), floor, kLeapBelieved);
-    co_await clock.catch_up();
-    clock.ask_first();
     Bulletin bulletin(world);
     auto engine = CO_TRY(co_await options.open_engine(world));
     ReactorStorage storage{world, clock, bulletin, {world, std::move(engine), options.tier_bytes}};
@@ -359,6 +357,8 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     options.host.ends_with_world = false;
     options.host.urgent_group = control::kDirectoryGroup;
     CO_TRY(co_await storage.open(options));
+    co_await clock.catch_up();  // Opening stamps nothing, and has used up some of this wait.
+    clock.ask_first();
     ControlPlane plane(bulletin, storage);
     ReactorServices services(storage, plane, options);
 

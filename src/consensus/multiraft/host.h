@@ -44,9 +44,9 @@ struct HostOptions {
     time::Duration sleep_after = 2s;
 
     // When all machines together have this many unflushed bytes, the host flushes them, largest
-    // first, and cuts their logs. A start replays these bytes, which takes five seconds at most.
+    // first, and cuts their logs. A start replays these bytes, which takes about two seconds.
     // (An entry counts as at least kEntryBytesMin: a smaller one takes as long.)
-    std::size_t flush_bytes = std::size_t{256} << 20;
+    std::size_t flush_bytes = std::size_t{64} << 20;
     // The host also flushes when the logs of all groups together exceed this.
     std::size_t retained_bytes_max = std::size_t{512} << 20;
     // This much log stays uncut for lagging members: it is cheaper than a snapshot.
