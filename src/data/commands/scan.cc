@@ -62,7 +62,7 @@ Result<Page> page_at(Collection& collection, std::uint64_t cursor, const ScanOpt
 Result<Page> page_of_leaves(Invocation& call, Collection& set, std::uint64_t cursor,
                             const ScanOptions& options) {
     Index index(call.keys, *TRY(call.keys.open(call.words[1])), crdt::Type::kSortedSet);
-    const Index::Node first = TRY(index.read(cursor));
+    const Index::Node& first = *TRY(index.read(cursor));
     const bool goes_on = first.height == 0 && !first.entries.empty();
     const std::uint64_t from = goes_on ? TRY(set.rank(first.entries.front().sort_key)) : 0;
     const std::uint64_t least =

@@ -51,6 +51,8 @@ public:
         return row_for(words) != nullptr;
     }
 
+    Result<void> spend(std::uint64_t work) override { return keys_.spend(work); }
+
 private:
     void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
                 base::Bytes& reply) {

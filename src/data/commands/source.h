@@ -23,6 +23,22 @@ struct CountedKeys {
 // The kInvalid of a source that cannot list or count all keys of its keyspace.
 std::unexpected<base::Error> needs_one_partition();
 
+// The work that a request may do without a pause. One that needs more is *large* (txn/large.cc).
+inline constexpr std::uint64_t kWorkAtOnce = 16'000;
+
+// Counts work for a source that cannot pause.
+struct Allowance {
+    std::uint64_t most = UINT64_MAX;
+    std::uint64_t spent = 0;
+
+    [[nodiscard]] bool is_exceeded() const { return spent > most; }
+    base::Result<void> spend(std::uint64_t work) {
+        spent += work;
+        return is_exceeded() ? base::fail(base::Errc::kInvalid, "too much work")
+                             : base::Result<void>();
+    }
+};
+
 // Errors: kRetry: it is not at hand, and the request is evaluated again when it is.
 class Source {
 public:
@@ -53,6 +69,9 @@ public:
     }
     // Returns how often the key was used lately, if this source counts that.
     virtual std::optional<std::uint64_t> uses_of(base::ByteView /*key*/) { return std::nullopt; }
+    // Hears of work, in units of about a microsecond. An error spoils the workspace.
+    virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }
+
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "commands/collections/collection.h"
+#include "commands/collections/index.h"
 #include "commands/collections/lifetimes.h"
 #include "commands/collections/sweep.h"
 #include "commands/streams/events.h"
@@ -20,6 +21,14 @@ using crdt::Tag;
 namespace {
 
 constexpr std::size_t kBesideCellBytes = 64;
+// That estimate is far too high for many cells of one key. The entry itself is checked later.
+constexpr std::size_t kLargeWrittenBytesMax = 4 * base::limits::kFrameBytesMax;
+// A key with more changed parts takes several changes, which are trimmed one by one.
+constexpr std::size_t kCellsOfChangeMax = 512;
+
+constexpr std::uint64_t kWorkOfKey = 4;
+constexpr std::uint64_t kWorkOfPart = 3;
+constexpr std::uint64_t kWorkOfWrite = 4;
 
 bool is_of_active_region(const storage::RowName& row) {
     return row.field.owner.is_active();
@@ -96,10 +105,13 @@ Result<void> Workspace::check_unspoiled() const {
 }
 
 Result<void> Workspace::count_walked(std::uint64_t elements) {
-    constexpr std::uint64_t kMost = base::limits::kElementsWalkedMax;
-    walked_ += std::min(elements, kMost + 1);
-    if (walked_ > kMost) {
-        return spoil({Errc::kInvalid, "the request visits more than " + std::to_string(kMost) +
+    const std::uint64_t most =
+        is_large() ? base::limits::kLargeElementsWalkedMax : base::limits::kElementsWalkedMax;
+    elements = std::min(elements, most + 1);
+    TRY(spend((elements + 1) / 2));
+    walked_ += elements;
+    if (walked_ > most) {
+        return spoil({Errc::kInvalid, "the request visits more than " + std::to_string(most) +
                                           " elements; ask for a range, or scan"});
     }
     return check_unspoiled();
@@ -121,7 +133,7 @@ Result<void> Workspace::count_written(std::size_t bytes) {
         return spoil({Errc::kInvalid, "a read-only request tried to write"});
     }
     bytes_ += bytes;
-    if (bytes_ > base::limits::kFrameBytesMax) {
+    if (bytes_ > (is_large() ? kLargeWrittenBytesMax : base::limits::kFrameBytesMax)) {
         return spoil(
             {Errc::kInvalid, "the request's changes do not fit in one log entry; split it"});
     }
@@ -152,6 +164,7 @@ Result<OpenKey*> Workspace::open(ByteView name) {
         return refuse("ERR a key has at most " + std::to_string(base::limits::kKeyBytesMax) +
                       " bytes");
     }
+    TRY(spend(kWorkOfKey));
     model::KeyName full{.key = Bytes(name)};
     Result<crdt::KeyState> core = source_.core(full);
     if (!core) {
@@ -181,7 +194,9 @@ Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_n
             part.cells.put(cell);
         }
     } else if (is_first && key.had_elements && !is_new) {
-        Result<crdt::KeyState> cells = source_.element(key.name, tag, element);
+        Result<void> spent = source_.spend(kWorkOfPart);
+        Result<crdt::KeyState> cells = spent ? source_.element(key.name, tag, element)
+                                             : std::unexpected(std::move(spent).error());
         if (!cells) {
             key.parts.erase(place);
             return spoil(std::move(cells).error());
@@ -213,6 +228,7 @@ Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
 
 // Only the last version of a cell leaves the workspace, so only that one counts.
 Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
+    TRY(spend(kWorkOfWrite));
     const auto bytes_of = [&](const crdt::Cell& cell) {
         return kBesideCellBytes + key.name.key.size() + effect.field.element.size() +
                cell.value.size();
@@ -238,6 +254,7 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (effects.empty()) {
         return {};
     }
+    TRY(spend(kWorkOfWrite));
     // Whatever deletes, replaces or expires a key comes by here. Only a copy may do so to events.
     if (key.core.summary.of(crdt::Type::kStream) > 0 && !sees_hidden_ &&
         TRY(is_event_stream(*this, key.name.key))) {
@@ -252,6 +269,7 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     const auto before =
         key.core.summary.nothing_lives() ? std::nullopt : std::optional(key.core.summary);
     if (key.header.expires_ms.value_or(UINT64_MAX) <= now_ms()) {
+        ++written_.expired;
         notify('x', "expired", key.name.key);
     } else if (key.header.expired(now_)) {
         notify('h', "hexpired", key.name.key);
@@ -346,9 +364,28 @@ void Workspace::finish(OpenKey& key, Part& part, storage::KeyChange& change) con
     }
 }
 
+// Returns the key's last change, which is not noted yet.
+Result<storage::KeyChange> Workspace::finish_parts(OpenKey& key) {
+    TRY(Index::write_nodes(*this, key));
+    storage::KeyChange change{.name = key.name};
+    for (auto& [field, part] : key.parts) {
+        if (!part.changed) {
+            continue;
+        }
+        TRY(spend(1));
+        if (is_large() && change.effects.size() >= kCellsOfChangeMax) {
+            note(key, std::exchange(change, {.name = key.name}));
+        }
+        change.effects.reserve(std::min(key.parts.size(), kCellsOfChangeMax));
+        finish(key, part, change);
+    }
+    return change;
+}
+
 Result<Written> Workspace::finish() {
     TRY(check_unspoiled());
     for (auto& [name, key] : keys_) {
+        TRY(spend(1));
         crdt::Summary& summary = key.core.summary;
         if (!key.changed || summary.written.empty()) {
             continue;
@@ -359,14 +396,7 @@ Result<Written> Workspace::finish() {
             crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
             TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element is gone.
         }
-        storage::KeyChange change{.name = key.name};
-        change.effects.reserve(
-            std::ranges::count_if(key.parts, [](const auto& each) { return each.second.changed; }));
-        for (auto& [field, part] : key.parts) {
-            if (part.changed) {
-                finish(key, part, change);
-            }
-        }
+        storage::KeyChange change = TRY(finish_parts(key));
         summary.has_strays = summary.has_strays || key.is_active;
         if (!summary.has_strays && summary.nothing_lives() && !crdt::has_debris(key.core)) {
             summary.written = {};  // No element is left, so the header has nothing to hide.

@@ -6,6 +6,7 @@
 // its owner throws it away, so nothing has happened.
 #pragma once
 
+#include <forward_list>
 #include <map>
 #include <optional>
 #include <utility>
@@ -29,11 +30,26 @@ struct Part {
     bool changed = false;
 };
 
+// A node of an index (collections/index.h). It is decoded once, and encoded by finish().
+struct IndexNode {
+    struct Entry {
+        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
+        std::uint64_t child = 0;
+        std::uint64_t count = 1;
+    };
+    std::uint8_t height = 0;
+    std::uint64_t last_number = 0;
+    std::vector<Entry> entries;  // Their sort keys point into parts, or into OpenKey::sort_keys.
+    bool changed = false;
+};
+
 struct OpenKey {
     model::KeyName name;
     crdt::KeyState core;
     crdt::Header header;  // Decoded from the core.
     std::map<std::pair<crdt::Tag, base::Bytes>, Part> parts;
+    std::map<std::pair<crdt::Type, std::uint64_t>, IndexNode> nodes;
+    std::forward_list<base::Bytes> sort_keys;  // Those that were added to `nodes`.
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;
@@ -58,6 +74,7 @@ struct Written {
     std::vector<Increment> increments;
     std::vector<model::Event> messages;
     std::optional<std::vector<Label>> labels;  // Only after make_labels().
+    std::uint64_t expired = 0;  // Keys that were removed or replaced after their expiry.
 };
 
 class Workspace {
@@ -71,6 +88,8 @@ public:
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
     // For a partition of an active keyspace. Call it before any key is opened.
     void set_active(const ActiveBranch& branch) { branch_ = branch; }
+    // For a request that runs in steps, and so has higher limits.
+    void set_large() { spent_by_scripts_.is_large = true; }
     void set_now(time::Hlc now) { now_ = now; }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
@@ -113,6 +132,7 @@ public:
     crdt::Writer next_writer();
     [[nodiscard]] crdt::Writer writer() const { return {dot_, seen_, now_}; }
 
+    [[nodiscard]] bool is_large() const { return spent_by_scripts_.is_large; }
     [[nodiscard]] bool is_active() const { return branch_.has_value(); }
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
@@ -125,6 +145,11 @@ public:
     void notify(char kind, base::ByteView event, base::ByteView key);
     base::Result<void> publish(model::Event message);
 
+    // Tells the source of work (Source::spend), which may pause here.
+    base::Result<void> spend(std::uint64_t work) {
+        base::Result<void> spent = source_.spend(work);
+        return spent ? spent : spoil(std::move(spent).error());
+    }
     // Counts elements that were walked over, and spoils the workspace if they are too many.
     base::Result<void> count_walked(std::uint64_t elements);
     // The same for bytes of values that were read.
@@ -138,6 +163,8 @@ public:
     base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
                              bool is_new = false);
     base::Result<void> write(OpenKey& key, Part& part, crdt::Effect effect);
+    // Notes that the key changes, by about that many bytes of an entry.
+    base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     // Returns the writer of the key's index and debris.
     [[nodiscard]] crdt::Writer derived_writer(const OpenKey& key) const {
         return {{dot_.hlc, key.is_active ? model::kLocalOrigin : dot_.origin}, seen_, now_};
@@ -157,7 +184,7 @@ private:
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);
     base::Result<void> count_written(std::size_t bytes);
-    base::Result<void> count_written(OpenKey& key, std::size_t bytes);
+    base::Result<storage::KeyChange> finish_parts(OpenKey& key);
     void note(OpenKey& key, storage::KeyChange change);
     void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
     void notify_if_new(base::ByteView name);

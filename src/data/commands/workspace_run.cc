@@ -103,6 +103,7 @@ Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
 }
 
 Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
+    TRY(spend(1));
     OpenKey& key = *TRY(open(name));
     if (const auto* const what = std::get_if<model::Reap>(&action)) {
         return reap(key, *what);
@@ -197,6 +198,7 @@ Result<void> Workspace::run(const Command& command, Invocation& call) {
     if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
         TRY(check_mode(command, is_active()));
     }
+    TRY(spend(1));
     const std::uint64_t steps = steps_;
     static_cast<void>(next_writer());
     const auto* const make = std::get_if<MakePlan>(&command.how);

@@ -10,6 +10,7 @@ namespace {
 
 constexpr int kInstructionsAtOnce = 100;
 constexpr std::uint64_t kWorkBetweenChecks = kInstructionsAtOnce;
+constexpr std::uint64_t kWorkOfMicrosecond = 100;
 constexpr std::uint64_t kWorkOfCall = 4;
 constexpr std::uint64_t kWorkOfBlock = 10;  // A block is allocated, marked and freed.
 constexpr std::size_t kBytesPerWork = 32;
@@ -24,12 +25,17 @@ bool is_within_bounds(State& state, std::uint64_t work, std::size_t bytes) {
     Run& run = state.run;
     if (state.heap_bytes + bytes > run.heap_bytes_max) {
         note_bound(run, "needs too much memory");
-    } else if (run.work + work > kWorkMax) {
+    } else if (run.work + work > run.work_max) {
         note_bound(run, "does too much work");
     } else if (run.work >= run.next_check && !run.stopped) {
         run.next_check = run.work + kWorkBetweenChecks;
         if (run.deadline && state.clock() > *run.deadline) {
             note_bound(run, "takes too long");
+        } else if (run.commands != nullptr) {
+            const std::uint64_t untold = run.work - std::exchange(run.work_told, run.work);
+            if (auto spent = run.commands->spend(untold / kWorkOfMicrosecond); !spent) {
+                note_stop(run, std::move(spent).error());
+            }
         }
     }
     return !run.stopped;

@@ -141,9 +141,10 @@ Result<Run> perform(State& state, lua_CFunction what, Run run, Spent& spent) {
     }
     const time::MonoTime began = state.clock ? state.clock() : time::MonoTime();
     if (state.clock) {
-        run.deadline = began + (kTimeMax - spent.time);
+        run.deadline = began + ((spent.is_large ? kLargeTimeMax : kTimeMax) - spent.time);
     }
-    run.work = spent.work;
+    run.work = run.work_told = spent.work;
+    run.work_max = spent.is_large ? kLargeWorkMax : kWorkMax;
     run.heap_bytes_max = state.heap_bytes + kRunBytesMax;
     state.run = std::move(run);
     count_instructions(state.lua);

@@ -59,12 +59,16 @@ public:
     virtual base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
                                    base::Bytes& reply) = 0;
     [[nodiscard]] virtual bool knows(wire::RespArguments words) const = 0;
+
+    // Hears of the script's own work, in units of about a microsecond. An error ends the script.
+    virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }
 };
 
 // The work and time that the scripts of one request have used. They share one bound.
 struct Spent {
     std::uint64_t work = 0;
     time::Duration time{};
+    bool is_large = false;  // The request runs in steps, and has higher bounds.
 };
 
 struct Reduction;

@@ -25,6 +25,10 @@ inline constexpr std::uint64_t kWorkMax = 20'000'000;
 // long strings, a lookup among keys that collide. A simulated clock stands still during a script,
 // so this bound never changes what a seed does.
 inline constexpr time::Duration kTimeMax = std::chrono::seconds(1);
+// The same two for a large request. Its time includes what it waits for.
+inline constexpr std::uint64_t kLargeWorkMax = 100'000'000;
+inline constexpr time::Duration kLargeTimeMax = std::chrono::seconds(20);
+
 // What a run may add to the heap, garbage included: a few of the largest values.
 inline constexpr std::size_t kRunBytesMax = std::size_t{128} << 20;
 // A larger heap is thrown away after a run. This also bounds the cache of compiled scripts.
@@ -39,6 +43,8 @@ struct Run {
     Reduction* reduction = nullptr;
 
     std::uint64_t work = 0;
+    std::uint64_t work_max = kWorkMax;
+    std::uint64_t work_told = 0;   // To `commands`.
     std::uint64_t next_check = 0;  // The bounds are checked when `work` reaches it.
     std::size_t heap_bytes_max = SIZE_MAX;
     std::optional<time::MonoTime> deadline;

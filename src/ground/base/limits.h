@@ -73,10 +73,12 @@ inline constexpr std::size_t kListPositionBytesMax = 4096;
 inline constexpr std::size_t kElementBytesMax = std::size_t{64} << 10;
 
 // Elements of one command. All its effects are one entry of the log, and each may read a few cells.
-inline constexpr std::size_t kCommandElementsMax = 16384;
+inline constexpr std::size_t kCommandElementsMax = 32768;
 
 // Elements of collections that one request may walk over. Its node does nothing else meanwhile.
 inline constexpr std::size_t kElementsWalkedMax = 250'000;
+// The same for a large request, which runs in steps (txn/large.cc). Only its memory is bounded.
+inline constexpr std::size_t kLargeElementsWalkedMax = 1'000'000;
 // Likewise, the bytes of values that the commands of one request may read.
 inline constexpr std::size_t kBytesReadMax = std::size_t{256} << 20;
 // Likewise, the cells of the keys that a read of the past loads whole. It reads others by parts.

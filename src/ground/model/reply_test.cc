@@ -70,7 +70,7 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
     const std::vector<std::pair<Bytes, std::string_view>> table{
         {text("\x00", 1), "a reply: version 0 of an encoding"},
         {text("\x01\x40", 2), "a reply: flags: 64 is above 63"},
-        {text("\x01\x00", 2) + at + "\x81\x80\x01", "a reply: answer count: 16385 is above 16384"},
+        {text("\x01\x00", 2) + at + "\x81\x80\x02", "a reply: answer count: 32769 is above 32768"},
         {text("\x01\x01", 2) + at + text("\x01\x00", 2) + dot_bytes() + text("\x00", 1),
          "a reply: answers although a watched key changed"},
         {text("\x01\x00", 2) + at + "\x01\x05", "a reply: answer 0: kind: 5 is above 4"},

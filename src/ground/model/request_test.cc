@@ -163,9 +163,9 @@ TEST(Request, AnErrorNamesWhatIsWrong) {
         {text("\x01\x80\x80\x80\x80\x10\x00\x00\x00\x00\x00\x00\x00\x00", 14),
          "a request: invalid keyspace id 4294967296"},
         {text("\x01\x01\x00\x08", 4), "a request: level: 8 is above 7"},
-        {head() + "\x81\x80\x01", "a request: watched count: 16385 is above 16384"},
+        {head() + "\x81\x80\x02", "a request: watched count: 32769 is above 32768"},
         {head() + "\x01\x03wat", "a request: watched 0: version: the input ends early"},
-        {front + "\x81\x80\x01", "a request: operation count: 16385 is above 16384"},
+        {front + "\x81\x80\x02", "a request: operation count: 32769 is above 32768"},
         {front + text("\x02\x01k\x00\x01k\x10", 7),
          "a request: operation 1: action: 16 is above 15"},
         {front + "\x01\x81\x80\x04", "a request: operation 0: key: a byte string of 65537 bytes"},
@@ -227,9 +227,9 @@ TEST(Request, WhatIsTooLargeIsNotSent) {
         {request_of({{"k", SetRange{.part = value}}}), "a value of 16777217 bytes"},
         {request_of({{"k", IncrementReal{.by = value}}}), "a value of 16777217 bytes"},
         {request_of({{"k", compares}}), "a request of 17977409 bytes; at most 17760256 are"},
-        {many, "16385 watched keys in one request; at most 16384 are allowed"},
+        {many, "32769 watched keys in one request; at most 32768 are allowed"},
         {request_of(std::vector<Op>(limits::kCommandElementsMax + 1)),
-         "16385 operations in one request; at most 16384 are allowed"},
+         "32769 operations in one request; at most 32768 are allowed"},
         {nowhere, "invalid keyspace id 0"},
     };
     for (const auto& [request, error] : table) {

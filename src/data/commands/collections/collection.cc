@@ -199,6 +199,7 @@ Result<std::vector<Item>> Collection::elements(std::uint64_t from, std::uint64_t
     const std::vector<ByteView> sort_keys = TRY(Index(*keys_, *key_, type_).range(from, count));
     found.reserve(count);
     for (const ByteView sort_key : sort_keys) {
+        TRY(keys_->spend(found.size() % 8 == 0 ? 1 : 0));
         found.push_back({.element = Bytes(element_of(type_, sort_key)),
                          .score = type_ == Type::kSortedSet ? score_of_prefix(sort_key) : 0});
     }
@@ -211,6 +212,7 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
         return found;
     }
     for (Item& item : found) {
+        TRY(keys_->spend(1));
         if (MaybeBytes lone = key_->changed
                                   ? MaybeBytes()
                                   : keys_->source().lone_value(key_->name, tag_, item.element)) {

@@ -63,15 +63,14 @@ Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
 Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
     for (const ByteView sort_key : TRY(index_.range(0, size.fields))) {
         if (field_in(sort_key) == field) {
-            return index_.erase(Bytes(sort_key));  // The view ends with the first write.
+            return index_.erase(sort_key);
         }
     }
     return base::fail(base::Errc::kCorrupt, "a field of a hash is not in its index");
 }
 
 Result<void> FieldOrder::sort_by_hash(Size size) {
-    const std::vector<ByteView> views = TRY(index_.range(0, size.fields));
-    for (const Bytes& sort_key : std::vector<Bytes>(views.begin(), views.end())) {
+    for (const ByteView sort_key : TRY(index_.range(0, size.fields))) {
         static_cast<void>(TRY(index_.insert(hashed_sort_key(field_in(sort_key)))));
         TRY(index_.erase(sort_key));
     }

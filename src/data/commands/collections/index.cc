@@ -63,6 +63,13 @@ std::size_t place_to_split(const Index::Node& node) {
     return best;
 }
 
+Bytes node_name(crdt::Type type, std::uint64_t number) {
+    base::Encoder out;
+    out.varint(number);
+    out.fixed(static_cast<std::uint8_t>(type));
+    return std::move(out).take();
+}
+
 std::unexpected<base::Error> broken_index() {
     return base::fail(base::Errc::kCorrupt,
                       "the index of a collection does not match its elements");
@@ -74,7 +81,7 @@ void fields(auto& f, base::Like<Index::Node> auto& node) {
     f.version(1);
     f(node.height, node.last_number);
     if constexpr (!std::is_const_v<std::remove_reference_t<decltype(node)>>) {
-        node.entries.reserve(kNodeBytes / 8);
+        node.entries.reserve(kNodeBytes / 16);
     }
     f.until_end(node.entries, [&node](auto& f, auto& entry) {
         f.bytes(entry.sort_key, base::limits::kValueBytesMax);
@@ -84,39 +91,65 @@ void fields(auto& f, base::Like<Index::Node> auto& node) {
     });
 }
 
-Bytes Index::node_name(std::uint64_t number) const {
-    base::Encoder out;
-    out.varint(number);
-    out.fixed(static_cast<std::uint8_t>(type_));
-    return std::move(out).take();
-}
-
 // The header hides no node: a sweep reads those of deleted collections.
-Result<Index::Node> Index::read(std::uint64_t number) {
-    const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(number)));
-    const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
-    return cell == nullptr ? Node() : base::from_bytes<Node>(cell->cell.value);
-}
-
-// A node is either new or has been read, so nothing is loaded.
-Result<void> Index::write(std::uint64_t number, const Node& node) {
-    const Bytes name = node_name(number);
-    Part& part = *TRY(keys_.part(key_, Tag::kIndex, name, true));
-    if (node.entries.empty()) {
-        return keys_.write(
-            key_, part,
-            crdt::remove_value(part.cells, Tag::kIndex, name, keys_.derived_writer(key_)));
+Result<Index::Node*> Index::read(std::uint64_t number) {
+    if (const auto found = key_.nodes.find({type_, number}); found != key_.nodes.end()) {
+        return &found->second;
     }
-    base::Encoder out(kNodeBytes + kNodeBytes / 4);
-    base::write_fields(out, node);
-    return keys_.write(key_, part,
-                       crdt::set_value(part.cells, Tag::kIndex, name, keys_.derived_writer(key_),
-                                       std::move(out).take()));
+    const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number)));
+    const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
+    Node node = cell == nullptr ? Node() : TRY(base::from_bytes<Node>(cell->cell.value));
+    return &(key_.nodes[{type_, number}] = std::move(node));
 }
 
-Result<Index::Node> Index::read_child(const Node& parent, std::size_t at) {
-    Node child = TRY(read(parent.entries[at].child));
-    if (child.entries.empty() || child.height + 1 != parent.height) {
+Result<Index::Node> Index::take(std::uint64_t number) {
+    Node& node = *TRY(read(number));
+    TRY(note_change(node));
+    return std::exchange(node, {.changed = true});
+}
+
+Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
+    Node root = TRY(take(kRoot));
+    const std::uint64_t number = std::max(after, std::exchange(root.last_number, 0)) + 1;
+    key_.nodes[{type_, number}] = std::move(root);
+    return number;
+}
+
+// Its bytes count only when it is written.
+Result<void> Index::note_change(Node& node) {
+    TRY(keys_.count_written(key_, 0));
+    node.changed = true;
+    return {};
+}
+
+// A node may point into the cell of another, so all are encoded before any is written.
+Result<void> Index::write_nodes(Workspace& keys, OpenKey& key) {
+    std::vector<std::pair<Bytes, Bytes>> changed;
+    for (const auto& [id, node] : key.nodes) {
+        if (node.changed) {
+            TRY(keys.spend(2));
+            base::Encoder out(node.entries.empty() ? 0 : kNodeBytes + kNodeBytes / 4);
+            if (!node.entries.empty()) {
+                base::write_fields(out, node);
+            }
+            changed.emplace_back(node_name(id.first, id.second), std::move(out).take());
+        }
+    }
+    key.nodes.clear();
+    for (auto& [name, bytes] : changed) {
+        Part& part = *TRY(keys.part(key, Tag::kIndex, name, true));  // It is new, or was read.
+        const crdt::Writer writer = keys.derived_writer(key);
+        TRY(keys.write(key, part,
+                       bytes.empty() ? crdt::remove_value(part.cells, Tag::kIndex, name, writer)
+                                     : crdt::set_value(part.cells, Tag::kIndex, name, writer,
+                                                       std::move(bytes))));
+    }
+    return {};
+}
+
+Result<Index::Node*> Index::read_child(const Node& parent, std::size_t at) {
+    Node* const child = TRY(read(parent.entries[at].child));
+    if (child->entries.empty() || child->height + 1 != parent.height) {
         return broken_index();
     }
     return child;
@@ -126,9 +159,9 @@ Result<Index::Node> Index::read_child(const Node& parent, std::size_t at) {
 Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
     std::vector<Level> way;
     way.reserve(6);
-    way.push_back({.node = TRY(read(kRoot))});
+    way.push_back({*TRY(read(kRoot))});
     for (;;) {
-        auto& [number, node, at] = way.back();
+        auto& [node, at] = way.back();
         const std::span<const Entry> entries = node.entries;
         if (node.height == 0 || entries.empty()) {
             at =
@@ -137,17 +170,18 @@ Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
         }
         const auto later = entries.subspan(1);
         at = std::ranges::upper_bound(later, sort_key, {}, &Entry::sort_key) - later.begin();
-        way.push_back({.number = entries[at].child, .node = TRY(read_child(node, at))});
+        way.push_back({*TRY(read_child(node, at))});
     }
 }
 
-Result<Index::Entry> Index::add_node(const Node& node, Node& root) {
+Result<Index::Entry> Index::add_node(Node node, Node& root) {
     if (root.last_number == 0) {
         root.last_number = TRY(last_number_of_debris(key_));
     }
     const std::uint64_t number = ++root.last_number;
-    TRY(write(number, node));
-    return Entry{.child = number, .count = count_of(node.entries)};
+    Node& added = key_.nodes[{type_, number}] = std::move(node);
+    TRY(note_change(added));
+    return Entry{.child = number, .count = count_of(added.entries)};
 }
 
 Result<bool> Index::insert(ByteView sort_key) {
@@ -163,9 +197,10 @@ Result<bool> Index::insert(ByteView sort_key) {
     const bool has_ranges = type_ != crdt::Type::kMap && type_ != crdt::Type::kAddWinsSet;
     const std::size_t few = has_ranges ? kFewSortKeys * (is_last ? 2 : 1) : 0;
     Node& root = way.front().node;
-    std::optional<Entry> added = Entry{.sort_key = sort_key};
+    std::optional<Entry> added = Entry{.sort_key = key_.sort_keys.emplace_front(sort_key)};
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
-        auto& [number, node, at] = *level;
+        auto& [node, at] = *level;
+        TRY(note_change(node));
         std::vector<Entry>& entries = node.entries;
         if (node.height > 0) {
             entries[at++].count += 1 - (added ? added->count : 0);
@@ -189,10 +224,6 @@ Result<bool> Index::insert(ByteView sort_key) {
         root.entries = {left, *added};
         ++root.height;
     }
-    // Write from the top down: a new separator points into the node below.
-    for (const Level& level : way) {
-        TRY(write(level.number, level.node));
-    }
     return true;
 }
 
@@ -202,25 +233,26 @@ Result<void> Index::erase(ByteView sort_key) {
     if (leaf.at == leaf.node.entries.size() || leaf.node.entries[leaf.at].sort_key != sort_key) {
         return broken_index();
     }
-    for (auto& [number, node, at] : way) {
+    for (auto& [node, at] : way) {
+        TRY(note_change(node));
         if (--node.entries[at].count == 0) {
             node.entries.erase(node.entries.begin() + static_cast<std::ptrdiff_t>(at));
         }
-        TRY(write(number, node));
+        if (node.entries.empty()) {
+            node = {.changed = true};
+        }
     }
     // An only child takes the place of the root.
-    for (Node root = std::move(way.front().node); root.height > 0 && root.entries.size() == 1;) {
-        Node child = TRY(read_child(root, 0));
-        child.last_number = root.last_number;
-        TRY(write(kRoot, child));
-        TRY(write(root.entries.front().child, {}));
-        root = std::move(child);
+    for (Node& root = way.front().node; root.height > 0 && root.entries.size() == 1;) {
+        static_cast<void>(TRY(read_child(root, 0)));
+        root.entries = TRY(take(root.entries.front().child)).entries;
+        --root.height;
     }
     return {};
 }
 
 Result<std::uint64_t> Index::size() {
-    return count_of(TRY(read(kRoot)).entries);
+    return count_of(TRY(read(kRoot))->entries);
 }
 
 Result<std::uint64_t> Index::rank(ByteView sort_key) {
@@ -234,19 +266,19 @@ Result<std::uint64_t> Index::rank(ByteView sort_key) {
 
 Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
     Leaf leaf;
-    Node node = TRY(read(kRoot));
-    for (std::size_t at = 0; node.height > 0;) {
-        if (at == node.entries.size()) {
+    const Node* node = TRY(read(kRoot));
+    for (std::size_t at = 0; node->height > 0;) {
+        if (at == node->entries.size()) {
             return broken_index();
         }
-        if (leaf.end + node.entries[at].count <= rank) {
-            leaf.end += node.entries[at++].count;
+        if (leaf.end + node->entries[at].count <= rank) {
+            leaf.end += node->entries[at++].count;
             continue;
         }
-        leaf.number = node.entries[at].child;
-        node = TRY(read_child(node, std::exchange(at, 0)));
+        leaf.number = node->entries[at].child;
+        node = TRY(read_child(*node, std::exchange(at, 0)));
     }
-    leaf.end += node.entries.size();
+    leaf.end += node->entries.size();
     return leaf;
 }
 
@@ -262,8 +294,8 @@ Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t 
         const std::uint64_t its = std::min(count, entry.count - from);
         if (node.height == 0) {
             found.push_back(entry.sort_key);
-        } else if (const Result<Node> child = read_child(node, at)) {
-            TRY(collect(*child, from, its, found));
+        } else if (const Result<Node*> child = read_child(node, at)) {
+            TRY(collect(**child, from, its, found));
         }
         from = 0;
         count -= its;
@@ -274,7 +306,7 @@ Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t 
 Result<std::vector<ByteView>> Index::range(std::uint64_t from, std::uint64_t count) {
     std::vector<ByteView> found;
     found.reserve(count);
-    TRY(collect(TRY(read(kRoot)), from, count, found));
+    TRY(collect(*TRY(read(kRoot)), from, count, found));
     TRY(keys_.check_unspoiled());
     if (found.size() != count) {
         return broken_index();

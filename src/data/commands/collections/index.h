@@ -19,16 +19,8 @@ namespace distkv::commands {
 
 class Index {
 public:
-    struct Entry {
-        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
-        std::uint64_t child = 0;
-        std::uint64_t count = 1;
-    };
-    struct Node {  // Points into the workspace, and is valid until that node is written.
-        std::uint8_t height = 0;
-        std::uint64_t last_number = 0;
-        std::vector<Entry> entries;
-    };
+    using Node = IndexNode;
+    using Entry = IndexNode::Entry;
     static constexpr std::uint64_t kRoot = 0;
 
     // Concurrent writes may give a key several types at once, so each has its own nodes.
@@ -41,7 +33,7 @@ public:
     base::Result<std::uint64_t> size();
     // Returns how many sort keys are lower.
     base::Result<std::uint64_t> rank(base::ByteView sort_key);
-    // Returns the sort keys of these ranks, which must exist. Valid until the next change.
+    // Returns the sort keys of these ranks, which must exist.
     base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
 
     struct Leaf {
@@ -51,20 +43,26 @@ public:
     // Returns the leaf that holds this rank, which must exist.
     base::Result<Leaf> leaf_at(std::uint64_t rank);
 
-    // A node without entries is one that does not exist.
-    base::Result<Node> read(std::uint64_t number);
-    base::Result<void> write(std::uint64_t number, const Node& node);
+    // A node without entries is one that does not exist. take() also removes it.
+    base::Result<Node*> read(std::uint64_t number);
+    base::Result<Node> take(std::uint64_t number);
+
+    // Empties the tree. Its root gets a new number above `after`, which is returned.
+    base::Result<std::uint64_t> set_root_aside(std::uint64_t after);
+
+    // Writes the cells of the key's changed nodes. Nodes and sort keys are valid until then.
+    static base::Result<void> write_nodes(Workspace& keys, OpenKey& key);
 
 private:
     struct Level {
-        std::uint64_t number = kRoot;
-        Node node;
+        Node& node;
         std::size_t at = 0;
     };
-    [[nodiscard]] base::Bytes node_name(std::uint64_t number) const;
+
+    base::Result<void> note_change(Node& node);
     base::Result<std::vector<Level>> descend(base::ByteView sort_key);
-    base::Result<Node> read_child(const Node& parent, std::size_t at);
-    base::Result<Entry> add_node(const Node& node, Node& root);
+    base::Result<Node*> read_child(const Node& parent, std::size_t at);
+    base::Result<Entry> add_node(Node node, Node& root);
     base::Result<void> collect(const Node& node, std::uint64_t from, std::uint64_t count,
                                std::vector<base::ByteView>& found);
 

@@ -79,8 +79,7 @@ Result<void> absorb_deleted(Workspace& keys, OpenKey& key, Part& part) {
 Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std::size_t& bytes) {
     const auto [type, number] = debris.nodes.back();
     debris.nodes.pop_back();
-    Index index(keys, key, type);
-    const Index::Node node = TRY(index.read(number));
+    const Index::Node node = TRY(Index(keys, key, type).take(number));
     debris.last_number = std::max(debris.last_number, node.last_number);
     for (const Index::Entry& entry : node.entries) {
         if (node.height > 0) {
@@ -100,7 +99,7 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
             TRY(sweep_element(keys, key, **part));
         }
     }
-    return index.write(number, {});
+    return {};
 }
 
 }  // namespace
@@ -150,6 +149,11 @@ Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> de
                    std::size_t& bytes) {
     Debris debris = TRY(debris_of(key));
     for (const crdt::Type tree : deleted) {  // The next collection needs the root's place.
+        if (keys.is_large() && bytes >= kSweptBytesMax) {  // It may delete thousands of them.
+            debris.last_number = TRY(Index(keys, key, tree).set_root_aside(debris.last_number));
+            debris.nodes.emplace_back(tree, debris.last_number);
+            continue;
+        }
         debris.nodes.emplace_back(tree, Index::kRoot);
         TRY(sweep_last_node(keys, key, debris, bytes));
     }
