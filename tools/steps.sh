@@ -89,6 +89,7 @@ DEEP_STEPS=(
     "page_deep     | waits | the buttons of all views of the console           | release"
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
+    "large         | waits | large requests succeed on three real nodes        | release npm"
     "delivery      | waits | messages take effect once while the home dies     | release"
     "scenarios_all | waits | all scenarios, with five seeds and on distkv dev  | release"
     "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
@@ -452,6 +453,7 @@ step_scenario_bugs() {
 }
 step_auction_12() { timeout 600 tests/system/examples.py twelve; }
 step_queues() { timeout 300 tests/system/queues.py; }
+step_large() { timeout 600 tests/system/large.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
 

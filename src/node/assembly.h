@@ -48,6 +48,7 @@ struct AssemblyOptions {
     OpenEngine open_engine;
     multiraft::HostOptions host;
     std::size_t tier_bytes = std::size_t{256} << 20;
+    std::uint64_t work_at_once = commands::kWorkAtOnce;
 
     double distance_share = 1;  // See coordinator::Coordinator::Parts.
 

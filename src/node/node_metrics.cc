@@ -170,6 +170,8 @@ void write_transactions(const Running& node, MetricsText& text) {
     const txn::Counts& driven = node.driver.counts();
     one(text, "distkv_txn_requests_total", Kind::kCounter,
         "Requests that this node has run as transactions.", driven.requests);
+    one(text, "distkv_txn_large_total", Kind::kCounter,
+        "Attempts at large requests, which run in steps.", driven.large);
     one(text, "distkv_txn_attempts_total", Kind::kCounter,
         "Attempts at them. Requests with the same first key may share one.", driven.attempts);
     one(text, "distkv_txn_commits_total", Kind::kCounter,

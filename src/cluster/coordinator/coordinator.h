@@ -110,6 +110,9 @@ public:
     // Takes a step of a transaction at the leader of the slot's home. It retries as execute() does.
     world::Task<base::Result<partition::TxnReply>> ask_partition(partition::TxnCall call,
                                                                  time::Budget budget);
+    // Returns the slot's home, if this node leads it.
+    [[nodiscard]] std::optional<base::GroupId> led_here(model::KeyspaceId keyspace,
+                                                        model::SlotId slot) const;
     // Returns the slots of each partition, ascending.
     [[nodiscard]] base::Result<std::vector<model::SlotRange>> partitions_of(
         model::KeyspaceId keyspace) const;

@@ -99,8 +99,11 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
     }
     // A read may become a transaction too. With an id it keeps its age, and its retries join it.
+    const auto is_call = [](const Op& op) {
+        return std::holds_alternative<model::Call>(op.action);
+    };
     if (request.id.sequence == 0 &&
-        (request.ops.size() > 1 || std::ranges::any_of(request.ops, model::is_wide))) {
+        (request.ops.size() > 1 || std::ranges::any_of(request.ops, is_call))) {
         if (const Result<time::Hlc> stamp = parts_.clock.stamp_now()) {
             request.id = id_of(*stamp);
         }

@@ -57,6 +57,12 @@ Result<Coordinator::Route> Coordinator::route_write(const model::Context& contex
     return home;
 }
 
+std::optional<GroupId> Coordinator::led_here(model::KeyspaceId keyspace, model::SlotId slot) const {
+    const auto home = parts_.directory().branch_of(keyspace, slot);
+    const multiraft::GroupView* const group = home ? parts_.host.find(*home) : nullptr;
+    return group != nullptr && group->leads ? home : std::nullopt;
+}
+
 // Each branch remembers only its own answers. A retry at another one would count an INCR twice.
 Result<Coordinator::Route> Coordinator::route_active(const model::Context& context,
                                                      model::SlotId slot, Route first) const {

@@ -36,8 +36,10 @@ struct Yield {};       // The request only yields, to give other tasks a turn.
 struct Answered {
     model::Reply reply;
 };
-struct Scanned {};      // The page is complete.
-struct NeedsDriver {};  // It has keys of other partitions, and must run as a transaction.
+struct Scanned {};    // The page is complete.
+struct NeedsDriver {  // It must run as a transaction: it has keys of other partitions, or is large.
+    bool is_large = false;
+};
 
 // When an explained write began each of its steps at the leader, and when it was appended.
 struct WriteTimes {
@@ -67,6 +69,11 @@ struct Attempt {
     std::variant<NeedsRows, AwaitApplied, AwaitCeiling, AwaitLock, AwaitClock, Yield, Answered,
                  Scanned, NeedsDriver, PendingWrite, HeldBack>
         result;
+
+    [[nodiscard]] bool is_large() const {
+        const auto* const needs = std::get_if<NeedsDriver>(&result);
+        return needs != nullptr && needs->is_large;
+    }
 };
 
 // The transactions that one request has waited for.

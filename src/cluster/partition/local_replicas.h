@@ -9,6 +9,7 @@
 
 #include "base/id_map.h"
 #include "clock/durable_clock.h"
+#include "commands/source.h"
 #include "multiraft/host.h"
 #include "partition/attempt.h"
 #include "partition/commit_wait.h"
@@ -32,6 +33,8 @@ struct PartitionOptions {
 
     // Names of superseded versions wait in memory up to this size per partition, then on disk.
     std::size_t past_names_bytes_max = std::size_t{1} << 20;
+
+    std::uint64_t work_at_once = commands::kWorkAtOnce;
 
     // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
@@ -101,10 +104,14 @@ public:
     void wake(base::GroupId id, const std::vector<base::Bytes>& keys);
 
     // The driver runs a request as a transaction, with this group as its primary.
-    using Driver = std::function<world::Task<base::Result<model::Reply>>(base::GroupId id,
-                                                                         const model::Request&)>;
+    using Driver = std::function<world::Task<base::Result<model::Reply>>(
+        base::GroupId id, const model::Request&, bool is_large)>;
     void set_driver(Driver driver) { driver_ = std::move(driver); }
-    world::Task<base::Result<model::Reply>> drive(base::GroupId id, const model::Request& request);
+    world::Task<base::Result<model::Reply>> drive(base::GroupId id, const model::Request& request,
+                                                  bool is_large);
+    // Returns the work after which the request goes to the driver; UINT64_MAX if it cannot.
+    [[nodiscard]] std::uint64_t work_at_once(const GroupState& state,
+                                             const model::Request& request) const;
 
     struct LockCounts {
         std::uint64_t waits = 0;

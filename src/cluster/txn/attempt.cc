@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "world/deadline.h"
+#include "world/off_reactor.h"
 #include "world/scope.h"
 
 namespace distkv::txn {
@@ -58,14 +59,17 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
 }
 
 Task<std::optional<Failure>> Attempt::decide() {
-    co_await evaluate();
-    const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
+    if (Result<void> follows = follow_true_time(); !follows) {
+        fail_here(std::move(follows).error());
+    } else {
+        co_await (is_large_ ? evaluate_large() : evaluate());
+    }
     if (!failure_ && has_stalled_ && !replies_.front()) {
         fail({Failure::Kind::kRefusal, replies_.front().error()});
     } else if (!failure_ && !needs_entry()) {
-        co_await confirm(run_->reads(partition));
+        co_await confirm(*take_shares(false));
     } else if (!failure_) {
-        if (auto shares = run_->split(partition, primary_)) {
+        if (auto shares = take_shares(true)) {
             co_await commit(*std::move(shares));
         } else {
             fail_here(std::move(shares).error());
@@ -77,7 +81,18 @@ Task<std::optional<Failure>> Attempt::decide() {
     if (failure_) {
         explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error});
     }
+    if (is_large_) {
+        world::discard(parts_.world, std::pair(std::move(run_), fetched_.release()));
+    }
     co_return failure_;
+}
+
+Result<std::map<SlotId, Share>> Attempt::take_shares(bool with_changes) {
+    if (shares_) {
+        return *std::exchange(shares_, std::nullopt);
+    }
+    const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
+    return with_changes ? run_->split(partition, primary_) : run_->reads(partition);
 }
 
 // A retry must leave its answer in the log, because an earlier call may still arrive. A strong
@@ -294,6 +309,9 @@ SlotId Attempt::partition_of(SlotId slot) const {
 }
 
 Attempt::Owner& Attempt::owner_at(SlotId partition) {
+    if (const auto found = owners_.find(partition); found != owners_.end()) {
+        return found->second;
+    }
     const partition::TxnCall call{.keyspace = keyspace_,
                                   .policy_version = policy_version_,
                                   .slot = partition,
@@ -321,7 +339,7 @@ Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
         }
         co_await calls.join();
     }
-    if (!owners.empty() && !failure_) {
+    if (!owners.empty() && !failure_ && (!is_large_ || has_prepared_)) {
         model::Step step{.kind = kind, .count = owners.size()};
         for (const Owner* const owner : owners) {
             step.regions |= owner->reply.replicated_to;

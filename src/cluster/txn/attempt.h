@@ -70,16 +70,24 @@ private:
         partition::TxnReply reply = {};
     };
 
+    // large.cc
+    class Steps;
+    world::Task<void> evaluate_large();
+    world::Task<void> keep_locks();
+
     // evaluate.cc
+    void prepare_start();
+    base::Result<model::Reply> run_member(Member& member);
     world::Task<void> evaluate();
     base::Result<void> follow_true_time();
     bool run_convoy();
-    [[nodiscard]] std::optional<model::SlotId> silent_among_missing() const;
+    [[nodiscard]] std::optional<base::Error> silence_among_missing() const;
     void cut_convoy(std::size_t size);
     world::Task<void> fetch(WantedKeys wanted);
     base::Result<void> take(Owner& owner);
 
     // attempt.cc
+    base::Result<std::map<model::SlotId, Share>> take_shares(bool with_changes);
     world::Task<void> confirm(std::map<model::SlotId, Share> shares);
     world::Task<void> confirm_refusal();
     world::Task<void> commit(std::map<model::SlotId, Share> shares);
@@ -106,6 +114,7 @@ private:
     std::uint64_t policy_version_;
     time::Hlc age_;
     model::SlotId primary_;  // The first slot of the primary's partition.
+    bool is_large_ = convoy().front()->is_large;
     bool is_strong_ = false;
     bool shares_locks_ = true;  // Only if all members do.
     bool has_commit_wait_ = false;
@@ -115,7 +124,8 @@ private:
     std::uint64_t rounds_ = 0;
     time::Hlc floor_;   // The highest of the owners and the sessions.
     Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
-    std::optional<Run> run_;
+    std::unique_ptr<Run> run_;
+    std::optional<std::map<model::SlotId, Share>> shares_;  // A large run makes them in steps.
     std::vector<base::Result<model::Reply>> replies_;
     bool has_stalled_ = false;  // The last request that ran has failed, after a long time.
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "commands/coordination/guard.h"
+#include "commands/coordination/sagas.h"
 #include "commands/table.h"
 #include "txn/snapshot.h"
 
@@ -20,7 +22,7 @@ namespace {
 constexpr std::size_t kConvoyMax = 256;
 constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
 constexpr std::size_t kConvoyBytesOfOp = 256;  // At least. So a run does not stall the node.
-constexpr std::size_t kLargeFromKeys = 1000;   // A step then takes milliseconds.
+constexpr std::uint64_t kLargeAtOnceMax = 4;
 constexpr time::Duration kResultKeptFor = std::chrono::seconds(2);
 constexpr time::Duration kProbeTimeout = std::chrono::seconds(1);
 
@@ -32,12 +34,25 @@ std::size_t bytes_of(const Request& request) {
     return bytes;
 }
 
-bool is_large(const Request& request) {
+bool names_many_keys(const Request& request) {
     std::size_t keys = request.watched.size();
     for (const model::Op& op : request.ops) {
         keys += commands::keys_named_by(op).size();
     }
     return keys >= kLargeFromKeys;
+}
+
+bool is_alone(const Member& member) {
+    return member.runs_alone || member.is_large;
+}
+
+// A large write outlasts the first call of its coordinator, which then takes any error for an
+// unknown outcome. An error in a reply that the log has is certain.
+bool must_log(const Member& member, const base::Error& error) {
+    const Request& request = member.request;
+    return member.is_large && error.code == Errc::kInvalid && request.is_repeated &&
+           request.ops.size() == 1 && request.watched.empty() && !request.replay &&
+           !commands::is_guarded(request.ops[0]) && !commands::is_failed_step(error);
 }
 
 // Whether a retry may take the result. One of a write that has succeeded must find it in the log.
@@ -67,9 +82,10 @@ private:
 };
 
 Driver::Driver(Parts parts) : parts_(parts) {
-    parts_.partitions.replicas.set_driver([this](GroupId primary, const Request& request) {
-        return request.context.as_of ? read_past(request) : drive(primary, request);
-    });
+    parts_.partitions.replicas.set_driver(
+        [this](GroupId primary, const Request& request, bool is_large) {
+            return request.context.as_of ? read_past(request) : drive(primary, request, is_large);
+        });
 }
 
 Driver::~Driver() {
@@ -91,8 +107,8 @@ Task<Result<Reply>> Driver::read_past(const Request& request) {
 
 // ---- Members
 
-Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request) {
-    Member& member = *CO_TRY(join(primary, request));
+Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request, bool is_large) {
+    Member& member = *CO_TRY(join(primary, request, is_large));
     const Caller caller(*this, member);
     while (!member.result) {
         co_await member.answered.wait();
@@ -110,7 +126,7 @@ Result<model::ProposalId> Driver::new_id() {
                              .sequence = TRY(parts_.clock.stamp_now()).word};
 }
 
-Result<Member*> Driver::join(GroupId primary, const Request& request) {
+Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_large) {
     const model::ProposalId id = request.id.sequence != 0 ? request.id : TRY(new_id());
     if (const auto found = members_.find(id); found != members_.end()) {
         Member& member = *found->second;
@@ -123,6 +139,7 @@ Result<Member*> Driver::join(GroupId primary, const Request& request) {
     ++counts_.requests;
     Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary, request));
     member.request.id = id;
+    member.is_large = is_large || names_many_keys(request);
     model::Context& context = member.request.context;
     if (std::exchange(context.explanation, nullptr) != nullptr) {
         member.how.emplace();
@@ -146,6 +163,12 @@ void Driver::enqueue(Member& member) {
 
 void Driver::settle(Member& member, Result<Reply> result) {
     CHECK(!member.result);
+    if (!result && must_log(member, result.error())) {
+        member.is_large = false;
+        member.refusal = std::move(result).error();
+        enqueue(member);
+        return;
+    }
     member.result = std::move(result);
     member.answered.wake_all();
     if (member.callers == 0) {
@@ -175,7 +198,7 @@ Task<void> Driver::drop_later(model::ProposalId id) {
 // The next convoy begins while the last one still waits for its standbys.
 Task<void> Driver::serve(LineName name) {
     for (Line& line = lines_.at(name); !line.empty();) {
-        const bool takes_turn = is_large(line.begin()->second->request);
+        const bool takes_turn = line.begin()->second->is_large;
         if (takes_turn) {
             co_await await_turn();
         }
@@ -193,10 +216,10 @@ Task<void> Driver::serve(LineName name) {
     lines_.erase(name);
 }
 
-// Each step of a large request holds the reactor. Dozens in a row would silence the node's
-// heartbeats, and outlast each other's timeouts. A line that waits here holds no locks.
+// A large request takes much memory, and dozens at once would outlast each other's timeouts. A line
+// that waits here holds no locks.
 Task<void> Driver::await_turn() {
-    for (const std::uint64_t turn = turns_drawn_++; turns_ended_ < turn;) {
+    for (const std::uint64_t turn = turns_drawn_++; turns_ended_ + kLargeAtOnceMax <= turn;) {
         co_await turn_ended_.wait();
     }
 }
@@ -220,7 +243,7 @@ std::vector<Member*> Driver::take_convoy(Line& line) {
         Member& member = *line.begin()->second;
         bytes += bytes_of(member.request);
         if (!convoy.empty() &&
-            (bytes > kConvoyBytesMax || member.runs_alone || convoy.front()->runs_alone)) {
+            (bytes > kConvoyBytesMax || is_alone(member) || is_alone(*convoy.front()))) {
             break;
         }
         line.erase(line.begin());
@@ -297,7 +320,7 @@ void Driver::after_failure(Attempt& attempt, const Failure& failure) {
     const std::vector<Member*>& convoy = attempt.convoy();
     if (failure.kind == kConflict) {
         ++counts_.conflicts;
-        convoy.front()->known = attempt.known();
+        convoy.front()->known = convoy.front()->is_large ? WantedKeys() : attempt.known();
         tasks_.spawn("pause", enqueue_later(convoy));
         return;
     }

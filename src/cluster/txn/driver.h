@@ -36,9 +36,9 @@ private:
     using Partition = std::pair<model::KeyspaceId, model::SlotId>;
 
     world::Task<base::Result<model::Reply>> drive(base::GroupId primary,
-                                                  const model::Request& request);
+                                                  const model::Request& request, bool is_large);
     world::Task<base::Result<model::Reply>> read_past(const model::Request& request);
-    base::Result<Member*> join(base::GroupId primary, const model::Request& request);
+    base::Result<Member*> join(base::GroupId primary, const model::Request& request, bool is_large);
     base::Result<model::ProposalId> new_id();
     void enqueue(Member& member);
     void settle(Member& member, base::Result<model::Reply> result);

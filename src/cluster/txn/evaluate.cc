@@ -22,16 +22,14 @@ namespace {
 
 // Each round runs the whole convoy again. After this many, those that still miss cells leave it.
 constexpr std::uint64_t kConvoyRoundsMax = 16;
-constexpr std::uint64_t kRoundsMax = 2000;
+// A request that needs more is large, and fetches while it runs.
+constexpr std::uint64_t kRoundsMax = 64;
 constexpr time::Duration kSlowRun = std::chrono::milliseconds(100);
 
 }  // namespace
 
 Task<void> Attempt::evaluate() {
     WantedKeys known = std::exchange(convoy().front()->known, {});
-    if (Result<void> follows = follow_true_time(); !follows) {
-        fail_here(std::move(follows).error());
-    }
     while (!failure_) {
         const bool is_whole = run_convoy();
         WantedKeys missing = fetched_.take_missing();
@@ -50,6 +48,8 @@ Task<void> Attempt::evaluate() {
             if (owners_.contains(primary_) && options_.silent.empty()) {
                 missing.merge(std::exchange(known, {}));
             }
+            ++counts_.fetches;
+            ++rounds_;
             co_await fetch(std::move(missing));
         }
     }
@@ -66,28 +66,45 @@ Result<void> Attempt::follow_true_time() {
     return {};
 }
 
-// Returns false if the attempt has failed, or members have left and the others must run again.
-bool Attempt::run_convoy() {
+void Attempt::prepare_start() {
     start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
     start_.notified = parts_.partitions.replicas.options().notified();
     const auto here = parts_.partitions.replicas.here(group_);
     start_.has_journal = here && here->machine.now().state.journal_ms > 0;
-    run_.emplace(fetched_, start_);
+}
+
+// Also finds out whether the request is large.
+Result<model::Reply> Attempt::run_member(Member& member) {
+    if (member.refusal) {
+        model::Reply reply = TRY(run_->add({.ops = {{member.request.ops[0].key, model::Look{}}}}));
+        const std::string& why = member.refusal->detail;
+        const bool has_code = !why.empty() && why[0] >= 'A' && why[0] <= 'Z';
+        reply.answers = {{.answer = base::Error{Errc::kInvalid, (has_code ? "" : "ERR ") + why}}};
+        return reply;
+    }
+    const std::size_t missed = fetched_.missing().size();
+    fetched_.work() = {.most = parts_.partitions.replicas.options().work_at_once};
+    Result<model::Reply> reply = run_->add(member.request);
+    member.is_large = std::exchange(fetched_.work(), {}).is_exceeded() || rounds_ > kRoundsMax ||
+                      fetched_.missing().size() - missed >= kLargeFromKeys;
+    return reply;
+}
+
+// Returns false if the attempt has failed, or members have left and the others must run again.
+bool Attempt::run_convoy() {
+    prepare_start();
+    run_ = std::make_unique<Run>(fetched_, start_);
     replies_.clear();
     for (std::size_t i = 0; i < convoy().size(); ++i) {
         const bool was_complete = fetched_.missing().empty();
         const time::MonoTime began = parts_.world.mono_now();
-        replies_.push_back(run_->add(convoy()[i]->request));
+        replies_.push_back(run_member(*convoy()[i]));
         has_stalled_ = !replies_.back() && !commands::is_failed_step(replies_.back().error()) &&
                        parts_.world.mono_now() - began >= kSlowRun;
-        if (const std::optional<SlotId> slot = silent_among_missing()) {
+        if (const auto silence = silence_among_missing(); silence || convoy()[i]->is_large) {
             Member& member = *convoy()[i];
             std::erase(options_.convoy, &member);
-            options_.leave(
-                member, base::Error{Errc::kRetry,
-                                    fmt::format("the transaction needs the partition of slot {}, "
-                                                "which does not answer",
-                                                *slot)});
+            options_.leave(member, silence);
             return false;
         }
         // The limits of a workspace count for all members together. And a snapshot is as of the end
@@ -104,13 +121,16 @@ bool Attempt::run_convoy() {
     return true;
 }
 
-std::optional<SlotId> Attempt::silent_among_missing() const {
+std::optional<base::Error> Attempt::silence_among_missing() const {
     for (auto key = fetched_.missing().begin();
          !options_.silent.empty() && key != fetched_.missing().end(); ++key) {
         const SlotId slot = model::slot_of(key->first);
         if (partition_of(slot) != primary_ &&
             std::ranges::count(options_.silent, partition_of(slot)) > 0) {
-            return slot;
+            return base::Error{
+                Errc::kRetry,
+                fmt::format("the transaction needs the partition of slot {}, which does not answer",
+                            slot)};
         }
     }
     return std::nullopt;
@@ -124,15 +144,6 @@ void Attempt::cut_convoy(std::size_t size) {
 
 // The primary's keys are locked first. So an attempt that waits for its first key holds no others.
 Task<void> Attempt::fetch(WantedKeys wanted) {
-    ++counts_.fetches;
-    if (++rounds_ > kRoundsMax) {
-        fail_here(
-            {Errc::kInvalid,
-             fmt::format("the transaction needs more than {} round trips to other partitions; "
-                         "split it, or give its keys the same {{hash tag}}",
-                         kRoundsMax)});
-        co_return;
-    }
     const bool is_first = !owners_.contains(primary_);
     std::vector<Owner*> asked;
     for (auto& [slot, keys] : by_partition(options_.partitions, std::move(wanted))) {

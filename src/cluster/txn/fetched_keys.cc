@@ -58,7 +58,7 @@ std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRang
 
 bool FetchedKeys::has_room(std::size_t bytes) {
     bytes = std::max(bytes, kAskedBytesOfName);
-    if (missing_bytes_ + bytes > kAskedBytesMax) {
+    if (missing_bytes_ + bytes > (waits_ != nullptr ? bytes_max_ : kAskedBytesMax)) {
         CHECK(!missing_.empty(), "a run that has missed something must not pass for complete");
         return false;
     }
@@ -79,6 +79,7 @@ const FetchedKey* FetchedKeys::want(base::ByteView key) {
 bool FetchedKeys::want_named_keys(const model::Request& request) {
     bool has_all = true;
     const auto check = [&](base::ByteView key) {
+        static_cast<void>(spend(1));  // The run hears of an error at its first key.
         has_all = (key.size() > base::limits::kKeyBytesMax || want(key) != nullptr) && has_all;
     };
     check(request.first_key());
@@ -99,6 +100,9 @@ const FetchedKey& FetchedKeys::at(base::ByteView key) const {
 
 Result<KeyState> FetchedKeys::core(model::KeyName& name) {
     name.slot = model::slot_of(name.key);
+    if (waits_ != nullptr && !keys_.contains(name.key)) {
+        TRY(waits_->miss(name, {}));
+    }
     if (const FetchedKey* const key = want(name.key)) {
         return *key->core;
     }
@@ -116,6 +120,15 @@ Result<KeyState> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag,
     if (key.is_whole && tag != crdt::Tag::kIndex) {
         return KeyState();
     }
+    if (waits_ != nullptr) {
+        if (std::optional<KeyState> cells = waits_->peek(name, named)) {
+            return *std::move(cells);
+        }
+        TRY(waits_->miss(name, {.has_core = true, .elements = {named}}));
+        if (const auto found = key.elements.find(named); found != key.elements.end()) {
+            return found->second;
+        }
+    }
     if (has_room(name.key.size() + element.size())) {
         partition::Wanted& wanted = missing_[name.key];
         wanted.has_core = true;
@@ -124,6 +137,18 @@ Result<KeyState> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag,
         untried_.insert(name.key);
     }
     return not_fetched();
+}
+
+std::optional<base::Bytes> FetchedKeys::lone_value(const model::KeyName& name, crdt::Tag tag,
+                                                   base::ByteView element) {
+    const auto cells =
+        waits_ != nullptr ? waits_->peek(name, {tag, base::Bytes(element)}) : std::nullopt;
+    if (!cells || cells->all().size() != 1) {
+        return std::nullopt;
+    }
+    const crdt::Cell& cell = cells->all()[0].cell;
+    return cell.kind == crdt::Kind::kValue && cell.expires_ms == 0 ? std::optional(cell.value)
+                                                                   : std::nullopt;
 }
 
 void FetchedKeys::note_spoiled(wire::RespArguments words) {

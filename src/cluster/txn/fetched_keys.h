@@ -26,6 +26,26 @@ public:
     FetchedKeys(lua::Interpreter& interpreter, std::size_t bytes_max)
         : interpreter_(interpreter), bytes_max_(bytes_max) {}
 
+    // The runs of a large request can wait (large.cc). An error of any call ends the run.
+    class Waits {
+    public:
+        virtual base::Result<void> spend(std::uint64_t work) = 0;
+        // Returns an element that needs no fetch.
+        virtual std::optional<crdt::KeyState> peek(const model::KeyName& name,
+                                                   const partition::ElementName& element) = 0;
+        // May fetch that at once. Else it counts as missing.
+        virtual base::Result<void> miss(const model::KeyName& name, partition::Wanted wanted) = 0;
+        virtual lua::Interpreter& interpreter() = 0;
+
+    protected:
+        ~Waits() = default;
+    };
+    void set_waits(Waits* waits) { waits_ = waits; }
+    // Counts the work of runs that cannot wait.
+    [[nodiscard]] commands::Allowance& work() { return work_; }
+    // Forgets all keys, and returns them for the caller to free.
+    auto release() { return std::exchange(keys_, {}); }
+
     // Returns whether all keys that the request names are fetched. The others count as missing.
     bool want_named_keys(const model::Request& request);
     // The key must be fetched.
@@ -49,7 +69,14 @@ public:
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                          base::ByteView element) override;
     void note_spoiled(wire::RespArguments words) override;
-    lua::Interpreter& interpreter() override { return interpreter_; }
+    std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
+                                          base::ByteView element) override;
+    base::Result<void> spend(std::uint64_t work) override {
+        return waits_ != nullptr ? waits_->spend(work) : work_.spend(work);
+    }
+    lua::Interpreter& interpreter() override {
+        return waits_ != nullptr ? waits_->interpreter() : interpreter_;
+    }
 
 private:
     struct Key {
@@ -63,6 +90,8 @@ private:
 
     lua::Interpreter& interpreter_;
     std::size_t bytes_max_;
+    Waits* waits_ = nullptr;
+    commands::Allowance work_;
     std::map<base::Bytes, Key, std::less<>> keys_;
     std::size_t bytes_ = 0;  // Of keys_.
     WantedKeys missing_;

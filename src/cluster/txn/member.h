@@ -13,6 +13,9 @@
 
 namespace distkv::txn {
 
+// A request with this many keys is large: one fetch of them would take milliseconds.
+inline constexpr std::size_t kLargeFromKeys = 1000;
+
 struct Member {
     Member(world::World& world, base::GroupId group, model::Request asked)
         : primary(group),
@@ -28,7 +31,9 @@ struct Member {
 
     std::optional<model::Explanation> how;  // If the client asked for one.
     time::MonoTime queued_at{};
-    bool runs_alone = false;  // A convoy with it has failed, and it may be the reason.
+    bool runs_alone = false;             // A convoy with it has failed, and it may be the reason.
+    bool is_large = false;               // It runs alone, and in steps (large.cc).
+    std::optional<base::Error> refusal;  // If set, its next attempt only logs this as its answer.
     bool shares_locks = !request.writes();
     WantedKeys known;  // What its last attempt had fetched.
 

@@ -30,6 +30,9 @@ std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t b
 Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     keys_.begin(start.now, start.first, std::move(start.seen));
     keys_.set_notified(start.notified);
+    if (start.is_large) {
+        keys_.set_large();
+    }
     if (start.has_journal) {
         keys_.make_labels();
     }
@@ -107,6 +110,7 @@ std::vector<base::Bytes> Run::opened() {
 std::map<SlotId, Share> Run::reads(const PartitionOf& partition_of) {
     std::map<SlotId, Share> shares;
     for (const auto& [name, key] : keys_.keys()) {
+        static_cast<void>(keys_.spend(1));  // Only a failed attempt has an error here.
         time::Hlc& until = shares[partition_of(key.name.slot)].expired_until;
         until = std::max(until, partition::gone_since(key.header, keys_.now()));
     }
@@ -117,6 +121,7 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
     commands::Written written = TRY(keys_.finish());
     std::map<SlotId, Share> shares = reads(partition_of);
     for (const auto& [name, key] : keys_.keys()) {
+        TRY(keys_.spend(key.changed ? 3 : 1));
         if (key.changed) {
             Share& share = shares[partition_of(key.name.slot)];
             if (written.labels) {
@@ -128,20 +133,27 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
             share.changes.adds -= partition::counted(name, *fetched_.at(name).core);
         }
     }
+    std::map<SlotId, std::pair<std::size_t, base::Encoder>> encoded;  // How many changes, and they.
     auto summary = written.summaries.begin();
     auto increment = written.increments.begin();
     for (std::size_t place = 0; place < written.changes.keys.size(); ++place) {
-        storage::KeyChange& change = written.changes.keys[place];
+        const storage::KeyChange change = std::move(written.changes.keys[place]);
+        TRY(keys_.spend(1 + change.effects.size()));
         partition::Outcome& changes = shares[partition_of(change.name.slot)].changes;
+        auto& [count, out] = encoded[partition_of(change.name.slot)];
         if (change.summary) {
             changes.hints.summaries.push_back(std::move(*summary++));
         }
         if (increment != written.increments.end() && increment->place == place) {
             changes.hints.increments.push_back(
-                {.place = changes.set.keys.size(), .by = increment->by, .sum = increment->sum});
+                {.place = count, .by = increment->by, .sum = increment->sum});
             ++increment;
         }
-        changes.set.keys.push_back(std::move(change));
+        out.raw(count++ == 0 ? storage::kChangeSetHead : "");
+        storage::encode_change(change, out);
+    }
+    for (auto& [slot, set] : encoded) {
+        shares[slot].changes.encoded_set = std::move(set.second).take();
     }
     for (commands::Label& label :
          std::move(written.labels).value_or(std::vector<commands::Label>())) {

@@ -28,6 +28,7 @@ public:
         model::VersionVector seen;
         base::ByteView notified;
         bool has_journal = false;
+        bool is_large = false;
 
         bool operator==(const Start&) const = default;
     };

@@ -34,6 +34,13 @@ void remember(Connection& client, time::Hlc told, bool writes) {
     }
 }
 
+void count_hit(RespService& service, const Connection& client, base::ByteView key, bool is_hit) {
+    ++(is_hit ? service.statistics().traffic.hits : service.statistics().traffic.misses);
+    if (!is_hit) {
+        service.channels().notify_of_miss(*client.keyspace, key);
+    }
+}
+
 // Whether the action's answer is the same, whatever the key held.
 bool tells_nothing(const model::Action& action) {
     const auto* const set = std::get_if<model::Set>(&action);
@@ -157,12 +164,7 @@ void count_lookup(RespService& service, const Connection& client, const model::O
     if (model::writes(op.action) || model::is_wide(op) || is_keyless(op)) {
         return;
     }
-    if (answer.version != model::Version{}) {
-        ++service.statistics().traffic.hits;
-    } else {
-        ++service.statistics().traffic.misses;
-        service.channels().notify_of_miss(*client.keyspace, op.key);
-    }
+    count_hit(service, client, op.key, answer.version != model::Version{});
 }
 
 model::Level level_of(const Connection& client) {
@@ -279,18 +281,22 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
-    ++turn.service.statistics().traffic.hits;
     client.last_read = context.level;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);
     if (is_snapshot) {
         client.at_stake.snapshot = std::max(context.snapshot, value->version.hlc);
     }
-    turn.out.bulk(value->bytes);
+    count_hit(turn.service, client, key, !value->is_missing);
+    value->is_missing ? turn.out.null() : turn.out.bulk(value->bytes);
     return true;
 }
 
 bool answer_at_once(Turn& turn, const Plan& plan) {
+    if (plan.writes() && keyspace_of(turn)) {
+        note_level(turn, level_of(turn.client), true);
+        return false;
+    }
     const auto context = context_of(turn, plan.ops);
     if (!context) {
         turn.out.error(error_text(context.error(), plan.writes()));

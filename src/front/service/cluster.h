@@ -138,6 +138,9 @@ public:
     virtual std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
                                                                std::span<const model::Op> ops) = 0;
 
+    // Counts the expired keys that this node has removed.
+    [[nodiscard]] virtual std::uint64_t expired_keys() const { return 0; }
+
     // The fast path of most GETs. Returns nullopt if the key has to be read by read_now().
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
                                                     model::SlotId /*slot*/,

@@ -113,8 +113,11 @@ struct Request {
 
 // The first request of the input; nothing if only a part of it has come.
 std::optional<Request> parse(std::string_view input) {
-    constexpr std::size_t kKeyAt = std::string_view("*2\r\n$3\r\nGET\r\n").size();
-    std::size_t at = kKeyAt;
+    // redis-benchmark begins with CONFIG GET. That passes for a GET of a missing key.
+    constexpr std::string_view kConfig = "*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n";
+    constexpr std::string_view kGet = "*2\r\n$3\r\nGET\r\n";
+    const bool is_config = input.starts_with(kConfig);
+    std::size_t at = is_config ? kConfig.size() : kGet.size();
     const auto take_bulk = [&]() -> std::string_view {
         const std::size_t line_end = input.find('\n', at);
         if (line_end == std::string_view::npos) {
@@ -127,7 +130,7 @@ std::optional<Request> parse(std::string_view input) {
     if (key.empty()) {
         return std::nullopt;
     }
-    if (input.starts_with("*2\r\n$3\r\nGET\r\n")) {
+    if (is_config || input.starts_with(kGet)) {
         return Request{.whole = input.substr(0, at), .key = key};
     }
     CHECK(input.starts_with("*3\r\n$3\r\nSET\r\n"));

@@ -43,9 +43,11 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
         .fell_silent = [&](world::Address there) { reactor.calls.give_up(there); }};
 }
 
-partition::PartitionOptions partition_options(ReactorStorage& reactor) {
+partition::PartitionOptions partition_options(ReactorStorage& reactor,
+                                              const AssemblyOptions& options) {
     const Bulletin& bulletin = reactor.bulletin;
     return {
+        .work_at_once = options.work_at_once,
         .latest_from = [&](base::NodeId node) { return bulletin.latest_from(node); },
         .notified =
             [&] {
@@ -73,7 +75,7 @@ world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& opti
     });
     switchboard.connect(world::FrameFormat::kGroups,
                         [this](const world::Frame& frame) { host->receive(frame); });
-    partitions.emplace(world, *host, store, clock, partition_options(*this));
+    partitions.emplace(world, *host, store, clock, partition_options(*this, options));
     partitions->writes.set_room([&known = bulletin](GroupId group) {
         return known.probes->has_room(group, known.addresses);
     });

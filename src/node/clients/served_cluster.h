@@ -37,6 +37,9 @@ public:
                                                 std::vector<model::Watched> watched) override;
     std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
                                                        std::span<const model::Op> ops) override;
+    [[nodiscard]] std::uint64_t expired_keys() const override {
+        return txn_.partitions.writes.expired();
+    }
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
                                             base::ByteView key) override;
     world::Task<std::vector<base::Result<model::Done>>> run_each(

@@ -54,6 +54,15 @@ void add_primary_settings(const directory::Keyspace& keyspace, const directory::
     state.was_active = branch.mode_changes > 0;
 }
 
+bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
+    const partition::Leading* const leading = replicas.last_led(group);
+    return leading != nullptr && std::ranges::any_of(leading->locks.holders(), [&](const auto& at) {
+               return !at.second.has_lapsed(replicas.world().mono_now()) &&
+                      at.second.age.ahead_by(std::chrono::seconds(1)) <
+                          time::Hlc::at(replicas.clock().stamping_wall());
+           });
+}
+
 }  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
@@ -305,7 +314,11 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
                 wanted.insert(id);
             }
         }
-        now.preferred = partition->preferred_leader;
+        // Mere balance waits for a large request, which would lose its locks and begin again.
+        const bool waits = wanted.contains(group.replica) &&
+                           !state.find(partition->keyspace)->is_global() &&
+                           has_long_attempt(partitions_.replicas, group.id);
+        now.preferred = waits ? raft::kNobody : partition->preferred_leader;
         const auto self = partition->replicas.find(group.replica);
         now.awaits_successor = self != partition->replicas.end() && !self->second.lost &&
                                may_lead(world_.node()) && directory::is_adding(*partition);

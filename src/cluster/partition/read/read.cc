@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/key_view.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"
@@ -68,7 +69,34 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc
            here.machine.last_transacted(key) <= seen;
 }
 
-// A string without a lifetime stays as it is until the next write, so the time does not matter.
+// For a missing key, a counter, a string with a lifetime, and one that is not in the tier. An
+// expired key needs a ceiling, and takes the long way.
+std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
+                                                   model::SlotId slot, base::ByteView key) {
+    const GroupState& state = here.machine.now().state;
+    if (basis.need.is_snapshot || state.is_active() || state.prefixes.is_set() ||
+        key.size() > base::limits::kKeyBytesMax) {
+        return std::nullopt;
+    }
+    const auto load = store_.load({state.space(), slot, base::Bytes(key)});
+    if (!load || !load->state) {
+        return std::nullopt;
+    }
+    const commands::KeyView view = commands::look_at(*load->state, {});
+    if (!view.readable() ||
+        (view.header.depends_on_time() &&
+         view.header.expired(basis.leading != nullptr ? replicas_.expiry_time(*basis.leading)
+                                                      : time::Hlc::at(clock_.stamping_wall())))) {
+        return std::nullopt;
+    }
+    if (!view.exists()) {
+        return model::ValueView{.version = {.hlc = here.machine.last_written(key)},
+                                .is_missing = true};
+    }
+    loaded_ = *view.text();
+    return model::ValueView{loaded_, view.version()};
+}
+
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                std::uint64_t epoch, const model::Context& context,
                                                model::SlotId slot, base::ByteView key) {
@@ -97,14 +125,15 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         replica->machine.last_written(key) > replicas_.commit_wait().passed()) {
         return std::nullopt;
     }
-    const auto value = store_.tier().find_lone_value(state.space(), slot, key);
+    auto value = store_.tier().find_lone_value(state.space(), slot, key);
+    value = value ? value : load_string(*replica, basis, slot, key);
     if (!value || (basis.need.is_snapshot
                        ? std::max(value->version.hlc, basis.need.safe_min) > basis.fresh.safe
                        : !may_show_now(*replica, basis, context.seen, key))) {
         return std::nullopt;
     }
     count(basis);
-    if (basis.leading != nullptr && state.limit.is_set()) {
+    if (basis.leading != nullptr && state.limit.is_set() && !value->is_missing) {
         replicas_.note_read(*basis.leading, record, key);
     }
     return value;
@@ -148,8 +177,9 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         if (progress.waits.needs_driver(attempt)) {
             CO_TRY(check_takes_writes(store_.find(id)->now().state));
             static_cast<void>(CO_TRY(replicas_.lead_now(id)));
-            co_return co_await (need.is_snapshot ? snapshot_at_home(id, request)
-                                                 : replicas_.drive(id, request));
+            co_return co_await (need.is_snapshot
+                                    ? snapshot_at_home(id, request)
+                                    : replicas_.drive(id, request, attempt.is_large()));
         }
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             co_return std::move(answered->reply);
@@ -255,6 +285,9 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
     evaluation.allow_listing(record.counts);
+    if (basis.way == Way::kLease) {
+        evaluation.limit_work(replicas_.work_at_once(state, request));
+    }
     const bool counts_uses = state.limit.is_set() && leading != nullptr;
     if (counts_uses) {
         evaluation.show_uses(leading->cache.uses);

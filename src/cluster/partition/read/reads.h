@@ -30,8 +30,8 @@ public:
     std::optional<base::Result<model::Reply>> read_now(base::GroupId id,
                                                        const model::Request& request);
 
-    // The fast path of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
-    // for anything else, and if the read would have to wait or be refused.
+    // The fast path of most GETs: a string or a missing key. Returns nullopt for anything else, and
+    // if the read would have to wait or be refused. The value is valid until the next call.
     std::optional<model::ValueView> get_now(base::GroupId id, std::uint64_t policy_version,
                                             std::uint64_t epoch, const model::Context& context,
                                             model::SlotId slot, base::ByteView key);
@@ -115,6 +115,8 @@ private:
     base::Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
                                       const model::Request& request, const Basis& basis,
                                       Progress& progress);
+    std::optional<model::ValueView> load_string(const LocalReplica& here, const Basis& basis,
+                                                model::SlotId slot, base::ByteView key);
     [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis,
                                            time::Hlc seen, base::ByteView key);
     std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here, const Basis& basis,
@@ -160,6 +162,7 @@ private:
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
     Counts counts_;
+    base::Bytes loaded_;  // The last value of load_string().
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
 };
 

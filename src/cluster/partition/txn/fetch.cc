@@ -52,7 +52,11 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         TRY(check_prefix(state, key));
     }
     if (fetch.keys.empty()) {
-        return Attempt{Answered{}};  // The driver only wants to know that this owner answers.
+        // The driver wants to know that this owner answers, or to keep its locks.
+        if (Locks::Holder* const holder = home.holder(call.attempt, fetch.hold)) {
+            holder->lapses_at = world_.mono_now() + kLockLapse;
+        }
+        return Attempt{Answered{}};
     }
     // After a wait, the call must still have the locks that it took before.
     Fetched& fetched = reply.fetched;
@@ -105,8 +109,26 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
             replicas_.note_read(home.leading, home.record(), name);
         }
     }
-    ++home.leading.requests;
+    home.leading.requests += fetch.hold == Hold() ? 1 : 0;
     return Attempt{Answered{}};
+}
+
+std::optional<crdt::KeyState> Participant::peek(base::GroupId id, const AttemptId& attempt,
+                                                const Hold& hold, model::KeyName name,
+                                                const ElementName& element) {
+    const Result<LocalReplica> here = replicas_.here(id);
+    Leading* const leading = here ? replicas_.lead(id, *here).value_or(nullptr) : nullptr;
+    if (leading == nullptr || Home{id, *here, *leading}.holder(attempt, hold) == nullptr) {
+        return std::nullopt;
+    }
+    name.space = here->machine.now().state.space();
+    Store& store = replicas_.store();
+    const auto& [tag, bytes] = element;
+    if (auto cells = store.tier().find_element(storage::element_prefix(name, tag, bytes))) {
+        return cells;
+    }
+    // It is not kept: one large request would push all else out of the tier.
+    return storage::load_element(store.engine(), name, tag, bytes).value_or(storage::Load()).state;
 }
 
 // The clock that chose the moment may be ahead of this one. Then the moment is yet to come.

@@ -68,12 +68,31 @@ std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
     return std::move(removed.mapped().keys);
 }
 
+std::vector<base::Bytes> Locks::free_read(Holder& holder, const WrittenKeys& written,
+                                          std::size_t& unseen, std::size_t count) {
+    CHECK(holder.is_firm);
+    std::vector<base::Bytes> freed;
+    for (unseen = std::min(unseen, holder.keys.size()); unseen > 0 && count > 0; --count) {
+        base::Bytes& key = holder.keys[--unseen];
+        if (!std::ranges::binary_search(written.all, key, {}, &WrittenKeys::Key::name)) {
+            unlock(holder.attempt, key);
+            std::swap(key, holder.keys.back());
+            freed.push_back(std::move(holder.keys.back()));
+            holder.keys.pop_back();
+        }
+    }
+    return freed;
+}
+
 std::vector<base::Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& written,
                                             std::uint64_t index, std::size_t bytes) {
     CHECK(logged_.empty() || logged_.back().index <= index);
     holder.is_firm = true;
     logged_.push_back({index, holder.attempt, bytes});
     logged_bytes_ += bytes;
+    if (holder.keys.size() == written.all.size()) {
+        return {};  // It writes only what it has locked.
+    }
     std::set<base::ByteView> kept;
     for (const WrittenKeys::Key& key : written.all) {
         kept.insert(key.name);

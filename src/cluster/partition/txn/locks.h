@@ -61,8 +61,11 @@ public:
     // The key must be free, unless all its holders share it.
     void lock(Holder& holder, base::ByteView key);
 
-    // Both return the keys that the holder has given up.
+    // These return the keys that the holder has given up.
     std::vector<base::Bytes> remove(const AttemptId& attempt);
+    // Looks at up to `count` of the first `unseen` keys, and frees those that are not written.
+    std::vector<base::Bytes> free_read(Holder& holder, const WrittenKeys& written,
+                                       std::size_t& unseen, std::size_t count);
     // The holder keeps `written` until that entry is applied. The entry adds `bytes` to the record.
     std::vector<base::Bytes> note_logged(Holder& holder, const WrittenKeys& written,
                                          std::uint64_t index, std::size_t bytes);

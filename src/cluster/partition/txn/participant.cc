@@ -22,6 +22,8 @@ namespace {
 constexpr time::Duration kBusyAfter = std::chrono::milliseconds(250);
 constexpr time::Duration kLapsedKeptFor = std::chrono::seconds(6);
 
+constexpr std::size_t kFreedAtOnce = 400;  // Locks.
+
 Attempt ending(TxnReply& reply, Status status) {
     reply.status = status;
     return {Answered{}};
@@ -67,6 +69,29 @@ std::optional<Attempt> Participant::earlier_entry(const Home& home, const Attemp
     return index ? std::optional(home.await(*index)) : std::nullopt;
 }
 
+// A large transaction sends a heavy step to many partitions at once. Together they would hold the
+// reactor, and so would their entries. So each begins when the last has had time to end.
+std::optional<time::MonoTime> Participant::turn_for(GroupId id, const TxnCall& call) {
+    using namespace std::chrono_literals;
+    Leading* const leading = replicas_.last_led(id);
+    const StoreMachine* const machine = replicas_.store().find(id);
+    if (leading == nullptr || machine == nullptr || std::holds_alternative<Fetch>(call.step) ||
+        std::holds_alternative<Inquire>(call.step)) {
+        return std::nullopt;
+    }
+    const Locks::Holder* const holder = leading->locks.find(call.attempt);
+    const Intent* const intent = machine->now().transactions.intent_of(call.attempt);
+    const time::Duration takes = 4us * (holder == nullptr ? 0 : std::ssize(holder->keys)) +
+                                 100ns * (intent == nullptr ? 0 : std::ssize(intent->changes));
+    if (takes < 500us) {
+        return std::nullopt;
+    }
+    const time::MonoTime now = world_.mono_now();
+    const time::MonoTime turn = std::clamp(next_turn_, now, now + kLockLapse / 2);
+    next_turn_ = turn + std::min<time::Duration>(takes, 15ms);
+    return turn;
+}
+
 Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
     const time::MonoTime began = world_.mono_now();
     const model::Context context{.write_level = call.is_strong ? model::WriteLevel::kStrong
@@ -74,6 +99,9 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
     const bool is_abort = std::holds_alternative<Abort>(call.step);
     if (const auto* const past = std::get_if<FetchPast>(&call.step)) {
         CO_TRY(co_await close_past(id, past->as_of));
+    }
+    if (const auto turn = turn_for(id, call)) {
+        co_await world_.sleep_until(*turn);
     }
     TxnReply reply;
     for (int n = 0; n < kAttemptsMax; ++n) {
@@ -217,8 +245,31 @@ bool Participant::has_run(GroupId id, const model::ProposalId& request) {
     return !answer || *answer || (*leading)->writes.index_of(request);
 }
 
+// The decision would free them all at once. They go in steps instead, as confirm() lets them go at
+// other owners. No ceiling is needed: under another leader the attempt cannot commit.
+Task<Result<void>> Participant::free_read_keys(GroupId id, const TxnCall& call, const Hold& hold,
+                                               const Decide& decide) {
+    CHECK(std::ranges::is_sorted(decide.keys.all, {}, &WrittenKeys::Key::name));
+    for (std::size_t unseen = SIZE_MAX; unseen > 0; co_await world_.pace(world::Share::kHalf)) {
+        const Home home = CO_TRY(home_for(id, call));
+        Locks::Holder* const holder = home.holder(call.attempt, hold);
+        if (holder == nullptr) {
+            break;
+        }
+        home.leading.promises.raise_floor(decide.above);
+        home.leading.promises.raise_expired_until(decide.expired_until);
+        replicas_.wake(id,
+                       home.leading.locks.free_read(*holder, decide.keys, unseen, kFreedAtOnce));
+    }
+    co_return Result<void>();
+}
+
 Task<Result<PendingWrite>> Participant::decide(GroupId id, const TxnCall& call, const Hold& hold,
                                                Decide& decide) {
+    if (const Locks::Holder* const holder = CO_TRY(home_for(id, call)).holder(call.attempt, hold);
+        holder != nullptr && holder->keys.size() > decide.keys.all.size() + kFreedAtOnce) {
+        CO_TRY(co_await free_read_keys(id, call, hold, decide));
+    }
     for (int n = 0; n < kAttemptsMax; ++n) {
         const Home home = CO_TRY(home_for(id, call));
         std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
@@ -281,7 +332,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         return *std::move(waits);
     }
     std::vector<Outcome> outcomes(1);
-    outcomes[0] = TRY(decode_outcome(intent->changes, home.record().state.space()));
+    outcomes[0] = TRY(skim_outcome(intent->changes));
     outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
     outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : time::Hlc{};
     return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,

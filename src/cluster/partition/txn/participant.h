@@ -40,6 +40,10 @@ public:
     // ---- For the driver, which runs on the primary's leader. Its attempt counts as running for as
     // long as it has locks here.
 
+    // Reads an element of a key that the attempt has locked in any home that is led here. Returns
+    // nullopt if that takes a fetch: the locks are lost, or the disk is needed.
+    std::optional<crdt::KeyState> peek(base::GroupId id, const AttemptId& attempt, const Hold& hold,
+                                       model::KeyName name, const ElementName& element);
     // Makes the locks firm, before step 3 begins anywhere. Returns false if they are lost.
     [[nodiscard]] bool hold_firm(base::GroupId id, const AttemptId& attempt, const Hold& hold);
     // Frees the locks of an attempt that has appended no decision. Now it never will.
@@ -90,6 +94,7 @@ private:
     world::Task<base::Result<void>> close_past(base::GroupId id, time::Hlc as_of);
     std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc
+    std::optional<time::MonoTime> turn_for(base::GroupId id, const TxnCall& call);
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
                                    TxnReply& reply);
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
@@ -99,6 +104,8 @@ private:
     base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
                                    TxnReply& reply);
     base::Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
+    world::Task<base::Result<void>> free_read_keys(base::GroupId id, const TxnCall& call,
+                                                   const Hold& hold, const Decide& decide);
     base::Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
     base::Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
                                                     std::size_t record_bytes);
@@ -110,6 +117,7 @@ private:
     Reads& reads_;
     Writes& writes_;
     world::World& world_ = replicas_.world();
+    time::MonoTime next_turn_{};  // See turn_for().
 };
 
 }  // namespace distkv::partition

@@ -49,6 +49,9 @@ public:
     }
 
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
+    Result<void> spend(std::uint64_t work) override { return work_.spend(work); }
+    void limit_work(std::uint64_t most) { work_ = {.most = most}; }
+
     [[nodiscard]] bool is_full() const { return is_full_; }
 
 private:
@@ -67,6 +70,7 @@ private:
     Fetched& fetched_;
     std::size_t bytes_ = 0;
     bool is_full_ = false;
+    commands::Allowance work_;
 };
 
 // What was asked for by name comes first, so each reply brings the driver further.
@@ -101,9 +105,12 @@ void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) 
             keys.load_whole(name, wanted.whole_up_to, wanted.whole_up_to * kWholeBytesOfElement)
                 .value_or(false);
         fetched.keys[name].is_whole = is_whole;
+        // A snapshot cannot become a large request, so it needs all that a trial finds.
+        recorder.limit_work(fetched.hold == Hold() ? UINT64_MAX : commands::kWorkAtOnce);
         for (auto op = wanted.trials.begin(); !is_whole && op != wanted.trials.end(); ++op) {
             static_cast<void>(keys.run(*op));
         }
+        recorder.limit_work(UINT64_MAX);
     }
 }
 

@@ -21,6 +21,8 @@ namespace {
 
 constexpr std::size_t kLoadedBytesMax = 16 * base::limits::kValueBytesMax;
 
+constexpr std::uint64_t kWorkOfLookup = 4;
+
 KeyState unpacked(base::ByteView packed) {
     KeyState cells;
     cells.whole = false;
@@ -85,6 +87,7 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
     }
     storage::Load load{.state = store_.tier().find_element(prefix)};
     if (!load.state) {
+        TRY(spend(kWorkOfLookup));
         load = TRY(storage::load_element(store_.engine(), name, tag, element));
         if (load.state) {
             store_.tier().keep_element(prefix, *load.state);
@@ -116,6 +119,9 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
         static_cast<void>(keys_.open(watched.key));
     }
     for (const model::Op& op : request.ops) {
+        if (needs_driver()) {
+            break;
+        }
         if (!state_.prefixes.is_set() || !has_key_for_slot(op)) {
             static_cast<void>(keys_.open(op.key));
         }
@@ -138,6 +144,7 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
             if (TRY(std::move(is_repeat))) {
                 break;
             }
+            work_ = {};
             reply.watched_changed = true;
             return true;
         }
@@ -145,13 +152,14 @@ Result<bool> Evaluation::run(const model::Request& request, const LastWrites& go
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
         Result<model::OpReply> answer = keys_.run(op);
-        if (meets_others_) {
-            break;
+        if (needs_driver()) {
+            return false;
         }
         if (is_complete()) {
             TRY(add_answer(TRY(std::move(answer)), bytes, reply));
         }
     }
+    work_ = {};
     if (obeys_prefixes(state_, request)) {  // A script may use keys that it has not named.
         for (const auto& [name, key] : keys_.keys()) {
             TRY(check_prefix(state_, name));

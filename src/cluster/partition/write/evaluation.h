@@ -34,11 +34,15 @@ public:
     base::Result<bool> open_keys(const model::Request& request);
     base::Result<bool> run(const model::Request& request, const LastWrites& gone,
                            model::Reply& reply);
-    [[nodiscard]] bool is_complete() const { return missing_.empty() && !meets_others_; }
+    [[nodiscard]] bool is_complete() const { return missing_.empty() && !needs_driver(); }
     [[nodiscard]] Attempt needs() {
-        return meets_others_ ? Attempt{NeedsDriver{}} : Attempt{NeedsRows{missing()}};
+        return needs_driver() ? Attempt{NeedsDriver{work_.is_exceeded()}}
+                              : Attempt{NeedsRows{missing()}};
     }
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
+
+    // With more work than this in open_keys() and run(), the request is large, and needs a driver.
+    void limit_work(std::uint64_t most) { work_.most = most; }
 
     // Lets the request list and count keys. The counts are those of the store, and are not copied.
     void allow_listing(const KeyCounts& stored) { stored_counts_ = &stored; }
@@ -62,6 +66,8 @@ public:
     [[nodiscard]] const GroupState& state() const { return state_; }
 
 private:
+    [[nodiscard]] bool needs_driver() const { return meets_others_ || work_.is_exceeded(); }
+    base::Result<void> spend(std::uint64_t work) override { return work_.spend(work); }
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                          base::ByteView element) override;
@@ -84,6 +90,7 @@ private:
     const Overlay* overlay_;
     commands::Workspace keys_;
     std::vector<storage::Range> missing_;
+    commands::Allowance work_;
     KeyCounts counted_before_;
     std::int64_t evicted_ = 0;
     std::size_t loaded_bytes_ = 0;

@@ -16,6 +16,21 @@ time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& he
         {stamped_until(leading, here), leading.promises.expired_until(), clock_.last()});
 }
 
+Result<void> Writes::check_standby(const GroupState& state) {
+    if (state.needs_standby && !state.has_standbys) {
+        return base::fail(base::Errc::kRetry,
+                          "the keyspace is sync or has tags, and no second region has it yet");
+    }
+    return {};
+}
+
+Result<void> Writes::check_disks(GroupId id) const {
+    if (!has_room_(id)) {
+        return base::fail(base::Errc::kFull, "too few replicas of this key have free disk space");
+    }
+    return {};
+}
+
 Result<std::optional<Attempt>> Writes::admit_step(GroupId id, Leading& leading,
                                                   const LocalReplica& here, bool needs_room) {
     const GroupState& state = here.machine.now().state;

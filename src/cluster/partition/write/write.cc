@@ -105,7 +105,7 @@ Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
             co_return std::move(pending->reply);
         }
         if (!request.clears && waits.needs_driver(attempt)) {
-            co_return co_await replicas_.drive(id, request);
+            co_return co_await replicas_.drive(id, request, attempt.is_large());
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
@@ -127,21 +127,6 @@ Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& reques
 time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here) {
     return std::max(
         {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
-}
-
-Result<void> Writes::check_standby(const GroupState& state) {
-    if (state.needs_standby && !state.has_standbys) {
-        return base::fail(Errc::kRetry,
-                          "the keyspace is sync or has tags, and no second region has it yet");
-    }
-    return {};
-}
-
-Result<void> Writes::check_disks(GroupId id) const {
-    if (!has_room_(id)) {
-        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
-    }
-    return {};
 }
 
 // A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
@@ -396,6 +381,7 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
     }
     Evaluation evaluation(store_, state, &leading.writes.overlay_);
     evaluation.allow_listing(record.counts);
+    evaluation.limit_work(replicas_.work_at_once(state, request));
     if (!TRY(evaluation.open_keys(request))) {
         return evaluation.needs();
     }
@@ -485,6 +471,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
+    expired_ += written.expired;
     const Entry entry = entry_of(std::move(header), record.state, request, first,
                                  long_replies_.keep(id, leading.tenure, request.id, reply),
                                  std::move(written), evaluation.adds());

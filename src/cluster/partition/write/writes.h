@@ -50,6 +50,8 @@ public:
 
     // Counts the values that merges here have put into the conflict log of each keyspace.
     [[nodiscard]] const auto& conflicts() const { return conflicts_; }
+    // Counts the expired keys that leaders here have removed or replaced, outside transactions.
+    [[nodiscard]] std::uint64_t expired() const { return expired_; }
 
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
     world::Task<base::Result<void>> configure(base::GroupId id, GroupState state);
@@ -99,8 +101,6 @@ private:
     // write.cc
     base::Result<Attempt> check_and_append(base::GroupId id, const model::Request& request);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
-    [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
-    [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
     std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
                                               const Record& record);
     [[nodiscard]] base::Result<void> check_request_id(const Leading& leading,
@@ -123,6 +123,10 @@ private:
     base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader header,
                                  const model::Request& request, Evaluation& evaluation,
                                  model::Reply reply);
+
+    // steps.cc
+    [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
+    [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
 
     // merged.cc
     static void begin_active(Evaluation& evaluation, Leading& leading,
@@ -152,6 +156,7 @@ private:
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
     CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
+    std::uint64_t expired_ = 0;
 };
 
 }  // namespace distkv::partition

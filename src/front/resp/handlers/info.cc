@@ -134,6 +134,7 @@ std::string stats(const Facts& facts) {
            subscribed("pubsub_channels", Subscriptions::kChannel) +
            subscribed("pubsub_patterns", Subscriptions::kPattern) +
            subscribed("pubsubshard_channels", Subscriptions::kShard) +
+           line("expired_keys", facts.turn.service.cluster().expired_keys()) +
            (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
 }
 

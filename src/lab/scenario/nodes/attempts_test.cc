@@ -108,7 +108,7 @@ TEST(Attempts, AWatchSeesTheEarlierMembersOfItsConvoy) {
     });
 }
 
-// All three have the same primary, and the first one waits for a rival.
+// All have the same primary, and the first four wait for a rival.
 TEST(Attempts, LargeOnesTakeTurnsAndSmallOnesPass) {
     talk([](Talk& talk) -> Task<void> {
         Rival rival(talk);
@@ -118,10 +118,13 @@ TEST(Attempts, LargeOnesTakeTurnsAndSmallOnesPass) {
                                std::size_t times) -> Task<void> {
             TxnWords words{"SUNION", fmt::format("{{a}}{}", client)};
             words.insert(words.end(), times, key);
-            answered += co_await talk.ask(client, std::move(words)) == "[]" ? 1 : 0;
+            answered +=
+                co_await Talk(talk.planet, talk.world).ask(0, std::move(words)) == "[]" ? 1 : 0;
         };
         world::Scope clients(talk.world.scheduler());
-        clients.spawn("first", unite(0, "c", 1000));
+        for (std::size_t client = 3; client < 7; ++client) {
+            clients.spawn("first", unite(client, "c", 1000));
+        }
         co_await talk.world.sleep_for(100ms);
         clients.spawn("large", unite(1, "b", 1000));
         clients.spawn("small", unite(2, "b", 1));
@@ -129,7 +132,7 @@ TEST(Attempts, LargeOnesTakeTurnsAndSmallOnesPass) {
         EXPECT_EQ(answered, 1);
         co_await rival.unlock("c");
         co_await clients.join();
-        EXPECT_EQ(answered, 3);
+        EXPECT_EQ(answered, 6);
     });
 }
 

@@ -47,6 +47,9 @@ std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::Keysp
     if (!value) {
         return std::nullopt;
     }
+    if (value->is_missing) {
+        return Reply{.answers = {{.answer = model::MaybeBytes()}}};
+    }
     return Reply{.answers = {{.answer = base::Bytes(value->bytes), .version = value->version}}};
 }
 
