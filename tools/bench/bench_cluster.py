@@ -20,6 +20,7 @@ import sys
 import tempfile
 import time
 
+from report import RESULTS
 from real_nodes import PROGRAM, ROOT, Node, free_ports, is_free, wait
 
 BARE_LOOP = ROOT / "build" / "release" / "bench" / "os_bare_bench"
@@ -156,11 +157,26 @@ class Table:
                  for _ in range(self.options.repeat)]
         self.add(what, target, *zip(*turns))
 
-    def add(self, what, target, ours, theirs, bare=None):
+    def keep(self, row):
+        """Saves the row for report.py. Returns whether it is printed already."""
+        RESULTS.mkdir(exist_ok=True)
+        with open(RESULTS / (pathlib.Path(sys.argv[0]).stem.removeprefix("bench_") + ".jsonl"), "a") as file:
+            print(json.dumps({**row, "day": time.strftime("%F")}), file=file)
+        if self.options.json:
+            print(json.dumps(row), flush=True)
+        return self.options.json
+
+    def add_time(self, what, ms, target_ms=0, theirs_ms=0):
+        self.missed |= 0 < target_ms < ms
+        if not self.keep({"what": what, "ms": round(ms), "target_ms": target_ms, "theirs_ms": round(theirs_ms)}):
+            print(f"{what:44}{ms:7,.0f} ms" + (f"; Redis {theirs_ms:,.0f}" if theirs_ms else "")
+                  + (f"; wanted {target_ms:,}" if target_ms else ""), flush=True)
+
+    def add(self, what, target, ours, theirs, bare=None, **more):
         yardstick = max(median(theirs, "per_second"), 1e-9)
         ratio = median(ours, "per_second") / yardstick
         self.missed |= ratio < target
-        row = {"what": what, "ratio": round(ratio, 2), "target": target}
+        row = {"what": what, "ratio": round(ratio, 2), "target": target, **more}
         for name, reports in (("ours", ours), ("theirs", theirs), ("bare", bare)):
             if reports:
                 row[name] = {field: round(median(reports, field), 2)
@@ -168,8 +184,7 @@ class Table:
         if bare:
             row["bare"]["ratio"] = round(median(bare, "per_second") / yardstick, 2)
         self.rows.append(row)
-        if self.options.json:
-            print(json.dumps(row), flush=True)
+        if self.keep(row):
             return
         if len(self.rows) == 1:
             print(f"{'':44}{'ratio':>7}{'wanted':>8}{'a second':>20}{'CPU us each':>16}{'p99 ms':>16}"
@@ -204,7 +219,7 @@ def beside_redis(table):
 def beside_etcd(table):
     bare, ours, theirs = BareLoop(3), DistKv(3), Etcd()
     try:
-        for clients, target in ((1, 2), (64, 2.8), (256, 2.5)):
+        for clients, target in ((1, 2), (64, 3), (256, 2.5)):
             table.compare(f"put 1 KiB, 3 nodes, {clients} clients, etcd", target, ours, theirs,
                           "--workload", "set", "--size", 1024, "--clients", clients, bare=bare)
         table.compare("get 1 KiB, 3 nodes, 64 clients, etcd", 6, ours, theirs, "--workload", "get",

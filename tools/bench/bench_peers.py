@@ -5,21 +5,33 @@
 
 DistKV has its default settings. Each peer syncs its log before it answers, as DistKV does. The load
 is redis-benchmark: 50 clients, 100,000 keys, values of 100 bytes. Every figure is the median of N
-runs that alternate between the two. Only the rows "cold GET" have targets.
+runs that alternate between all servers. The yardstick is the fastest peer; for "cold GET" it is Kvrocks.
 
-The first peer is Debian's Redis. micromamba installs the others from conda-forge into build/peers;
-without it they are skipped.
+micromamba installs the peers from conda-forge into build/peers. Without it, Debian's Redis is the only one.
 """
+import contextlib
+import functools
 import random
 import re
 import shutil
 import subprocess
+import sys
 
-from bench_cluster import DistKv, Redis, Servers, Table, options
+from bench_cluster import BareLoop, DistKv, Redis, Servers, Table, median, options
 from bench_redis import NUMBER, VALUE, Benchmarked
 from real_nodes import ROOT, Redis as Client, free_ports, is_free, wait
 
 KEYS = 100_000  # As many as Benchmarked draws from.
+KEY = "key:" + NUMBER
+# The ratio that is wanted at each depth of the pipeline.
+WORK = (("SET", ("SET", KEY, VALUE), {1: 0.9, 16: 0.8}),
+        ("GET, some keys missing", ("GET", KEY), {1: 1.0, 16: 1.0}),
+        ("SET with EX", ("SET", KEY, VALUE, "EX", 1000), {16: 0.5}),
+        ("INCR", ("INCR", KEY), {16: 0.5}),
+        ("HSET", ("HSET", "hash", KEY, VALUE), {16: 0.5}),
+        ("LPUSH", ("LPUSH", "list", VALUE), {16: 0.5}),
+        ("XADD", ("XADD", "stream", "*", "field", VALUE), {16: 0.5}),
+        ("ZADD into one large set", ("ZADD", "zset", NUMBER, KEY), {16: 0.3}))
 
 
 class Kvrocks(Servers):
@@ -46,21 +58,30 @@ def version_of(program):
     return re.search(r"\d+\.\d+", said.stdout)[0]
 
 
-def beside(table, name, make):
-    rows = {f"{words[0]}, pipeline {depth}, {name}": ("-P", depth, *words)
-            for words in (("SET", "key:" + NUMBER, VALUE), ("GET", "key:" + NUMBER))
-            for depth in (1, 16)}
-    if not any(table.options.only in what for what in rows):
-        return
-    both = [Benchmarked(DistKv(1)), Benchmarked(make())]
-    try:
-        for one in both:
-            one.send(("SET", f"key:{number:012}", VALUE) for number in range(KEYS))
-        for what, words in rows.items():
-            table.compare(what, 0, *both, *words)
-    finally:
-        for one in both:
-            one.servers.end()
+def beside_all(table, peers):
+    """Each command has new servers, so that none pays for the compactions of another."""
+    for name, words, targets in WORK:
+        rows = {depth: f"{name}, pipeline {depth}" for depth in targets}
+        if not any(table.options.only in what for what in rows.values()):
+            continue
+        with contextlib.ExitStack() as stack:
+            makers = {"ours": lambda: DistKv(1), **peers}
+            if 1 in targets:  # The bare loop knows only these commands.
+                makers["bare"] = lambda: BareLoop(1)
+            servers = {}
+            for who, make in makers.items():
+                servers[who] = Benchmarked(make())
+                stack.callback(servers[who].servers.end)
+                if words[0] in ("GET", "SET"):  # That sets about 86 % of the keys.
+                    servers[who].run(2 * KEYS, ("-P", 64, "SET", KEY, VALUE))
+            for depth, what in rows.items():
+                turns = [[one.load("-P", depth, *words, "--for", f"{table.options.seconds}s")
+                          for one in servers.values()] for _ in range(table.options.repeat)]
+                reports = dict(zip(servers, zip(*turns)))
+                rates = {who: round(median(reports[who], "per_second")) for who in peers}
+                fastest = max(rates, key=rates.get)
+                table.add(what, targets[depth], reports["ours"], reports[fastest], reports.get("bare"),
+                          peers=rates)
 
 
 def cold_reads(table, program):
@@ -85,17 +106,19 @@ def cold_reads(table, program):
 
 def main():
     table = Table(options(__doc__))
-    for name, program, kind in (("Redis", "redis-server", Redis),
-                                ("Redis", from_conda("redis-server"), Redis),
+    peers, kvrocks = {}, from_conda("kvrocks")
+    for name, program, kind in (("Redis", from_conda("redis-server") or "redis-server", Redis),
                                 ("Valkey", from_conda("valkey-server"), Redis),
-                                ("Kvrocks", from_conda("kvrocks"), Kvrocks)):
+                                ("Kvrocks", kvrocks, Kvrocks)):
         if program is None:
             print(f"skipped: {name} from conda-forge needs micromamba")
         else:
-            beside(table, f"{name} {version_of(program)}", lambda: kind(program))
-            if kind is Kvrocks:
-                cold_reads(table, program)
+            peers[f"{name} {version_of(program)}"] = functools.partial(kind, program)
+    beside_all(table, peers)
+    if kvrocks:
+        cold_reads(table, kvrocks)
+    return 1 if table.missed else 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

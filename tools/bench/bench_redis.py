@@ -70,7 +70,7 @@ class Benchmarked:
         before = self.servers.cpu_seconds()
         run = subprocess.run(["redis-benchmark", "-p", self.port, "-c", "50", "-r", "100000", "--csv",
                               *self.flags, "-n", str(requests), *map(str, words)],
-                             capture_output=True, text=True, check=False)
+                             capture_output=True, text=True, check=False, timeout=120)
         if run.returncode != 0:
             sys.exit(f"redis-benchmark {words[0]}: {run.stderr}")
         row = list(csv.DictReader(run.stdout.splitlines(keepends=True)))[-1]
