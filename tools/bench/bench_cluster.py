@@ -168,7 +168,8 @@ class Table:
 
     def add_time(self, what, ms, target_ms=0, theirs_ms=0):
         self.missed |= 0 < target_ms < ms
-        if not self.keep({"what": what, "ms": round(ms), "target_ms": target_ms, "theirs_ms": round(theirs_ms)}):
+        row = {"what": what, "ms": round(ms), "target_ms": target_ms, "theirs_ms": round(theirs_ms)}
+        if not self.keep(row):
             print(f"{what:44}{ms:7,.0f} ms" + (f"; Redis {theirs_ms:,.0f}" if theirs_ms else "")
                   + (f"; wanted {target_ms:,}" if target_ms else ""), flush=True)
 

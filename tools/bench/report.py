@@ -38,7 +38,8 @@ def chart(rows):
     for place, row in enumerate(rows):
         y = LINE * (place + 2) + 6
         left, right = sorted((x_of(1), x_of(row["ratio"])))
-        parts += [text(LEFT - 52, y + 12, row["what"], "end"), text(LEFT - 8, y + 12, f"{row['ratio']:.2f}", "end"),
+        parts += [text(LEFT - 52, y + 12, row["what"], "end"),
+                  text(LEFT - 8, y + 12, f"{row['ratio']:.2f}", "end"),
                   f'<rect x="{left}" y="{y}" width="{max(right - left, 1)}" height="15" '
                   f'fill="{"#2b7bba" if row["ratio"] >= 1 else "#e08a2e"}"/>']
         if row["target"]:
@@ -65,18 +66,21 @@ def rates(rows):
 
 def times(rows):
     return table(["work", "milliseconds", "wanted", "Redis"], (
-        [row["what"], ("**{:,}**" if row["ms"] > (row["target_ms"] or math.inf) else "{:,}").format(row["ms"]),
+        [row["what"],
+         ("**{:,}**" if row["ms"] > (row["target_ms"] or math.inf) else "{:,}").format(row["ms"]),
          row["target_ms"] or "", row["theirs_ms"] or ""] for row in rows))
 
 
 def main():
     folder = pathlib.Path(sys.argv[1]) if sys.argv[1:] else RESULTS
     folder.mkdir(parents=True, exist_ok=True)
-    lines = ["# Benchmarks", "", f"`./dev bench` wrote this page. Servers and clients shared {os.cpu_count()} "
+    lines = ["# Benchmarks", "",
+             f"`./dev bench` wrote this page. Servers and clients shared {os.cpu_count()} "
              "cores. Bold figures miss their target.", ""]
     for file in sorted(RESULTS.glob("*.jsonl")):
         rows = {row["what"]: row for row in map(json.loads, file.read_text().splitlines())}.values()
-        title, _, *method = ast.get_docstring(ast.parse((HERE / f"bench_{file.stem}.py").read_text())).split("\n\n")
+        source = ast.parse((HERE / f"bench_{file.stem}.py").read_text())
+        title, _, *method = ast.get_docstring(source).split("\n\n")
         lines += [f"## {title.split(': what')[0]}", *method[:1], "",
                   f"`./dev bench {file.stem}`, on {max(row['day'] for row in rows)}.", ""]
         if with_ratio := [row for row in rows if "ratio" in row]:

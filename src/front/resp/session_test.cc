@@ -163,12 +163,14 @@ TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
 
 TEST(RespSession, ACommandTakesSoManyKeys) {
     talk([](Stage&, Client& client) -> Task<void> {
-        base::Bytes line = "DEL";
-        for (std::size_t i = 0; i < base::limits::kCommandElementsMax + 1; ++i) {
-            line += " a";
+        constexpr std::size_t kKeys = base::limits::kCommandElementsMax + 1;
+        base::Bytes request = "*" + std::to_string(1 + kKeys) + "\r\n$3\r\nDEL\r\n";
+        for (std::size_t i = 0; i < kKeys; ++i) {
+            request += "$1\r\na\r\n";
         }
-        co_await speak(client,
-                       {{line, "(error) ERR too many keys in one command"}, {"PING", "PONG"}});
+        co_await client.send(request);
+        EXPECT_EQ(co_await client.reply(), "(error) ERR too many keys in one command");
+        co_await speak(client, {{"PING", "PONG"}});
     });
 }
 
