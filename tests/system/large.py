@@ -5,9 +5,11 @@ Each case is a generator: it prepares its keys, yields, sends its request, yield
 tools/bench/bench_stalls.py times the same cases.
 """
 import contextlib
+import pathlib
 import subprocess
+import tempfile
 
-from real_nodes import ROOT, Redis, must, settle, start_nodes
+from real_nodes import ROOT, Redis, must, settle, start_nodes, start_regions
 
 
 def fill(client, words, count, each=lambda n: [f"element:{n}"]):
@@ -92,6 +94,11 @@ def main():
         for case in CASES[:-1]:  # With a hash tag, only one node would work.
             list(case(Redis(nodes[0].resp, patience=60), nodes[0].resp))
             print("ok:", case.__doc__, flush=True)
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        far = start_regions(stack, folder, 1)[-1]
+        list(lrange(Redis(far.resp, patience=60), far.resp))
+        print("ok: a far region passes a large read on to the home")
 
 
 if __name__ == "__main__":

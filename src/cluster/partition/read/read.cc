@@ -25,6 +25,10 @@ namespace {
 // Longer than a home needs to hear from a standby anywhere on Earth.
 constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
 
+// Only the home's leader can run a read in steps. That may be far or cut off, so another replica
+// does more at once before it sends the read there.
+constexpr std::uint64_t kWorkOfReplicaMax = 6 * commands::kWorkAtOnce;
+
 // Only the leader knows whether a transaction has committed, and what has expired for good.
 Result<void> check_needs_no_leader(const Record& record, Evaluation& evaluation) {
     const auto needs_leader = [&](const auto& at) {
@@ -285,8 +289,9 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
     evaluation.allow_listing(record.counts);
-    if (basis.way == Way::kLease) {
-        evaluation.limit_work(replicas_.work_at_once(state, request));
+    if (const std::uint64_t work = replicas_.work_at_once(state, request);
+        work != UINT64_MAX && !basis.need.takes_anything()) {
+        evaluation.limit_work(basis.way == Way::kLease ? work : kWorkOfReplicaMax);
     }
     const bool counts_uses = state.limit.is_set() && leading != nullptr;
     if (counts_uses) {
