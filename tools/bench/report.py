@@ -81,7 +81,8 @@ def main():
         rows = {row["what"]: row for row in map(json.loads, file.read_text().splitlines())}.values()
         source = ast.parse((HERE / f"bench_{file.stem}.py").read_text())
         title, _, *method = ast.get_docstring(source).split("\n\n")
-        lines += [f"## {title.split(': what')[0]}", *method[:1], "",
+        how = "".join(method[:1]).split("Exit code")[0].strip().replace("of N", "of several")
+        lines += [f"## {title.split(': what')[0]}", how, "",
                   f"`./dev bench {file.stem}`, on {max(row['day'] for row in rows)}.", ""]
         if with_ratio := [row for row in rows if "ratio" in row]:
             (folder / f"{file.stem}.svg").write_text(chart(with_ratio))

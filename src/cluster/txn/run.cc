@@ -133,7 +133,7 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
             share.changes.adds -= partition::counted(name, *fetched_.at(name).core);
         }
     }
-    std::map<SlotId, std::pair<std::size_t, base::Encoder>> encoded;  // How many changes, and they.
+    std::map<SlotId, std::pair<std::size_t, base::Encoder>> encoded;  // With a count of changes.
     auto summary = written.summaries.begin();
     auto increment = written.increments.begin();
     for (std::size_t place = 0; place < written.changes.keys.size(); ++place) {
