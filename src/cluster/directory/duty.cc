@@ -15,7 +15,12 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Branch& branch, Repl
     // A founder may be created late, and then catches up from the others. They count on it as long
     // as it is a member, even if it is to be removed.
     const bool founds = std::ranges::binary_search(branch.initial, id);
-    if (founds && !replica.lost && replica.role != Role::kNone) {
+    // The others have joined a sole founder, so it has existed. Founded again, it would lead alone.
+    const bool has_existed =
+        branch.initial.size() == 1 && std::ranges::any_of(branch.replicas, [id](const auto& at) {
+            return at.first != id && at.second.role != Role::kNone;
+        });
+    if (founds && !has_existed && !replica.lost && replica.role != Role::kNone) {
         return Task::kFound;
     }
     if (!replica.is_wanted()) {

@@ -50,6 +50,21 @@ struct Three {
     }
 };
 
+// Its node may have lost its log. The group would then have two leaders, one of them empty.
+TEST(DirectoryReplicas, ASoleFounderIsNotFoundedAgainOnceAnotherHasJoined) {
+    State state = cluster_of(2);
+    done(state, CreateKeyspace{.name = "x",
+                               .policy = {.replication_factor = 3},
+                               .created = at(9),
+                               .placement = {{NodeId{1}}}});
+    const ReplicaId founder = state.find(kGroup)->initial.front();
+    done(state, ReportMembers{kGroup, 0, 1, {{founder, Role::kVoter}}});
+    const ReplicaId other = done(state, Place{kGroup, 1, NodeId{2}, {}}).replica;
+    EXPECT_EQ(duties_of(state, NodeId{1}).back().task, Task::kFound);
+    done(state, ReportMembers{kGroup, 5, 2, {{founder, Role::kVoter}, {other, Role::kLearner}}});
+    EXPECT_EQ(duties_of(state, NodeId{1}).back().task, Task::kKeep);
+}
+
 TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     Three t;
     EXPECT_FALSE(is_changing(t.branch()));

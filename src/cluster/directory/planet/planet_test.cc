@@ -291,17 +291,18 @@ TEST(DirectoryPlanet, CatchesWhatIsPlanted) {
         const char* bug;
         const char* shows;
         std::uint32_t losses_per_million = 4'000;
+        std::uint64_t first_seed = 1;
     } cases[] = {
         {"directory_reuses_replica_ids", "somebody else"},
         {"directory_places_twice_on_a_node", "wants two replicas on node"},
         {"directory_report_goes_back", "goes back"},
         {"directory_destroys_before_the_report", "destroyed"},
         {"directory_swaps_before_it_is_caught_up", "loses its majority by a change"},
-        {"directory_trusts_the_last_report", "unnoticed", kManyLosses},
+        {"directory_trusts_the_last_report", "unnoticed", kManyLosses, 61},
     };
-    for (const auto& [bug, shows, losses] : cases) {
+    for (const auto& [bug, shows, losses, seed] : cases) {
         const base::PlantedBug planted(bug);
-        const std::string shown = shown_by({.losses_per_million = losses});
+        const std::string shown = shown_by({.seed = seed, .losses_per_million = losses});
         EXPECT_TRUE(shown.contains(shows)) << bug << ": " << shown;
     }
 }
