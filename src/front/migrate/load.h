@@ -41,7 +41,6 @@ public:
     // Adds to an error what has become of the keyspace.
     [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
 
-    [[nodiscard]] bool has_keyspace() const { return has_keyspace_; }
     Note& note() { return note_; }
     Imported& counts() { return counts_; }
 
