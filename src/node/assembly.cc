@@ -16,6 +16,7 @@
 #include "node/access/users_copy.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
+#include "node/assembly/together.h"
 #include "node/clients/commands_route.h"
 #include "node/clients/coordination_routes.h"
 #include "node/clients/http_transactions.h"
@@ -88,8 +89,9 @@ std::string waits_for(const Running& running) {
             return fmt::format("partition {} has no known leader{}", group, unheard(running));
         }
         const partition::StoreMachine* const here = running.store.find(group);
-        if (leader == running.world.node() &&
-            (here == nullptr || !here->now().state.is_decided())) {
+        const bool has_begun =
+            here != nullptr ? here->now().state.is_decided() : branch.reported_change > 0;
+        if (leader == running.world.node() && !has_begun) {
             return "partition " + to_string(group) + " is still starting";
         }
     }
@@ -107,7 +109,8 @@ std::string warning(const Running& running, const admin::TlsFacts& tls) {
             "where they can",
             time::to_text(*error));
     }
-    const std::vector<GroupId> here = running.host.groups();
+    std::set<GroupId> here = running.directory.state().branches_on(running.world.node());
+    here.insert(directory::kDirectoryGroup);
     const auto leaderless = std::ranges::count_if(
         here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
     return leaderless == 0 ? ""
@@ -152,17 +155,10 @@ public:
                 {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running, tls = options.tls] { return warning(running, tls); },
                  .add_metrics =
-                     [this, &running, &watch, tls = options.tls](metrics::MetricsText& text) {
-                         transactions_.write_metrics(text);
-                         requests_.write_metrics(text);
-                         write_expiry(tls, text);
-                         write_signing(running, notary_, text);
-                         staleness_.write_metrics(text);
-                         write_places(running, text);
-                         return write_metrics(running, watch, text);
-                     }},
+                     std::bind_front(&Front::write_metrics, this, std::ref(watch), options.tls)},
                 routes(running, regions_, watch, options)) {
         running.probes.light().set_refuses(options.refuses_faster_than_light);
+        running.set_connections_max = [this](std::size_t most) { set_connections_max(most); };
         running.served.set_networks(options.client_networks);
         running.served.recorder().set_options(options.trace);
         running.service.set_process(options.process);
@@ -174,9 +170,10 @@ public:
         }
     }
 
-    Task<Result<void>> start() {
-        CO_TRY(co_await resp_.start());
-        CO_TRY(co_await cluster_.start());
+    // Takes the ports of the first reactor, or zeros if this is the first.
+    Task<Result<void>> start(Ports ports) {
+        CO_TRY(co_await resp_.start(ports.resp));
+        CO_TRY(co_await cluster_.start(ports.cluster));
         co_return co_await http_.start();
     }
     Task<void> sample_staleness() { return staleness_.run(); }
@@ -207,6 +204,33 @@ public:
     }
 
 private:
+    Task<void> write_metrics(admin::RegionWatch& watch, admin::TlsFacts tls,
+                             metrics::MetricsText& text) {
+        transactions_.write_metrics(text);
+        write_expiry(tls, text);
+        co_await write_node_metrics(running_, watch, text);
+        co_await write_own_metrics(text);
+        const auto of_other = [](Front& there) -> Task<Result<metrics::MetricsText>> {
+            metrics::MetricsText its;
+            if (!there.running_.world.is_first_reactor()) {
+                service::write_metrics(there.running_.service.counters(), {}, its);
+                co_await there.write_own_metrics(its);
+            }
+            co_return its;
+        };
+        // A counter that lacked a reactor would seem to have been reset, so this waits long.
+        const auto each = co_await reactors_.ask_all(of_other, time::kDefaultTimeout);
+        std::ranges::for_each(each, [&text](const auto& its) { text.add(its); });
+    }
+
+    Task<void> write_own_metrics(metrics::MetricsText& text) {
+        requests_.write_metrics(text);
+        write_signing(running_, notary_, text);
+        staleness_.write_metrics(text);
+        write_places(running_, text);
+        return write_reactor_metrics(running_, text);
+    }
+
     std::string why_unhealthy() {
         const std::string trouble = admin::disk_trouble(running_.probes);
         return trouble.empty() ? waits_for() : trouble;
@@ -247,12 +271,13 @@ private:
     resp::RespServer resp_;
     resp::RespServer cluster_;
     http::HttpServer http_;
+    world::Counterparts<Front> reactors_{running_.world, *this};
 };
 
 // Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
 // wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
 // are answered. The groups are needed for all of that.
-Task<void> leave(Running& running, peer::Calls& calls, Front& front,
+Task<void> leave(Running& running, Together& together, Front& front,
                  time::Duration shutdown_grace) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
@@ -266,18 +291,20 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front,
                    ? std::optional(running.host.round_trip(*at))
                    : std::nullopt;
     };
+    stop_other_reactors(world);
     world.log().info("leaving", {{"node", world.node()}});
     running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
     const time::MonoTime due = world.mono_now() + shutdown_grace;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
+    co_await together.await_last_client(due);
     const auto flushed =
         co_await world::with_deadline(world.scheduler(), due, running.store.flush());
     // A node that had not heard that this one stops may have handed a leadership back.
     const std::size_t led = co_await control::hand_over(world, running.host, how_far, due);
     static_cast<void>(co_await world::with_deadline(
-        world.scheduler(), std::min(due, world.mono_now() + 1s), calls.finish()));
+        world.scheduler(), std::min(due, world.mono_now() + 1s), running.calls.finish()));
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), std::min(due, world.mono_now() + 1s), running.clock.stop_stamping()));
     world.log().info("left", {{"still_led", led}, {"flushed", flushed.has_value()}});
@@ -285,16 +312,17 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front,
 }
 
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
-void tell_room(Running& running, Room now) {
+void tell_room(Running& running, world::Tally& used_by_all, std::uint64_t& used, Room now) {
+    const std::uint64_t before =
+        std::exchange(used, running.store.engine().stats().disk_bytes + running.host.log().bytes());
     running.probes.set_condition(control::Condition::kDiskLow, now != Room::kEnough);
     running.probes.set_condition(
         control::Condition::kDiskFull,
         now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
     running.host.set_room(now != Room::kNone);
-    running.probes.gossip().set_disk(
-        {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),
-         .free_bytes = running.room.free_bytes(),
-         .is_short = now != Room::kEnough});
+    running.probes.gossip().set_disk({.used_bytes = used_by_all.add(used - before),
+                                      .free_bytes = running.room.free_bytes(),
+                                      .is_short = now != Room::kEnough});
 }
 
 Task<void> keep_clock_bound(Running& running, ReadClockBound read) {
@@ -311,7 +339,7 @@ Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users
         co_await load_users(world, users);
     }
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
-    if (keeps_users) {
+    if (keeps_users && world.is_first_reactor()) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
         actors.spawn("ask_for_users",
                      ask_for_users(world, running.probes, running.directory.addresses(), users));
@@ -344,43 +372,57 @@ Task<void> accompany(Running& running, const Companion& companion) {
     co_await companion(running);
 }
 
-}  // namespace
+// Starts what only the first reactor does.
+void enter_cluster(Running& running, world::Scope& actors, Front& front, AssemblyOptions& options,
+                   Result<void>& enrolled) {
+    World& world = running.world;
+    directory::MemberInfo& info = options.enrolment.info;
+    if (options.advertised) {
+        info.endpoints = options.advertised(front.ports());
+    }
+    if (info.reactors < world.reactor_count()) {
+        actors.spawn("retire_reactors", retire_reactors(running, info.reactors));
+    }
+    actors.spawn("announcement",
+                 announce(world, [&front] { return front.waits_for(); }, info.endpoints));
+    actors.spawn("enrolment", enrol(running, options.enrolment, enrolled));
+    actors.spawn("meeting", find_others(world, running.directory, options.meeting));
+}
 
-Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion) {
-    clock::CeilingFile file(world, "clock");
+Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion companion) {
+    clock::CeilingFile file(world, world::folder_of(world.reactor()) + "clock");
     const time::Hlc floor = CO_TRY(co_await file.load());
     clock::DurableClock clock(world, std::move(file), floor, kLeapBelieved);
-    Bulletin bulletin(world);
+    Knowledge knowledge(world);
     auto engine = CO_TRY(co_await options.open_engine(world));
-    ReactorStorage storage{world, clock, bulletin, {world, std::move(engine), options.tier_bytes}};
-    bulletin.addresses.learn(options.contacts);
-    options.host.ends_with_world = false;
-    options.host.urgent_group = control::kDirectoryGroup;
+    ReactorStorage storage{world, clock, knowledge, {world, std::move(engine), options.tier_bytes}};
+
     CO_TRY(co_await storage.open(options));
     co_await clock.catch_up();  // Opening stamps nothing, and has used up some of this wait.
     clock.ask_first();
-    ControlPlane plane(bulletin, storage);
+    ControlPlane plane(knowledge, storage);
     ReactorServices services(storage, plane, options);
 
     admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
-                              *storage.partitions, services.replicator, bulletin.copy, plane.probes,
-                              plane.failovers, services.coordinator.heat(),
+                              *storage.partitions, services.replicator, knowledge.copy,
+                              plane.probes, plane.failovers, services.coordinator.heat(),
                               services.coordinator.border()});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);
-    tell = [&running](Room now) { tell_room(running, now); };
+    tell =
+        std::bind_front(tell_room, std::ref(running), world.shared_tally("disk"), std::uint64_t{0});
     audit::Notary notary(
-        {world, storage.calls, *storage.partitions, bulletin.copy, plane.probes, services.served});
+        {world, storage.calls, *storage.partitions, knowledge.copy, plane.probes, services.served});
     Front front(running, watch, notary, options);
     world::Scope access(world.scheduler());
     co_await start_access(running, access, options.keeps_users);
     serve_users(world, storage.switchboard, services.service.users());
-    CO_TRY(co_await front.start());
-    running.set_connections_max = [&front](std::size_t most) { front.set_connections_max(most); };
-    if (options.advertised) {
-        options.enrolment.info.endpoints = options.advertised(front.ports());
+    Together together(running);
+    if (!co_await together.await_start()) {
+        co_return Result<void>();
     }
+    CO_TRY(co_await front.start(together.ports()));
 
     Result<void> enrolled;
     const peer::Calls::Serving serving(storage.calls);
@@ -391,13 +433,12 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     }
     actors.spawn("frames", storage.switchboard.run());
     actors.spawn("hangs", watch_for_hangs(running, storage.switchboard));
-    actors.spawn(
-        "announcement",
-        announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));
-    actors.spawn("enrolment", enrol(running, std::move(options.enrolment), enrolled));
-    actors.spawn("meeting", find_others(world, plane.directory, std::move(options.meeting)));
+    if (world.is_first_reactor()) {
+        together.start_others(front.ports());
+        enter_cluster(running, actors, front, options, enrolled);
+    }
     actors.spawn("reconciler", services.reconciler.run());
-    plane.start(actors);
+    plane.start(actors, world.is_first_reactor());
     actors.spawn("room", room.run());
     actors.spawn("requests", front.requests().run());
     services.start(actors, running);
@@ -406,12 +447,27 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     if (options.keeps_users) {  // Only such a node has a key.
         actors.spawn("notary", notary.run());
     }
-    actors.spawn("leave", leave(running, storage.calls, front, options.shutdown_grace));
+    actors.spawn("leave", leave(running, together, front, options.shutdown_grace));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));
     }
     CO_TRY(co_await storage.host->run());
     co_return enrolled;
+}
+
+}  // namespace
+
+Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion) {
+    if (!world.is_first_reactor()) {
+        options.http.endpoint.clear();
+    }
+    const Result<bool> may_open = co_await await_folders(world, options.enrolment.incarnation);
+    Result<void> outcome = may_open ? Result<void>() : std::unexpected(may_open.error());
+    if (may_open.value_or(false)) {
+        outcome = co_await run_reactor(world, std::move(options), std::move(companion));
+    }
+    stop_other_reactors(world);
+    co_return outcome;
 }
 
 }  // namespace distkv::node

@@ -1,8 +1,8 @@
 // A running node, built in the order in which its parts are needed, and torn down in reverse.
 //
-//     Bulletin ──► ReactorStorage ──► ControlPlane ──► ReactorServices ──► listeners
-//     once         each reactor       once             each reactor
+//     Knowledge ──► ReactorStorage ──► ControlPlane ──► ReactorServices ──► listeners
 //
+// Each reactor builds all of that (assembly/together.h). Only the first serves HTTP.
 // The same in both worlds; what differs comes in through the options.
 #pragma once
 
@@ -93,7 +93,7 @@ struct AssemblyOptions {
     control::ReconcilerWatch watch;
 };
 
-// The parts of a node that a Companion may use, for as long as the node runs.
+// The parts of a reactor that a Companion may use, for as long as the node runs.
 struct Running {
     world::World& world;
     clock::DurableClock& clock;
@@ -114,9 +114,11 @@ struct Running {
     std::function<void(std::size_t)> set_connections_max;  // Per listener for clients.
     // The views that this node runs, with their marks; nullopt while one is being built.
     std::map<model::KeyspaceId, std::optional<time::Hlc>> view_marks = {};
+    world::Counterparts<Running> reactors{world, *this};
 };
 using Companion = std::function<world::Task<void>(Running&)>;
 
+// Call it on each reactor, with options for that reactor's share of the memory.
 // Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
 // start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
 world::Task<base::Result<void>> run(world::World& world, AssemblyOptions options,

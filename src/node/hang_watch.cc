@@ -76,6 +76,9 @@ world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchbo
         const time::Duration waited =
             std::max(running.clock.writing_for(), running.host.log().writing_for());
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);
+        running.probes.set_condition(control::Condition::kDiskHangs, hangs);
+        switchboard.set_deaf(
+            hangs || running.probes.reports(running.world.node(), control::Condition::kDiskHangs));
         if (hangs == std::exchange(hung, hangs)) {
             continue;
         }
@@ -84,8 +87,6 @@ world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchbo
         } else {
             running.world.log().info("disk_writes_again", {});
         }
-        running.probes.set_condition(control::Condition::kDiskHangs, hangs);
-        switchboard.set_deaf(hangs);
     }
 }
 

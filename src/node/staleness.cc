@@ -64,7 +64,7 @@ void StalenessWatch::write_metrics(metrics::MetricsText& text) const {
     const directory::State& state = node_.directory.state();
     const auto& regions = state.cluster().regions;
     const directory::Member* const here = state.find(node_.world.node());
-    text.family("distkv_staleness_seconds", metrics::Kind::kGauge,
+    text.family("distkv_staleness_seconds", metrics::Kind::kPeak,
                 "How far a keyspace's oldest partition led here was behind another region, in the "
                 "last two minutes; +Inf: unknown.");
     for (const auto& [source, samples] : samples_) {

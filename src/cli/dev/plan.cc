@@ -78,6 +78,7 @@ Settings settings_of(const Dev& options, const std::string& data, std::uint64_t 
     settings.client_networks = options.networks;
     settings.replication = std::min<std::uint64_t>(nodes_in_all(options), 3);
     // Small sizes, to suit a laptop.
+    settings.reactors = 1;  // The nodes of the planet share the cores.
     settings.cache_bytes = std::uint64_t{64} << 20;
     settings.keys_bytes = std::uint64_t{32} << 20;
     settings.reserve_bytes = std::uint64_t{256} << 20;

@@ -5,6 +5,7 @@
 #include "base/version.h"
 #include "cli/server/founder.h"
 #include "cli/server/secrets.h"
+#include "node/assembly/folders.h"
 #include "node/joining/joining.h"
 #include "node/joining/token.h"
 #include "node/recovery/file.h"
@@ -48,6 +49,12 @@ Outcome run_in_small_world(const ServerOptions& options, os::NodeOptions small,
     node->start([&](World& world) -> Task<void> { outcome = co_await main(world); });
     node->join();
     return outcome;
+}
+
+// The threads for the disk need the other half of the cores. More than 16 have not been tried.
+std::size_t reactors_wanted(const Settings& settings) {
+    return settings.reactors != 0 ? settings.reactors
+                                  : std::clamp<std::size_t>(os::usable_cores() / 2, 1, 16);
 }
 
 Task<Result<Identity>> become_member(World& world, const Settings& settings, Identity identity,
@@ -158,6 +165,25 @@ Outcome learn_identity(const ServerOptions& options) {
                                                              : join_cluster(options, *identity);
 }
 
+Result<ReactorCounts> count_reactors(const ServerOptions& options, const Identity& identity) {
+    std::size_t had = 0;
+    if (!TRY(run_in_small_world(options, {}, [&](World& world) -> Task<Result<Identity>> {
+            had = CO_TRY(co_await node::count_folders(world));
+            co_return identity;
+        }))) {
+        return base::fail(base::Errc::kRetry, "the node was stopped before it had started");
+    }
+    const std::size_t running = std::max(had, reactors_wanted(options.settings));
+    const std::size_t wanted = options.settings.reactors == 0 ? running : options.settings.reactors;
+    if (wanted < had && identity.member->seats.size() <= 1) {
+        return base::fail(base::Errc::kInvalid,
+                          fmt::format("node.reactors cannot be {}: this node has data on {} "
+                                      "reactors, and no other node to move it to; use {} or more",
+                                      wanted, had, had));
+    }
+    return ReactorCounts{wanted, running};
+}
+
 directory::MemberInfo info_of(const Settings& settings) {
     return {.endpoints = node::advertised(settings, {.peer = port_in(settings.listen_peer),
                                                      .resp = port_in(settings.listen_resp),
@@ -166,7 +192,8 @@ directory::MemberInfo info_of(const Settings& settings) {
             .rack = settings.rack,
             .weight = settings.weight,
             .software = std::string(base::kVersion),
-            .feature_level = node::feature_level_known(settings)};
+            .feature_level = node::feature_level_known(settings),
+            .reactors = reactors_wanted(settings)};
 }
 
 std::vector<std::string> join_endpoints(const Settings& settings) {

@@ -40,10 +40,50 @@ constexpr time::Duration kSeatsEvery = 2s;
 constexpr time::Duration kSaveAgainAfter = 5s;
 constexpr time::Duration kWarnAgainAfter = 1h;
 
-Task<Result<std::unique_ptr<storage::Engine>>> open_store(World& world,
-                                                          rocks_engine::RocksOptions options) {
+Task<Result<std::unique_ptr<storage::Engine>>> open_store(rocks_engine::RocksOptions options,
+                                                          write_buffer::BufferOptions buffer,
+                                                          World& world) {
+    // The log's folder is made before the store's. So a store without it has lost its log.
+    const auto log =
+        std::filesystem::path(options.directory).replace_filename(wal::LogOptions().directory);
+    std::error_code left_to_open;
+    if (std::filesystem::exists(options.directory, left_to_open) &&
+        !std::filesystem::exists(log, left_to_open)) {
+        co_return base::fail(Errc::kInvalid,
+                             log.string() +
+                                 " is missing. It holds data, not messages: put it back, or empty "
+                                 "the data directory and join as a new node");
+    }
+    std::filesystem::create_directories(log, left_to_open);
     auto rocks = CO_TRY(co_await rocks_engine::open(world, std::move(options)));
-    co_return write_buffer::add_write_buffer(world, std::move(rocks));
+    co_return write_buffer::add_write_buffer(world, std::move(rocks), buffer);
+}
+
+// The reactors divide the caches. Buffers shrink to a quarter at most, since small ones are slow.
+void share_memory(const ServerOptions& options, const World& world,
+                  node::AssemblyOptions& assembly) {
+    using enum rocks_engine::Compaction;
+    const Settings& settings = options.settings;
+    const std::size_t reactors = world.reactor_count();
+    const std::size_t parts = std::min<std::size_t>(reactors, 4);
+    const rocks_engine::RocksOptions rocks{
+        .directory =
+            std::filesystem::absolute(settings.data) / world::folder_of(world.reactor()) / "store",
+        .cache_bytes = std::max(settings.cache_bytes / reactors, rocks_engine::kCacheBytesMin),
+        .memtable_bytes = options.memtable_bytes / parts,
+        .stores = static_cast<int>(reactors),
+        .compaction = settings.compaction == "tiered" ? kTiered : kLeveled};
+    write_buffer::BufferOptions buffer;
+    buffer.bytes_max /= parts;
+    assembly.open_engine = std::bind_front(open_store, rocks, buffer);
+    assembly.tier_bytes = std::max(settings.keys_bytes / reactors,
+                                   std::min<std::size_t>(settings.keys_bytes, 1 << 20));
+    multiraft::HostOptions& host = assembly.host;
+    for (std::size_t* const bytes :
+         {&host.flush_bytes, &host.retained_bytes_max, &host.log.segment_bytes,
+          &host.log.cache_bytes, &host.log.cache_bytes_at_start, &host.snapshot_bytes_per_second}) {
+        *bytes /= parts;
+    }
 }
 
 // Runs before joining: a node that cannot listen must not become a member. Names all taken ports.
@@ -153,6 +193,11 @@ public:
             first_settings_ = TRY(first_settings(settings));
         }
         os::NodeOptions large{.node = identity_.member->node, .cluster = identity_.member->cluster};
+        reactors_ = TRY(count_reactors(options_, identity_));
+        outcomes_.resize(reactors_.running);
+        large.reactors = reactors_.running;
+        large.streams.handshakes_max =
+            std::max<std::size_t>(large.streams.handshakes_max / large.reactors, 16);
         large.data_directory = settings.data;
         large.listen = TRY(world::parse_endpoint(settings.listen_peer));
         large.tls = tls_with_peers(settings);
@@ -183,11 +228,14 @@ public:
             };
         }
         node_->start([this](World& world) -> Task<void> {
-            outcome_ = co_await node::run(world, assembly(world), [this](node::Running& running) {
-                return accompany(running);
-            });
-            if (!outcome_) {
-                world.log().error("node_ended", {{"why", outcome_.error()}});
+            node::Companion companion;
+            if (world.is_first_reactor()) {
+                companion = std::bind_front(&Parts::accompany, this);
+            }
+            Result<void>& outcome = outcomes_[world.reactor().value];
+            outcome = co_await node::run(world, assembly(world), companion);
+            if (!outcome) {
+                world.log().error("node_ended", {{"why", outcome.error()}});
                 if (options_.together != nullptr && !options_.together->is_stopped()) {
                     options_.together->stop();
                 }
@@ -201,7 +249,8 @@ public:
     void kill() { node_->kill(); }
     Result<void> join() {
         node_->join();
-        return outcome_;
+        const auto failed = std::ranges::find_if_not(outcomes_, &Result<void>::has_value);
+        return failed == outcomes_.end() ? Result<void>() : *failed;
     }
 
 private:
@@ -230,14 +279,8 @@ private:
         assembly.meeting = {.cluster = member.cluster,
                             .secret = admission_.secrets.secret,
                             .endpoints = join_endpoints(settings)};
-        using enum rocks_engine::Compaction;
-        const rocks_engine::RocksOptions rocks{
-            .directory = std::filesystem::absolute(settings.data).string() + "/store",
-            .cache_bytes = settings.cache_bytes,
-            .memtable_bytes = options_.memtable_bytes,
-            .compaction = settings.compaction == "tiered" ? kTiered : kLeveled};
-        assembly.open_engine = [rocks](World& world) { return open_store(world, rocks); };
-        assembly.tier_bytes = settings.keys_bytes;
+        assembly.enrolment.info.reactors = reactors_.wanted;
+        share_memory(options_, its_world, assembly);
         assembly.resp = {.endpoint = tls_.endpoint(settings.listen_resp),
                          .connections_max = settings.connections};
         assembly.http = {.endpoint = tls_.endpoint(settings.listen_http),
@@ -252,12 +295,12 @@ private:
             assembly.cluster.shutdown_grace = std::min<time::Duration>(2s, options_.shutdown_grace);
         assembly.shutdown_grace = options_.shutdown_grace;
         assembly.distance_share = options_.distance_share;
-        assembly.advertised = [settings, peer = node_->port({0})](node::Ports ports) {
+        assembly.advertised = [settings, peer = node_->port()](node::Ports ports) {
             ports.peer = peer;
             return node::advertised(settings, ports);
         };
         assembly.reserve_bytes = settings.reserve_bytes;
-        if (options_.more_routes) {
+        if (options_.more_routes && its_world.is_first_reactor()) {
             assembly.more_routes = options_.more_routes(its_world);
         }
         assembly.more_routes.push_back(self_report_route(options_.settings, log_tail_, running_));
@@ -321,13 +364,14 @@ private:
             const node::Changes changes = node::changes(options_.settings, *next);
             options_.settings = changes.settings;
             options_.log_dial.set(changes.settings.log_level);
-            running.room.set_reserve(changes.settings.reserve_bytes);
-            running.set_connections_max(changes.settings.connections);
-            running.service.users().limits = {changes.settings.reply_bytes,
-                                              changes.settings.in_flight_bytes};
-            running.served.set_networks(changes.settings.client_networks);
-            running.served.recorder().set_options(node::trace_options(changes.settings));
-            running.probes.light().set_refuses(changes.settings.refuse_faster_than_light);
+            running.reactors.tell_all([now = changes.settings](node::Running& there) {
+                there.room.set_reserve(now.reserve_bytes);
+                there.set_connections_max(now.connections);
+                there.service.users().limits = {now.reply_bytes, now.in_flight_bytes};
+                there.served.set_networks(now.client_networks);
+                there.served.recorder().set_options(node::trace_options(now));
+                there.probes.light().set_refuses(now.refuse_faster_than_light);
+            });
             tell(running.world, changes);
         }
     }
@@ -368,7 +412,8 @@ private:
     node::Admission admission_;
     admin::TlsFacts tls_;
     std::optional<std::vector<model::SettingChange>> first_settings_;  // Only if it founds.
-    Result<void> outcome_;
+    ReactorCounts reactors_;
+    std::vector<Result<void>> outcomes_;  // By reactor.
     std::promise<void> listening_;
     std::future<void> listens_ = listening_.get_future();
     world::Signal* hung_up_ = nullptr;

@@ -29,6 +29,9 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .event_streams = options.event_streams,
             .lifetimes = options.lifetimes,
             .example = options.example,
+            .reactors = options.reactors != 0 ? options.reactors
+                        : seed % 7 < 3        ? 4
+                                              : 1,
             .length = options.length};
 }
 
@@ -45,6 +48,7 @@ std::string size_of(const SimCluster& options) {
 std::string options_of(const SimCluster& options) {
     const std::pair<std::string_view, std::size_t> said[] = {
         {"--nodes", options.nodes},
+        {"--reactors", options.reactors},
         {"--regions", options.regions == 1 ? 0 : options.regions},
         {"--nodes-per-region", options.nodes_per_region}};
     std::string text;

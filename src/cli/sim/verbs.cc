@@ -99,6 +99,10 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");
     add_flag(app, "--lifetimes", cluster_.lifetimes, "Clients let the fields of hashes expire");
+    add_whole(app, "--reactors", cluster_.reactors, {1, 16})
+        ->description(
+            "Each node has up to this many reactors, which stall separately (default: 1 or 4, by "
+            "the seed)");
     app.add_option("--example", cluster_.example,
                    "Clients play an application of examples/, and its promise is checked: auction, "
                    "inventory, ledger, chat or all")

@@ -62,6 +62,12 @@ std::uint64_t DirectoryClient::leads_in_term() const {
 // ---- Asking other nodes
 
 Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::Budget budget) {
+    if (!world_.is_first_reactor()) {
+        const auto work = [=](DirectoryClient& first) { return first.submit(command, budget); };
+        co_return co_await world::with_deadline(world_.scheduler(),
+                                                budget.deadline() + kCallTimeout,
+                                                reactors_.ask(world::kFirstReactor, work));
+    }
     const base::Bytes question = encode(Submit{command});
     NodeId next = leader();
     for (;;) {
@@ -121,8 +127,16 @@ Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
 Task<Result<void>> DirectoryClient::catch_up() {
     const std::uint64_t life = copy_.life();
     const time::MonoTime began = world_.mono_now();
-    static_cast<void>(
-        CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
+    if (world_.is_first_reactor()) {
+        static_cast<void>(
+            CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
+    } else {  // The answer arrives behind the changes of the copy.
+        const auto work = [began](DirectoryClient& first) -> Task<Result<void>> {
+            co_return co_await world::with_deadline(first.world_.scheduler(),
+                                                    began + kDirectoryPermission, first.catch_up());
+        };
+        CO_TRY(co_await reactors_.ask(world::kFirstReactor, work));
+    }
     if (copy_.life() != life) {
         co_return base::fail(Errc::kRetry, "this node's copy of the directory was reset");
     }

@@ -1,5 +1,5 @@
 // A node's access to the directory: reads the local copy, sends commands to the leader, and answers
-// other nodes' questions about it.
+// other nodes' questions about it. The other reactors ask through the first.
 #pragma once
 
 #include <functional>
@@ -69,6 +69,7 @@ private:
     AddressBook& addresses_;
     Probed probed_;
     std::uint64_t fresh_in_life_ = 0;
+    world::Counterparts<DirectoryClient> reactors_{world_, *this};
 };
 
 }  // namespace distkv::control

@@ -28,7 +28,25 @@ bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoT
            branch->epoch == epoch && branch->deposed == directory::Deposed::kNo;
 }
 
+// Permission travels as a moment, so a reactor that hears of it late gains no time.
+void DirectoryCopy::note_current(time::MonoTime at) {
+    permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
+    if (is_shared_) {
+        others_.tell_others([at](DirectoryCopy& there) { there.note_current(at); });
+    }
+}
+
+void DirectoryCopy::share() {
+    is_shared_ = !others_.is_alone();
+    if (is_shared_) {
+        replace(state_);
+    }
+}
+
 void DirectoryCopy::reset() {
+    if (is_shared_) {
+        others_.tell_others([](DirectoryCopy& there) { there.reset(); });
+    }
     permits_until_ = time::MonoTime::min();
     state_ = {};
     ++life_;
@@ -37,11 +55,17 @@ void DirectoryCopy::reset() {
 }
 
 void DirectoryCopy::replace(directory::State state) {
+    if (is_shared_) {
+        others_.tell_others([state](DirectoryCopy& there) { there.replace(state); });
+    }
     state_ = std::move(state);
     changed_.wake_all();
 }
 
 void DirectoryCopy::apply(std::uint64_t index, const directory::Command& command) {
+    if (is_shared_) {
+        others_.tell_others([=](DirectoryCopy& there) { there.apply(index, command); });
+    }
     const std::uint64_t before = state_.revision();
     answers_.insert_or_assign(index, state_.apply(command));
     if (answers_.size() > kAnswersMax) {

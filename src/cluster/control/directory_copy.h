@@ -2,6 +2,8 @@
 //
 // Within one life a copy only becomes newer. When the replica restarts (with the process, or after
 // damage was found), it goes back to what it has flushed and catches up again: that is a new life.
+//
+// Each reactor has a copy. The first one tells the others of every change, in order.
 #pragma once
 
 #include <algorithm>
@@ -9,6 +11,7 @@
 #include <optional>
 
 #include "directory/state.h"
+#include "world/counterparts.h"
 #include "world/signal.h"
 #include "world/world.h"
 
@@ -21,7 +24,8 @@ inline constexpr time::Duration kDirectoryPermission = std::chrono::seconds(8);
 
 class DirectoryCopy {
 public:
-    explicit DirectoryCopy(world::World& world) : changed_(world.scheduler()) {}
+    explicit DirectoryCopy(world::World& world)
+        : changed_(world.scheduler()), others_(world, *this) {}
     DirectoryCopy(const DirectoryCopy&) = delete;
     DirectoryCopy& operator=(const DirectoryCopy&) = delete;
 
@@ -39,13 +43,14 @@ public:
         std::uint64_t index) const;
 
     // Notes that the copy has all that the directory had decided at that moment.
-    void note_current(time::MonoTime at) {
-        permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
-    }
+    void note_current(time::MonoTime at);
     [[nodiscard]] bool was_current_since(time::MonoTime at) const {
         return permits_until_ >= at + kDirectoryPermission;
     }
     [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
+
+    // The first reactor calls this once all have a copy.
+    void share();
 
     // These three are for DirectoryMachine only.
     void reset();
@@ -58,6 +63,8 @@ private:
     time::MonoTime permits_until_ = time::MonoTime::min();
     std::map<std::uint64_t, base::Result<directory::Answer>> answers_;  // The last few, by index.
     world::Signal changed_;
+    bool is_shared_ = false;
+    world::Counterparts<DirectoryCopy> others_;
 };
 
 }  // namespace distkv::control

@@ -92,7 +92,7 @@ time::Duration Coordinator::timeout_for(GroupId group) const {
     if (const directory::Branch* branch = parts_.directory().find(group)) {
         for (const auto& [id, replica] : branch->replicas) {
             farthest =
-                std::max(farthest, parts_.host.round_trip(world::data_address(replica.node)));
+                std::max(farthest, parts_.host.round_trip(world::control_address(replica.node)));
         }
     }
     return kAttempt + kRoundTrips * farthest;
@@ -105,7 +105,8 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
     const time::MonoTime now = parts_.world.mono_now();
     const time::Duration timeout =
         std::min(timeout_for(group) + time_for_size(asked), budget.left(now));
-    if (node == parts_.world.node()) {
+    const world::Address to = world::replica_address(parts_.directory(), group, node);
+    if (to == parts_.world.address()) {
         auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + timeout,
                                                     ask_here(group, asked));
         if (!answer &&
@@ -119,9 +120,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         forget_guess(group, node);
         co_return base::fail(Errc::kRetry, fmt::format("node {} is out of reach", node));
     }
-    const auto bytes = co_await parts_.calls.ask(
-        world::data_address(node), peer::Service::kPartitions, encode(Question{group, asked}),
-        timeout, {&group, only_counts(asked) ? 0U : 1U});
+    const auto bytes =
+        co_await parts_.calls.ask(to, peer::Service::kPartitions, encode(Question{group, asked}),
+                                  timeout, {&group, only_counts(asked) ? 0U : 1U});
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);

@@ -14,8 +14,9 @@ using world::Task;
 
 Coordinator::Coordinator(Parts parts)
     : parts_(std::move(parts)),
-      polls_(parts_.world, parts_.calls, parts_.partitions.recency,
-             [this](GroupId group) { return leader_of(group); }) {
+      polls_(parts_.world, parts_.calls, parts_.partitions.recency, [this](GroupId group) {
+          return world::replica_address(parts_.directory(), group, leader_of(group));
+      }) {
     parts_.calls.serve(peer::Service::kPartitions,
                        [this](world::Address, base::Bytes question, time::Budget) {
                            return serve(std::move(question));

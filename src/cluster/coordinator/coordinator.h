@@ -15,6 +15,7 @@
 #include "coordinator/backoff.h"
 #include "coordinator/border.h"
 #include "coordinator/heat.h"
+#include "coordinator/lanes.h"
 #include "coordinator/polls.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
@@ -122,6 +123,7 @@ public:
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }
+    [[nodiscard]] const Lanes& lanes() const { return lanes_; }
     [[nodiscard]] Heat& heat() { return heat_; }
     [[nodiscard]] Border& border() { return border_; }
 
@@ -174,6 +176,8 @@ private:
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
     // Picks the node for attempt number `n`.
     [[nodiscard]] base::NodeId node_for(const consistency::Need& need, base::GroupId group, int n);
+    // Returns the other reactor of this node that has a voter of the group.
+    [[nodiscard]] std::optional<base::ReactorId> sibling_with(base::GroupId group) const;
     [[nodiscard]] bool is_in_this_region(base::NodeId node) const;
     // Returns the node to ask before the leader, if any.
     [[nodiscard]] std::optional<base::NodeId> follower_for(const consistency::Need& need,
@@ -245,6 +249,7 @@ private:
     CoordinatorCounts counts_;
     Heat heat_{parts_.world.rng().fork("heat")};
     Polls polls_;
+    Lanes lanes_{parts_.world, parts_.partitions};
     Border border_{parts_.world.node(), parts_.calls, parts_.directory};
 };
 

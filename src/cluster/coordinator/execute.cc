@@ -171,7 +171,8 @@ Task<Result<partition::TxnReply>> Coordinator::ask_partition(partition::TxnCall 
 
 model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
     CHECK(stamp != time::Hlc{});  // A sequence of 0 means that a request has no id.
-    return {.coordinator = parts_.world.node().value,
+    return {.coordinator =
+                model::ProposalId::coordinator_at(parts_.world.node(), parts_.world.reactor()),
             .incarnation = parts_.clock.incarnation(),
             .sequence = stamp.word};
 }
@@ -187,6 +188,9 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     const Result<Route> where = route_read(context, model::slot_of(ops.front().key));
     if (!where) {
         return std::unexpected(where.error());
+    }
+    if (parts_.host.find(where->group) == nullptr) {
+        return std::nullopt;
     }
     asked_now_.context = context;
     if (where->is_active()) {

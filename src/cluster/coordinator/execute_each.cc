@@ -2,7 +2,8 @@
 //
 // Where this node leads, the first attempt at a write runs inline, without a task of its own.
 // Otherwise a pipeline of sixteen writes would keep a hundred coroutine frames until the disk has
-// synced. Everything else, and every retry, takes the path of a single request.
+// synced. If another reactor has the replica, that attempt goes there by a lane (lanes.h), and so
+// does that of a read. Everything else, and every retry, takes the path of a single request.
 #include <algorithm>
 #include <utility>
 
@@ -34,7 +35,8 @@ struct Coordinator::Batch {
         [[nodiscard]] const Route& route() const { return places[0].route; }
 
         std::span<const Place> places;
-        model::ProposalId id;  // Set only if the write was tried here.
+        model::ProposalId id;               // Set only if the write was tried on this node.
+        std::optional<Route> in_lane = {};  // Set while its trip is under way.
         std::optional<partition::PendingWrite> pending;
         time::Hlc holds_until = {};  // Of its reply.
     };
@@ -95,29 +97,32 @@ struct Coordinator::Batch {
         request.needs_from = part.id.sequence == 0 ? 0 : first->lowest();
     }
 
-    [[nodiscard]] bool writes_here(const Part& part) const {
-        const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
-        return group != nullptr && group->leads && context.explanation == nullptr &&
-               context.certificate == nullptr &&
-               std::ranges::any_of(part.places, [this](const Place& one) {
-                   return model::writes(ops[one.op].action);
-               });
+    [[nodiscard]] bool writes(const Part& part) const {
+        return std::ranges::any_of(
+            part.places, [this](const Place& one) { return model::writes(ops[one.op].action); });
     }
 
-    // kRetry and kRedirect: nothing has happened, and the part takes the path of a single request.
-    Result<partition::Attempt> try_here(Part& part) {
-        if (!writes_here(part) || !admitted ||
-            context.budget.spent(owner.parts_.world.mono_now())) {
-            return base::fail(Errc::kRedirect, {});
-        }
+    [[nodiscard]] bool is_plain() const {
+        return context.explanation == nullptr && context.certificate == nullptr && admitted &&
+               !context.budget.spent(began);
+    }
+
+    // Gives a write its id. Returns false if the clock has no stamp now.
+    bool name(Part& part) {
         const Result<time::Hlc> stamp = owner.parts_.clock.stamp_now();
-        if (!stamp) {
-            return base::fail(Errc::kRetry, {});
-        }
-        if (!first) {
+        if (stamp && !first) {
             first.emplace(owner.outstanding_, stamp->word);
         }
-        part.id = owner.id_of(*stamp);
+        part.id = stamp ? owner.id_of(*stamp) : model::ProposalId();
+        return stamp.has_value();
+    }
+
+    // kRedirect: nothing has happened, and the part takes the path of a single request.
+    Result<partition::Attempt> try_here(Part& part) {
+        const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
+        if (group == nullptr || !group->leads || !is_plain() || !writes(part) || !name(part)) {
+            return base::fail(Errc::kRedirect, {});
+        }
         Request& request = owner.asked_now_;
         fill(part, request);
         TRY(model::check(request));
@@ -125,19 +130,115 @@ struct Coordinator::Batch {
     }
 
     void begin(Part& part) {
+        if (owner.parts_.world.reactor_count() > 1 && try_lane(part)) {
+            return;
+        }
         Result<partition::Attempt> attempt = try_here(part);
         if (auto* pending =
                 attempt ? std::get_if<partition::PendingWrite>(&attempt->result) : nullptr) {
             owner.count_request(context.keyspace, owner.asked_now_.ops);
             part.pending = std::move(*pending);
-        } else if (!attempt && (attempt.error().code == Errc::kInvalid ||
-                                attempt.error().code == Errc::kFull)) {
+        } else {
+            take_refusal(part, attempt ? base::Error{Errc::kRetry, {}} : attempt.error());
+        }
+    }
+
+    // Nothing has happened.
+    void take_refusal(Part& part, const base::Error& why) {
+        if (why.code == Errc::kInvalid || why.code == Errc::kFull) {
             ++owner.counts_.requests;
-            settle(part, std::unexpected(attempt.error()));
+            settle(part, std::unexpected(why));
         } else {
             part.id = {};
             tasks.spawn("part", execute_alone(part, false));
         }
+    }
+
+    void take_answer(Part& part, const Route& where, Reply reply) {
+        const bool has_written = part.id.sequence != 0;
+        owner.retries_.succeeded();
+        ++owner.counts_.local;
+        owner.add_region(context, where, reply.at, reply.vector);
+        owner.add_answer(context, *admitted, reply.at, has_written);
+        add_snapshot(context, reply);
+        has_written ? settle(part, std::move(reply)) : settle_read(part, std::move(reply));
+    }
+
+    void try_again(Part& part, Errc failure) {
+        ++owner.counts_.retries;
+        tasks.spawn("again", execute_alone(part, part.id.sequence != 0 && failure != Errc::kRetry));
+    }
+
+    // Returns whether a lane has taken the part.
+    bool try_lane(Part& part) {
+        world::World& world = owner.parts_.world;
+        const bool is_write = writes(part);
+        const bool needs_home = is_write || consistency::need_of(context).needs_home();
+        const Result<Route> where =
+            needs_home ? part.route()
+                       : owner.route_nearby(context, model::slot_of(ops[part.places[0].op].key));
+        const auto reactor = where ? owner.sibling_with(where->group) : std::nullopt;
+        if (!reactor || !is_plain() ||
+            (needs_home && owner.likely_leader(where->group) != world.node()) ||
+            (is_write && !name(part))) {
+            return false;
+        }
+        std::unique_ptr<Lanes::Trip> trip = owner.lanes_.new_trip();
+        fill(part, trip->request);
+        if (!model::check(trip->request)) {
+            return false;
+        }
+        if (!sender) {
+            sender.emplace(world, [this](Lanes::Trip& back) { take_trip(back); });
+        }
+        trip->request.context.session = nullptr;
+        trip->group = where->group;
+        trip->sender = sender->number();
+        trip->part = static_cast<std::size_t>(&part - parts.data());
+        part.in_lane = *where;
+        ++trips;
+        owner.lanes_.send(*reactor, std::move(trip));
+        return true;
+    }
+
+    void take_trip(Lanes::Trip& trip) {
+        Part& part = parts[trip.part];
+        const Route where = *std::exchange(part.in_lane, std::nullopt);
+        if (trip.reply || trip.is_proposed) {
+            owner.count_request(context.keyspace, trip.request.ops);
+        }
+        if (trip.reply) {
+            take_answer(part, where, *std::move(trip.reply));
+        } else if (trip.is_proposed) {
+            try_again(part, trip.reply.error().code);
+        } else {
+            take_refusal(part, trip.reply.error());
+        }
+        if (--trips == 0) {
+            all_back.wake_all();
+        }
+    }
+
+    Task<Result<void>> await_trips() {
+        while (trips > 0) {
+            co_await all_back.wait();
+        }
+        co_return Result<void>();
+    }
+
+    // A reactor that is stuck may have lost its leaderships to other nodes.
+    void give_up_trips() {
+        sender.reset();
+        for (Part& part : parts) {
+            if (part.in_lane) {
+                owner.forget_guess(part.in_lane->group, owner.parts_.world.node());
+                try_again(part, Errc::kUnknown);
+            }
+        }
+    }
+
+    [[nodiscard]] time::MonoTime first_attempt_ends(const Part& part) const {
+        return std::min(began + owner.timeout_for(part.route().group), context.budget.deadline());
     }
 
     // A write that was tried here keeps its id, so it takes effect once.
@@ -155,8 +256,11 @@ struct Coordinator::Batch {
             settle(part, too_large());
             co_return;
         }
-        Result<Reply> reply = co_await owner.execute(std::move(request));
-        if (reply) {
+        settle_read(part, co_await owner.execute(std::move(request)));
+    }
+
+    void settle_read(Part& part, Result<Reply> reply) {
+        if (reply && context.reply_bytes_max != 0) {
             for (const model::OpReply& each : reply->answers) {
                 reply_bytes += model::bytes_max_of(each);
             }
@@ -288,6 +392,10 @@ struct Coordinator::Batch {
     std::vector<Part> parts{};
     std::size_t reply_bytes = 0;         // Of the parts that only read.
     std::optional<Outstanding> first{};  // The first write's number keeps all later answers, too.
+    time::MonoTime began = owner.parts_.world.mono_now();
+    std::size_t trips = 0;  // Invariant: the number of parts in a lane.
+    world::Signal all_back{owner.parts_.world.scheduler()};
+    std::optional<Lanes::Sender> sender{};
     world::Scope tasks{
         owner.parts_.world.scheduler()};  // Last, so its tasks end before the members they use.
 };
@@ -313,28 +421,25 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     for (Batch::Part& part : batch.parts) {
         batch.begin(part);
     }
-    const time::MonoTime began = parts_.world.mono_now();
+
     for (Batch::Part& part : batch.parts) {
         if (!part.pending) {
             continue;
         }
         const base::GroupId group = part.route().group;
         const Result<void> written = co_await world::with_deadline(
-            parts_.world.scheduler(),
-            std::min(began + timeout_for(group), batch.context.budget.deadline()),
+            parts_.world.scheduler(), batch.first_attempt_ends(part),
             parts_.partitions.writes.await_write(group, batch.context, *part.pending));
         if (written) {
-            retries_.succeeded();
-            ++counts_.local;
-            add_region(batch.context, part.route(), part.pending->reply.at,
-                       part.pending->reply.vector);
-            add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
-            batch.settle(part, std::move(part.pending->reply));
+            batch.take_answer(part, part.route(), std::move(part.pending->reply));
         } else {
-            ++counts_.retries;
-            batch.tasks.spawn("again",
-                              batch.execute_alone(part, written.error().code != Errc::kRetry));
+            batch.try_again(part, written.error().code);
         }
+    }
+    if (batch.trips > 0 && !co_await world::with_deadline(parts_.world.scheduler(),
+                                                          batch.first_attempt_ends(batch.parts[0]),
+                                                          batch.await_trips())) {
+        batch.give_up_trips();
     }
     co_await batch.tasks.join();
     co_return std::move(batch.done);

@@ -199,7 +199,8 @@ struct Coordinator::Errand {
     // Whether this node has a replica of the group, and most of the others are silent.
     [[nodiscard]] bool is_in_a_minority(GroupId group) const {
         const directory::Branch* const branch = owner.parts_.directory().find(group);
-        if (branch == nullptr || owner.parts_.host.find(group) == nullptr) {
+        if (branch == nullptr ||
+            (owner.parts_.host.find(group) == nullptr && !owner.sibling_with(group))) {
             return false;
         }
         const auto silent = std::ranges::count_if(branch->replicas, [this](const auto& at) {

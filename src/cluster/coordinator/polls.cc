@@ -59,12 +59,12 @@ Polls::Polls(world::World& world, peer::Calls& calls, partition::Recency& recenc
 
 Task<void> Polls::run() {
     for (auto wanted = recency_.wanted(); !wanted.empty(); wanted = recency_.wanted()) {
-        std::map<NodeId, std::vector<GroupId>> by_leader;
+        std::map<world::Address, std::vector<GroupId>> by_leader;
         for (const GroupId group : wanted) {
             by_leader[leader_of_(group)].push_back(group);
         }
         for (auto& [leader, groups] : by_leader) {
-            if (leader != NodeId{} && leader != world_.node()) {
+            if (leader.node != NodeId{} && leader.node != world_.node()) {
                 tasks_.spawn("poll", ask(leader, std::move(groups)));
             }
         }
@@ -73,15 +73,15 @@ Task<void> Polls::run() {
 }
 
 // The age counts from the question, because the answer may have been under way for any time.
-Task<void> Polls::ask(NodeId leader, std::vector<GroupId> groups) {
+Task<void> Polls::ask(world::Address leader, std::vector<GroupId> groups) {
     ++sent_;
     const time::MonoTime asked_at = world_.mono_now();
     time::Duration timeout{};
     for (const GroupId group : groups) {
         timeout = std::max(timeout, recency_.lifetime(group));
     }
-    const auto answer = co_await calls_.ask(world::data_address(leader), peer::Service::kPolls,
-                                            encode_poll(groups), timeout);
+    const auto answer =
+        co_await calls_.ask(leader, peer::Service::kPolls, encode_poll(groups), timeout);
     if (answer) {
         for (const auto& [group, voucher] : decode_vouchers(*answer).value_or(Vouchers())) {
             recency_.take(group, voucher, asked_at);

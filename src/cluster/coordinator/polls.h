@@ -28,7 +28,7 @@ base::Result<Vouchers> decode_vouchers(base::ByteView bytes);
 
 class Polls {
 public:
-    using LeaderOf = std::function<base::NodeId(base::GroupId)>;  // 0: not known.
+    using LeaderOf = std::function<world::Address(base::GroupId)>;  // 0: not known.
 
     Polls(world::World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of);
     ~Polls() { recency_.set_poller({}); }
@@ -39,7 +39,7 @@ public:
 
 private:
     world::Task<void> run();
-    world::Task<void> ask(base::NodeId leader, std::vector<base::GroupId> groups);
+    world::Task<void> ask(world::Address leader, std::vector<base::GroupId> groups);
     world::Task<base::Result<base::Bytes>> serve(base::Bytes poll);
 
     world::World& world_;

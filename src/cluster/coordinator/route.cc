@@ -132,7 +132,7 @@ std::optional<GroupId> Coordinator::nearest_branch(GroupId home,
     for (const GroupId group : branches) {
         const directory::Branch& branch = *directory.find(group);
         for (const auto& [id, replica] : branch.replicas) {
-            const world::Address at = world::data_address(replica.node);
+            const world::Address at = world::control_address(replica.node);
             const auto way = replica.node == parts_.world.node()
                                  ? time::Duration::zero()
                                  : parts_.host.measured_round_trip(at);
@@ -219,7 +219,8 @@ NodeId Coordinator::likely_leader(GroupId group) {
 NodeId Coordinator::any_voter(GroupId group) const {
     const directory::Branch* branch = parts_.directory().find(group);
     const multiraft::GroupView* const here = parts_.host.find(group);
-    if ((here != nullptr && here->core.membership().is_voter(here->replica)) || branch == nullptr) {
+    if ((here != nullptr && here->core.membership().is_voter(here->replica)) || branch == nullptr ||
+        sibling_with(group)) {
         return parts_.world.node();
     }
     std::vector<NodeId> there;
@@ -234,6 +235,22 @@ NodeId Coordinator::any_voter(GroupId group) const {
         std::erase_if(there, std::not_fn(is_near));
     }
     return there.empty() ? parts_.world.node() : there[parts_.world.rng().below(there.size())];
+}
+
+std::optional<base::ReactorId> Coordinator::sibling_with(GroupId group) const {
+    const world::World& here = parts_.world;
+    const directory::Branch* const branch =
+        here.reactor_count() == 1 ? nullptr : parts_.directory().find(group);
+    if (branch != nullptr) {
+        for (const auto& [id, replica] : branch->replicas) {
+            if (replica.node == here.node() && replica.role == directory::Role::kVoter &&
+                !replica.lost && replica.reactor != here.reactor() &&
+                replica.reactor.value < here.reactor_count()) {
+                return replica.reactor;
+            }
+        }
+    }
+    return std::nullopt;
 }
 
 bool Coordinator::is_in_this_region(NodeId node) const {
@@ -266,6 +283,10 @@ std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, G
              here->machine.now().state.is_global);
         return can_judge ? std::optional(parts_.world.node()) : std::nullopt;
     }
+    if (sibling_with(group)) {
+        return likely_leader(group) == parts_.world.node() ? std::nullopt
+                                                           : std::optional(parts_.world.node());
+    }
     const directory::Branch& branch = *parts_.directory().find(group);
     if (!need.needs_home() && parts_.directory().find(branch.keyspace)->is_global() &&
         !is_in_this_region(likely_leader(group))) {
@@ -282,7 +303,7 @@ std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, G
 }
 
 bool Coordinator::is_out_of_reach(NodeId node) const {
-    const world::Address at = world::data_address(node);
+    const world::Address at = world::control_address(node);
     return node != parts_.world.node() && parts_.host.is_silent(at) && !parts_.calls.has_detour(at);
 }
 
@@ -296,6 +317,10 @@ bool Coordinator::is_out_of_reach(GroupId group) const {
 // `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.
 void Coordinator::forget_guess(GroupId group, NodeId tried) {
     guesses_.erase(group);
+    if (tried != parts_.world.node() && sibling_with(group)) {
+        guesses_[group] = parts_.world.node();  // Its replica knows best.
+        return;
+    }
     const directory::Branch* branch = parts_.directory().find(group);
     if (branch == nullptr) {
         return;

@@ -335,6 +335,9 @@ std::string check_info(const MemberInfo& info) {
     if (!is_label(info.rack) || !is_label(info.software)) {
         return "rack and software are at most 64 visible characters";
     }
+    if (info.reactors == 0 || info.reactors > base::limits::kReactorsMax) {
+        return fmt::format("it must have 1 to {} reactors", base::limits::kReactorsMax);
+    }
     if (info.weight > kWeightMax) {
         return fmt::format("its weight must be 0 to {}, not {}", kWeightMax, info.weight);
     }

@@ -127,6 +127,7 @@ struct MemberInfo {
     std::uint64_t weight = 100;
     std::string software;
     std::uint64_t feature_level = 0;  // The highest that its software knows.
+    std::uint64_t reactors = 1;       // New replicas go to these. It may still run more.
 
     bool operator==(const MemberInfo&) const = default;
 };
@@ -240,8 +241,9 @@ struct Replica {
     Wanted wanted = Wanted::kVoter;
     std::uint64_t since = 1;  // The change that made `wanted` what it is.
     Role role = Role::kNone;
-    bool lost = false;       // Its node is dead, or it may have forgotten what it promised.
-    bool destroyed = false;  // Reported by its node. Erased once it has left the group, too.
+    bool lost = false;             // Its node is dead, or it may have forgotten what it promised.
+    bool destroyed = false;        // Reported by its node. Erased once it has left the group, too.
+    base::ReactorId reactor = {};  // It never changes.
 
     [[nodiscard]] bool is_wanted() const { return wanted == Wanted::kVoter; }
     bool operator==(const Replica&) const = default;

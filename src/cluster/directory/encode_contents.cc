@@ -77,7 +77,7 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {
-    f(replica.node);
+    f(replica.node, replica.reactor);
     f.choice(replica.wanted, Wanted::kVoter, Wanted::kGone);
     f(replica.since);
     f.choice(replica.role, Role::kNone, Role::kOutgoing);

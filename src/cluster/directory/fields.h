@@ -43,7 +43,7 @@ void fields(auto& f, Like<MemberInfo> auto& info) {
     f.bytes(info.rack, kNameBytesMax);
     f(info.weight);
     f.bytes(info.software, kNameBytesMax);
-    f(info.feature_level);
+    f(info.feature_level, info.reactors);
 }
 
 }  // namespace distkv::directory

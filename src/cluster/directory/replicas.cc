@@ -37,9 +37,25 @@ ReplicaId State::add_replica(GroupId group, Branch& branch, NodeId node) {
     const ReplicaId id = take_replica();
     CHECK(!branch.replicas.contains(id) || MUTANT(directory_reuses_replica_ids));
     CHECK(branch.replicas.size() < kReplicasMax);
-    branch.replicas[id] = {.node = node, .since = branch.change};
+    // So the reactors of equal nodes talk in pairs, and small keyspaces do not crowd the first.
+    const auto [from, until] = branch.slots;
+    const std::uint64_t turn = branch.keyspace.value - 1 + from.value / (until.value - from.value);
+    branch.replicas[id] = {
+        .node = node, .since = branch.change, .reactor = {turn % find(node)->info.reactors}};
     by_node_[node].insert(group);
     return id;
+}
+
+// A node creates its next replica of a group only after it has destroyed the last.
+std::optional<base::ReactorId> State::reactor_of(GroupId group, NodeId node) const {
+    if (const Branch* const branch = find(group)) {
+        for (const auto& [id, replica] : branch->replicas) {
+            if (replica.node == node && !replica.destroyed) {
+                return replica.reactor;
+            }
+        }
+    }
+    return std::nullopt;
 }
 
 void State::set_gone(Branch& branch, ReplicaId id) {

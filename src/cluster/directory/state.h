@@ -49,6 +49,8 @@ public:
 
     // Returns the partitions with a replica on the node, including gone ones not yet destroyed.
     [[nodiscard]] const std::set<GroupId>& branches_on(NodeId node) const;
+    // Returns the reactor of that node's replica; nullopt if it has none.
+    [[nodiscard]] std::optional<base::ReactorId> reactor_of(GroupId group, NodeId node) const;
 
     // Returns the homes or, given a region, the branches there, in slot order.
     [[nodiscard]] std::vector<GroupId> branches_in(KeyspaceId keyspace, RegionId region = {}) const;

@@ -77,15 +77,15 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, peer::Servi
     if (leader == base::NodeId{}) {
         co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
     }
-    if (leader == parts.world.node()) {
+    const world::Address at = world::replica_address(parts.directory.state(), home, leader);
+    if (at == parts.world.address()) {
         co_return co_await (service == peer::Service::kFates
                                 ? answer_fates(parts.partitions, std::move(question))
                                 : answer_kept(parts.partitions.replicas, std::move(question)));
     }
     // All homes are asked at once, so the outbox towards a node may be full for a moment.
     for (int attempt = 1;; ++attempt) {
-        auto answer = co_await parts.calls.ask(world::data_address(leader), service, question,
-                                               Parts::kTimeout);
+        auto answer = co_await parts.calls.ask(at, service, question, Parts::kTimeout);
         if (answer || answer.error().code != Errc::kRetry || attempt == kAskAttempts) {
             co_return answer;
         }

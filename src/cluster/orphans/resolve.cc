@@ -223,8 +223,9 @@ private:
 
     // These ids have their own incarnation, so that other requests do not evict their answers.
     [[nodiscard]] Result<model::ProposalId> new_id() const {
-        return model::ProposalId{parts_.world.node().value, partition::kRepairIncarnation,
-                                 TRY(parts_.clock.stamp_now()).word};
+        return model::ProposalId{
+            model::ProposalId::coordinator_at(parts_.world.node(), parts_.world.reactor()),
+            partition::kRepairIncarnation, TRY(parts_.clock.stamp_now()).word};
     }
 
     Task<Result<model::Reply>> send_repair(const Orphan& any, std::span<const Listed> some) {

@@ -182,7 +182,8 @@ Task<void> Calls::answer(Address from, Question question) {
 
 void Calls::give_up(Address silent) {
     for (const auto& [number, waiting] : waiting_) {
-        if (waiting->to == silent && !waiting->outcome) {
+        if ((waiting->to == silent || world::control_address(waiting->to.node) == silent) &&
+            !waiting->outcome) {
             waiting->outcome =
                 base::fail(Errc::kUnknown, "node " + to_string(silent.node) + " fell silent");
             waiting->answered.wake_all();

@@ -84,7 +84,8 @@ public:
     world::Task<base::Result<base::Bytes>> ask_directly(world::Address to, Service service,
                                                         base::Bytes body, time::Duration timeout);
 
-    // Call when a node has fallen silent. All calls that wait for it fail at once with kUnknown.
+    // Call when a reactor has fallen silent. All calls that wait for it fail at once with kUnknown.
+    // A first reactor stands for its whole node.
     void give_up(world::Address silent);
 
     // Refuses new questions (kRedirect), and returns when the earlier ones are answered.

@@ -75,11 +75,12 @@ Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
     if (node == base::NodeId{}) {
         co_return base::fail(Errc::kRetry, "a region is silent");
     }
-    if (node == parts_.world.node()) {
+    const world::Address at = world::replica_address(parts_.directory(), group, node);
+    if (at == parts_.world.address()) {
         co_return co_await sums_.serve(encode(inquiry));
     }
-    co_return co_await parts_.calls.ask(world::data_address(node), peer::Service::kComparisons,
-                                        encode(inquiry), kInquiryTimeout, {&group, 1});
+    co_return co_await parts_.calls.ask(at, peer::Service::kComparisons, encode(inquiry),
+                                        kInquiryTimeout, {&group, 1});
 }
 
 // Asks all branches until all have their sums. That also makes the fast ones keep their snapshots.

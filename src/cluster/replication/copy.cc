@@ -116,9 +116,9 @@ Task<Result<void>> Replicator::send(Piece piece) {
     const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));
     const time::Duration timeout =
         kPieceTimeout + kTimeForFullPiece * size / static_cast<std::int64_t>(kPieceBytes);
-    static_cast<void>(
-        CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
-                                         packer_.pack(bytes), timeout, {&piece.group, 1})));
+    static_cast<void>(CO_TRY(co_await parts_.calls.ask(
+        world::replica_address(parts_.directory(), target->first, leader), peer::Service::kCopies,
+        packer_.pack(bytes), timeout, {&piece.group, 1})));
     co_return Result<void>();
 }
 

@@ -176,7 +176,7 @@ void Exchange::find_streams() {
 // Returns whether there may be more to send. Only find_streams() adds and removes streams.
 Task<bool> Exchange::round() {
     bool has_more = false;
-    std::map<NodeId, Batch> batches;
+    std::map<world::Address, Batch> batches;
     // A full window must not always stop the same streams.
     std::vector<std::pair<time::MonoTime, Way>> due;
     const time::MonoTime now = parts_.world.mono_now();
@@ -193,12 +193,14 @@ Task<bool> Exchange::round() {
     std::ranges::sort(due);
     for (const auto& [said_at, way] : due) {
         const NodeId node = parts_.leader_of(directory::group_of(way.peer));
+        const world::Address at =
+            world::replica_address(parts_.directory(), directory::group_of(way.peer), node);
         Stream& stream = streams_.at(way);
         if (node == NodeId{}) {
             stream.status.reset();
         }
-        if (node == NodeId{} || windows_[node].calls >= kWindowCalls ||
-            windows_[node].bytes >= kWindowBytes) {
+        if (node == NodeId{} || windows_[at].calls >= kWindowCalls ||
+            windows_[at].bytes >= kWindowBytes) {
             continue;
         }
         auto entries = co_await next_entries(way);
@@ -216,9 +218,9 @@ Task<bool> Exchange::round() {
         for (const Bytes& entry : *entries) {
             bytes += entry.size();
         }
-        Batch& batch = batches[node];
+        Batch& batch = batches[at];
         if (batch.bytes + bytes > kOffersBytes) {
-            send(node, std::exchange(batch, {}));
+            send(at, std::exchange(batch, {}));
         }
         batch.bytes += bytes;
         batch.rounds.emplace_back(way, stream.round);
@@ -226,8 +228,8 @@ Task<bool> Exchange::round() {
                                 directory::group_of(way.peer), *std::move(status),
                                 *std::move(entries)});
     }
-    for (auto& [node, batch] : batches) {
-        send(node, std::move(batch));
+    for (auto& [at, batch] : batches) {
+        send(at, std::move(batch));
     }
     co_return has_more;
 }
@@ -276,23 +278,23 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
     co_return entries;
 }
 
-void Exchange::send(NodeId node, Batch batch) {
+void Exchange::send(world::Address at, Batch batch) {
     if (!batch.offers.empty()) {
-        ++windows_[node].calls;
-        windows_[node].bytes += batch.bytes;
-        tasks_.spawn("offers", deliver(node, std::move(batch)));
+        ++windows_[at].calls;
+        windows_[at].bytes += batch.bytes;
+        tasks_.spawn("offers", deliver(at, std::move(batch)));
     }
 }
 
-Task<void> Exchange::deliver(NodeId node, Batch batch) {
+Task<void> Exchange::deliver(world::Address at, Batch batch) {
     const time::MonoTime asked_at = parts_.world.mono_now();
     std::vector<GroupId> about(batch.offers.size());
     std::ranges::transform(batch.offers, about.begin(), &Offer::to);
     Bytes packed = packer_.pack(encode(std::exchange(batch.offers, {})));
-    const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kMerges,
-                                                  std::move(packed), kOfferTimeout, about);
-    --windows_[node].calls;
-    windows_[node].bytes -= batch.bytes;
+    const auto answer = co_await parts_.calls.ask(at, peer::Service::kMerges, std::move(packed),
+                                                  kOfferTimeout, about);
+    --windows_[at].calls;
+    windows_[at].bytes -= batch.bytes;
     auto replies = decode_offer_replies(answer.value_or("")).value_or(std::vector<OfferReply>());
     replies.resize(batch.rounds.size());
     for (std::size_t i = 0; i < replies.size(); ++i) {
@@ -343,8 +345,8 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
         const DifferencePiece sent{parts_.store.find(way.source)->now().state.origin, to,
                                    std::move(piece)};
         static_cast<void>(CO_TRY(co_await parts_.calls.ask(
-            world::data_address(node), peer::Service::kDifferences, packer_.pack(encode(sent)),
-            kDifferencePieceTimeout, {&to, 1})));
+            world::replica_address(parts_.directory(), to, node), peer::Service::kDifferences,
+            packer_.pack(encode(sent)), kDifferencePieceTimeout, {&to, 1})));
         co_return Result<void>();
     };
     const Result<void> done =

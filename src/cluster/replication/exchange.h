@@ -75,8 +75,8 @@ private:
     [[nodiscard]] Stream* find(const Way& way);
     world::Task<bool> round();
     world::Task<base::Result<std::vector<base::Bytes>>> next_entries(Way way);
-    void send(base::NodeId node, Batch batch);
-    world::Task<void> deliver(base::NodeId node, Batch batch);
+    void send(world::Address at, Batch batch);
+    world::Task<void> deliver(world::Address at, Batch batch);
     void take(const Way& way, std::uint64_t round, OfferReply reply, time::MonoTime asked_at);
     world::Task<void> send_difference(Way way, model::VersionVector since);
     world::Task<void> drain(base::GroupId group);
@@ -88,7 +88,7 @@ private:
     bool is_running_ = false;
     time::MonoTime saves_directory_at_{};
     std::map<Way, Stream> streams_;
-    std::map<base::NodeId, Window> windows_;
+    std::map<world::Address, Window> windows_;
     std::set<base::GroupId> draining_;
     int differences_ = 0;
     Packer packer_;

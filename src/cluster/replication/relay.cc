@@ -205,8 +205,8 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
 // ---- Asking
 
 // Returns the branches led here whose home is silent, grouped by the node to ask.
-std::map<NodeId, std::vector<CatchUpRequest>> Relay::silent_ones() {
-    std::map<NodeId, std::vector<CatchUpRequest>> silent;
+std::map<world::Address, std::vector<CatchUpRequest>> Relay::silent_ones() {
+    std::map<world::Address, std::vector<CatchUpRequest>> silent;
     const directory::State& directory = parts_.directory();
     for (const GroupId group : parts_.host.groups()) {
         const partition::StoreMachine* const machine = parts_.store.find(group);
@@ -229,9 +229,10 @@ std::map<NodeId, std::vector<CatchUpRequest>> Relay::silent_ones() {
             (age && *age < kSilent && !is_relayed)) {
             continue;
         }
-        const NodeId node = parts_.leader_of(others[turn_ % others.size()]);
-        if (node != NodeId{} && node != parts_.world.node() && !asked_.contains(node)) {
-            silent[node].push_back(
+        const GroupId other = others[turn_ % others.size()];
+        const world::Address at = world::replica_address(directory, other, parts_.leader_of(other));
+        if (at.node != NodeId{} && at.node != parts_.world.node() && !asked_.contains(at)) {
+            silent[at].push_back(
                 {group, source, machine->now().followed.index, machine->now().tip().reign});
         }
     }
@@ -273,25 +274,25 @@ void Relay::keep_logs() {
 }
 
 void Relay::ask_all() {
-    for (auto& [node, lacking] : silent_ones()) {
-        asked_.insert(node);
-        under_way_.spawn("relay", ask(node, std::move(lacking)));
+    for (auto& [at, lacking] : silent_ones()) {
+        asked_.insert(at);
+        under_way_.spawn("relay", ask(at, std::move(lacking)));
     }
 }
 
-Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
+Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
     CHECK(!lacking.empty());
-    CHECK(asked_.contains(node), "one request to a node at a time");
+    CHECK(asked_.contains(at), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
     std::vector<GroupId> about(lacking.size());
     std::ranges::transform(lacking, about.begin(), &CatchUpRequest::source);
-    const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
-                                                  encode(lacking), kRelayTimeout, about);
+    const auto answer = co_await parts_.calls.ask(at, peer::Service::kRelays, encode(lacking),
+                                                  kRelayTimeout, about);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
-    asked_.erase(node);
+    asked_.erase(at);
     if (!has_more) {
-        parts_.world.log().debug("relay_failed", {{"node", node}, {"why", has_more.error()}});
+        parts_.world.log().debug("relay_failed", {{"node", at.node}, {"why", has_more.error()}});
     } else if (*has_more) {
         ask_all();
     }

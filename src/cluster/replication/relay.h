@@ -82,10 +82,10 @@ private:
     world::Task<base::Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source,
                                                   std::uint64_t after);
 
-    [[nodiscard]] std::map<base::NodeId, std::vector<CatchUpRequest>> silent_ones();
+    [[nodiscard]] std::map<world::Address, std::vector<CatchUpRequest>> silent_ones();
     void ask_all();
     void keep_logs();
-    world::Task<void> ask(base::NodeId node, std::vector<CatchUpRequest> lacking);
+    world::Task<void> ask(world::Address at, std::vector<CatchUpRequest> lacking);
     world::Task<base::Result<bool>> take(base::Bytes answer, time::MonoTime asked_at,
                                          const std::vector<CatchUpRequest>& lacking);
 
@@ -93,7 +93,7 @@ private:
     Packer packer_;
     std::map<base::GroupId, Place> places_;            // By the group that asks.
     std::map<base::GroupId, time::MonoTime> relayed_;  // Until when each branch goes on asking.
-    std::set<base::NodeId> asked_;                     // Nodes that have not answered yet.
+    std::set<world::Address> asked_;                   // Nodes that have not answered yet.
     std::map<base::GroupId, Kept> kept_;
     std::size_t turn_ = 0;    // Rotates among the branches that can be asked.
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.

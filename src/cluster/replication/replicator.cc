@@ -73,8 +73,8 @@ Task<void> Replicator::run() {
 }
 
 // Returns the branches whose home is led here and that are due, grouped by their leader's node.
-std::map<NodeId, std::vector<GroupId>> Replicator::due() {
-    std::map<NodeId, std::vector<GroupId>> due;
+std::map<world::Address, std::vector<GroupId>> Replicator::due() {
+    std::map<world::Address, std::vector<GroupId>> due;
     std::map<GroupId, Target> targets;
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
@@ -112,7 +112,7 @@ std::map<NodeId, std::vector<GroupId>> Replicator::due() {
             find_leader(follower, target);
             target.has = target.leader == NodeId{} ? std::nullopt : target.has;
             if (target.leader != NodeId{} && target.again <= parts_.world.mono_now()) {
-                due[target.leader].push_back(follower);
+                due[world::replica_address(directory, follower, target.leader)].push_back(follower);
             }
         }
         histories_[source].add(
@@ -162,8 +162,8 @@ Task<Result<void>> Replicator::something_new() {
 // Returns whether there may be more to send.
 Task<bool> Replicator::round() {
     bool is_busy = false;
-    for (const auto& [node, followers] : due()) {
-        Window& window = windows_[node];
+    for (const auto& [at, followers] : due()) {
+        Window& window = windows_[at];
         if (window.in_flight >= kInFlightMax || window.bytes >= kInFlightBytesMax) {
             continue;
         }
@@ -176,13 +176,13 @@ Task<bool> Replicator::round() {
         }
         // Read before anything else: "that is all" must be true of a later moment.
         const Moment said = window.said;
-        for (Packed& packed : co_await pack(node, followers)) {
+        for (Packed& packed : co_await pack(at, followers)) {
             is_busy = true;
             packed.parcel.echo = said;
             ++window.in_flight;
             window.bytes += packed.bytes;
             window.sent_at = now;
-            under_way_.spawn("parcel", deliver(node, std::move(packed)));
+            under_way_.spawn("parcel", deliver(at, std::move(packed)));
         }
     }
     co_return is_busy;
@@ -190,7 +190,7 @@ Task<bool> Replicator::round() {
 
 // Packs a part for each branch that has new entries, or has heard nothing for a while. Returns one
 // parcel, or more if a large entry would make it exceed a frame.
-Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
+Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
                                                        const std::vector<GroupId>& followers) {
     std::vector<Packed> packed;
     std::size_t bytes = 0;
@@ -211,7 +211,7 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
         // A branch that lags by more could not use a promise, and would only slow the home down.
         if (part->is_all && now - target->second.current_at < consistency::kPromiseLasts) {
             part->versions_behind = parts_.partitions.standbys.promise(part->what.source, follower,
-                                                                       windows_[node].heard_at);
+                                                                       windows_[at].heard_at);
         }
         target->second.said_at = now;
         target->second.acknowledged = part->acknowledged;
@@ -222,7 +222,7 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
         }
         bytes += more;
         packed.back().bytes = bytes;
-        packed.back().sent.push_back({.to = node,
+        packed.back().sent.push_back({.to = at.node,
                                       .group = follower,
                                       .source = part->what.source,
                                       .until = part->what.until,
@@ -318,18 +318,17 @@ std::optional<time::Hlc> Replicator::add_promises(Part& part) {
     return is_last ? std::optional(record.seen.newest()) : std::nullopt;
 }
 
-Task<void> Replicator::deliver(NodeId node, Packed packed) {
+Task<void> Replicator::deliver(world::Address at, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
     CHECK(!sent.empty());
     CHECK(sent.size() == packed.parcel.parts.size());
     std::vector<GroupId> about(sent.size());
     std::ranges::transform(sent, about.begin(), &Sent::source);
-    const auto answer =
-        co_await parts_.calls.ask(world::data_address(node), peer::Service::kParcels,
-                                  packer_.pack(encode(packed.parcel)), kParcelTimeout, about);
+    const auto answer = co_await parts_.calls.ask(
+        at, peer::Service::kParcels, packer_.pack(encode(packed.parcel)), kParcelTimeout, about);
     Result<ParcelReply> receipt =
         answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
-    Window& window = windows_[node];
+    Window& window = windows_[at];
     CHECK(window.in_flight > 0);
     CHECK(window.bytes >= packed.bytes);
     --window.in_flight;

@@ -98,18 +98,18 @@ private:
     world::Task<bool> round();
     world::Task<base::Result<void>> something_new();
     void wake();
-    [[nodiscard]] std::map<base::NodeId, std::vector<base::GroupId>> due();
+    [[nodiscard]] std::map<world::Address, std::vector<base::GroupId>> due();
     void find_leader(base::GroupId follower, Target& target) const;
     struct Packed {
         Parcel parcel;
         std::vector<Sent> sent;  // One for each part.
         std::size_t bytes = 0;
     };
-    world::Task<std::vector<Packed>> pack(base::NodeId node,
+    world::Task<std::vector<Packed>> pack(world::Address at,
                                           const std::vector<base::GroupId>& followers);
     world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
     [[nodiscard]] std::optional<time::Hlc> add_promises(Part& part);
-    world::Task<void> deliver(base::NodeId node, Packed packed);
+    world::Task<void> deliver(world::Address at, Packed packed);
     void take(const Sent& sent, const Taken& taken);
     void note_progress(const Sent& sent, const partition::BranchStatus& standing, Target& target);
     void rewind(const Sent& sent, const NotTaken& why, Target& target);
@@ -124,7 +124,7 @@ private:
     Parts parts_;
     std::map<base::GroupId, Target> targets_;             // By the group that follows.
     std::map<base::GroupId, PositionHistory> histories_;  // By the home.
-    std::map<base::NodeId, Window> windows_;
+    std::map<world::Address, Window> windows_;
     int copying_ = 0;
     HistoryCheck history_;
     Packer packer_;

@@ -121,7 +121,8 @@ Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request, bool 
 }
 
 Result<model::ProposalId> Driver::new_id() {
-    return model::ProposalId{.coordinator = parts_.world.node().value,
+    return model::ProposalId{.coordinator = model::ProposalId::coordinator_at(
+                                 parts_.world.node(), parts_.world.reactor()),
                              .incarnation = parts_.clock.incarnation(),
                              .sequence = TRY(parts_.clock.stamp_now()).word};
 }

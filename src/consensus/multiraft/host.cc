@@ -340,20 +340,24 @@ world::Signal& Host::leads_more() {
     return parts_->loop.leads_more();
 }
 
+Link Host::link_to(Address there) const {
+    return parts_->sleep.link_to(there, true);
+}
+
+void Host::borrow_links(std::map<Address, Link> links) {
+    parts_->sleep.borrow_links(std::move(links));
+}
+
 bool Host::is_silent(Address there) const {
-    const Neighbour* const found = parts_->sleep.find(there);
-    return found != nullptr && found->silent;
+    return parts_->sleep.link_to(there).is_silent;
 }
 
 time::Duration Host::round_trip(Address to) const {
-    const Neighbour* const found = parts_->sleep.find(to);
-    return found == nullptr ? time::Duration{} : found->timeouts.rtt_p99;
+    return parts_->sleep.link_to(to).round_trip;
 }
 
 std::optional<time::Duration> Host::measured_round_trip(Address to) const {
-    const Neighbour* const found = parts_->sleep.find(to);
-    const auto measured = found == nullptr ? std::nullopt : found->round_trips.measured();
-    return measured ? std::optional(measured->p50) : std::nullopt;
+    return link_to(to).measured;
 }
 
 std::optional<Address> Host::detour_to(Address silent, const MayRelay& may_relay) {

@@ -121,6 +121,14 @@ struct LostReplica {
     std::string why;
 };
 
+// What the pulses say about the way to another host.
+struct Link {
+    bool is_silent = false;
+    bool needs_detour = false;  // It is silent, and has had its time to answer.
+    time::Duration round_trip{};
+    std::optional<time::Duration> measured = {};
+};
+
 struct HostCounts {
     std::uint64_t frames_sent = 0;
     std::uint64_t messages_sent = 0;
@@ -221,6 +229,9 @@ public:
     void renew_log();  // See wal::Log::renew().
     [[nodiscard]] std::size_t sleeping() const;
 
+    [[nodiscard]] Link link_to(world::Address there) const;
+    // Only a node's first reactor pulses all other nodes. The rest take over its links.
+    void borrow_links(std::map<world::Address, Link> links);
     // Whether that host answers no pulses: it is dead, or the link is cut. Others may hear it.
     [[nodiscard]] bool is_silent(world::Address there) const;
     // The round-trip time (p99) that the timeouts for that host assume; 0: not known.

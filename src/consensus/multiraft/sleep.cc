@@ -256,17 +256,44 @@ void Sleep::take(Address from, Rouse& item) {
     }
 }
 
+Link Sleep::link_to(Address address, bool measures) const {
+    if (const auto borrowed = borrowed_.find(address); borrowed != borrowed_.end()) {
+        return borrowed->second;
+    }
+    const Neighbour* const there = find(address);
+    if (there == nullptr) {
+        return {};
+    }
+    const auto measured = measures ? there->round_trips.measured() : std::nullopt;
+    return {.is_silent = there->silent,
+            .needs_detour = there->silent && there->pulses > std::uint64_t{kSilentAfter},
+            .round_trip = there->timeouts.rtt_p99,
+            .measured = measured ? std::optional(measured->p50) : std::nullopt};
+}
+
+void Sleep::borrow_links(std::map<Address, Link> links) {
+    for (const auto& [address, before] : std::exchange(borrowed_, std::move(links))) {
+        if (!before.is_silent && link_to(address).is_silent) {
+            host_.services.fell_silent(address);
+        }
+    }
+}
+
+// Links are cut between machines, so their first reactors stand for them.
 std::optional<Address> Sleep::detour_to(Address silent, const Host::MayRelay& may_relay) {
-    const Neighbour* const found = find(silent);
-    if (found == nullptr || found->pulses <= std::uint64_t{kSilentAfter} || !found->silent) {
+    if (!link_to(world::control_address(silent.node)).needs_detour) {
         return std::nullopt;
     }
     std::vector<Address> heard;
-    for (const auto& [address, there] : neighbours_) {
-        if (address != silent && !there.silent && may_relay(address)) {
-            heard.push_back(address);
+    const auto consider = [&](const auto& all) {
+        for (const auto& [address, there] : all) {
+            if (address.reactor == world::kFirstReactor && !link_to(address).is_silent &&
+                may_relay(address)) {
+                heard.push_back(address);
+            }
         }
-    }
+    };
+    borrowed_.empty() ? consider(neighbours_) : consider(borrowed_);
     return heard.empty() ? std::nullopt
                          : std::optional(heard[host_.world.rng().below(heard.size())]);
 }

@@ -76,6 +76,9 @@ public:
 
     // Returns null if that host is no neighbour.
     [[nodiscard]] const Neighbour* find(world::Address address) const;
+    // Link::measured takes a sort, so it is set only on request.
+    [[nodiscard]] Link link_to(world::Address address, bool measures = false) const;
+    void borrow_links(std::map<world::Address, Link> links);
     // See the functions of Host with the same names.
     [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent,
                                                           const Host::MayRelay& may_relay);
@@ -97,6 +100,7 @@ private:
     Context& host_;
     Loop& loop_;
     std::map<world::Address, Neighbour> neighbours_;
+    std::map<world::Address, Link> borrowed_;
     std::uint64_t first_pulse_;  // Random, so that an answer from before a restart fits no pulse.
     std::size_t listed_ = 0;     // The groups with `is_listed`.
 };

@@ -40,8 +40,9 @@ constexpr auto kQuestionFields = [](auto& f, auto& question) {
     f.maybe(question.key, "has a key", base::BytesUpTo{base::limits::kKeyBytesMax});
 };
 
-std::string file_of(const Chain& chain) {
-    return fmt::format("chains/{}-{}", chain.keyspace, chain.slots.from);
+std::string file_of(const world::World& world, const Chain& chain) {
+    return fmt::format("{}chains/{}-{}", world::folder_of(world.reactor()), chain.keyspace,
+                       chain.slots.from);
 }
 
 bool signs(const directory::Replica& replica) {
@@ -104,7 +105,8 @@ Task<void> Notary::run() {
 void Notary::follow_directory() {
     const directory::State& state = parts_.copy.state();
     const auto is_mine = [this](const auto& replica) {
-        return replica.second.node == world_.node() && signs(replica.second);
+        return replica.second.node == world_.node() && replica.second.reactor == world_.reactor() &&
+               signs(replica.second);
     };
     std::set<GroupId> wanted;
     for (const GroupId group : state.branches_on(world_.node())) {
@@ -132,12 +134,13 @@ Task<void> Notary::remove_old_files() {
     }
     std::set<std::string> needed;
     for (const auto& [group, one] : followed_) {
-        needed.insert(file_of(one.chain));
+        needed.insert(file_of(world_, one.chain));
     }
-    const auto names = co_await world_.disk().list("chains");
+    const std::string folder = world::folder_of(world_.reactor()) + "chains";
+    const auto names = co_await world_.disk().list(folder);
     for (const std::string& name : names.value_or(std::vector<std::string>())) {
-        if (!needed.contains("chains/" + name.substr(0, name.find('.')))) {
-            static_cast<void>(co_await world_.disk().remove("chains/" + name));
+        if (!needed.contains(folder + '/' + name.substr(0, name.find('.')))) {
+            static_cast<void>(co_await world_.disk().remove(folder + '/' + name));
         }
     }
 }
@@ -173,13 +176,14 @@ Task<Result<void>> Notary::load(Followed& one) {
     if (!key_) {
         key_ = wire::digest_of(CO_TRY(co_await world_.disk().read_all(kKeyFile, 1024)));
     }
-    const auto text = co_await world_.disk().read_all(file_of(one.chain), kStatementBytesMax);
+    const auto text =
+        co_await world_.disk().read_all(file_of(world_, one.chain), kStatementBytesMax);
     const auto statement = admin::from_json<Statement>(text.value_or(""));
     if (const Result<Chain> chain = statement.value_or(Statement()).open();
         chain && chain->cluster == one.chain.cluster && chain->node == one.chain.node) {
         one.chain = *chain;
     } else if (text || text.error().code != Errc::kNotFound) {
-        world_.log().warn("chain_begun_anew", {{"file", file_of(one.chain)}});
+        world_.log().warn("chain_begun_anew", {{"file", file_of(world_, one.chain)}});
     }
     one.saved = one.chain;
     co_return Result<void>();
@@ -239,7 +243,7 @@ Task<Result<void>> Notary::save(Followed& one) {
     if (chain.journal_ms != one.saved->journal_ms ||
         (has_grown && world_.mono_now() >= one.save_from)) {
         CO_TRY(co_await world_.disk().replace(
-            file_of(chain), admin::to_json(Statement::of(chain, *key_)).line() + '\n'));
+            file_of(world_, chain), admin::to_json(Statement::of(chain, *key_)).line() + '\n'));
         one.saved = chain;
         one.save_from = world_.mono_now() + kSaveEvery;
     }
@@ -280,10 +284,10 @@ Task<Result<base::Bytes>> Notary::ask(base::NodeId node, Question question) {
     if (node != world_.node() && !parts_.probes.is_up(node)) {
         co_return base::fail(Errc::kRetry, fmt::format("node {} is silent", node));
     }
-    Result<base::Bytes> answer =
-        co_await parts_.calls.ask(world::data_address(node), peer::Service::kChains,
-                                  base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin,
-                                  {&question.group, question.wants_statement ? 0U : 1U});
+    Result<base::Bytes> answer = co_await parts_.calls.ask(
+        world::replica_address(parts_.copy.state(), question.group, node), peer::Service::kChains,
+        base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin,
+        {&question.group, question.wants_statement ? 0U : 1U});
     const bool is_final = answer || answer.error().detail.starts_with("PINNED ");
     co_return is_final ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
 }

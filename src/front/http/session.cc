@@ -212,7 +212,7 @@ Task<void> HttpSession::stream(HttpReply reply, HttpManner manner) {
 void HttpSession::limit_reply(HttpReply& reply) {
     const std::size_t most = caller_.login().reply_bytes_max();
     if (reply.body.size() > most) {
-        ++service_.users().overloads;
+        service_.users().overloads.add(1);
         reply = http_problem(Problem::kMalformed, model::reply_too_large(most));
     } else if (const auto held = caller_.login().hold(reply.body.size()); !held) {
         reply = http_problem(held.error(), false);

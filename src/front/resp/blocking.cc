@@ -136,7 +136,7 @@ Task<void> RespSession::watch_client(Waiters::Waiter& waiter) {
     }
 }
 
-void answer::client_unblock(Turn& turn) {
+Task<void> answer::client_unblock(Turn& turn) {
     const auto id = integer_in(turn.words[2]);
     const bool as_error = turn.words.size() == 4 && says(turn.words[3], "ERROR");
     if (turn.words.size() > 4) {
@@ -146,12 +146,16 @@ void answer::client_unblock(Turn& turn) {
     } else if (!id) {
         turn.out.error(kNotAnInteger);
     } else {
-        Waiters::Waiter* const waiter =
-            turn.service.waiters().find(static_cast<std::uint64_t>(*id));
-        if (waiter != nullptr) {
-            waiter->release(as_error ? Release::kAsError : Release::kAsTimeout);
-        }
-        turn.out.integer(waiter != nullptr ? 1 : 0);
+        const auto client = static_cast<std::uint64_t>(*id);
+        const auto release = [=](RespService& there) {
+            Waiters::Waiter* const waiter = there.waiters().find(client);
+            if (waiter != nullptr) {
+                waiter->release(as_error ? Release::kAsError : Release::kAsTimeout);
+            }
+            return waiter != nullptr ? 1 : 0;
+        };
+        const base::ReactorId its = turn.service.sessions().reactor_of(client);
+        turn.out.integer((co_await turn.service.reactors().ask(its, release)).value_or(0));
     }
 }
 

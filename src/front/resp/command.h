@@ -54,4 +54,10 @@ inline service::Measured measured(const Command& command) {
                                                                    : service::Measured::kRead;
 }
 
+// Whether the command waits for nothing but the node's other reactors.
+constexpr bool only_asks_reactors(const auto& command) {
+    return command.name == "client|kill" || command.name == "client|list" ||
+           command.name == "client|unblock" || command.name == "latency|histogram";
+}
+
 }  // namespace distkv::resp

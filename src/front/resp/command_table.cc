@@ -388,7 +388,7 @@ static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
 // partition (commands/keys/all_keys.cc).
 constexpr base::ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "scan"};
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
-    return !std::holds_alternative<AnswerLater>(each.how) ||
+    return !std::holds_alternative<AnswerLater>(each.how) || only_asks_reactors(each) ||
            (each.flags & (kNoMulti | kNotQueued)) != 0 ||
            std::ranges::count(kOnAllKeys, each.name) > 0;
 }));

@@ -80,6 +80,7 @@ struct Tracked {
     enum class Opt : std::uint8_t { kNo, kIn, kOut };
 
     std::uint64_t redirect = 0;
+    bool is_broken = false;  // An invalidation has found that client gone.
     bool broadcasts = false;
     std::vector<base::Bytes> prefixes;
     Opt opt = Opt::kNo;
@@ -153,7 +154,8 @@ struct Connection {
     std::function<void()> on_push;
     std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
 
-    bool closing = false;  // Close after the reply to this command.
+    bool has_told_reactors = false;  // Its next reply waits until they have heard.
+    bool closing = false;            // Close after the reply to this command.
 
     void push(base::ByteView encoded) {
         if (pushes.size() > kPushesBytesMax) {

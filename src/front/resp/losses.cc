@@ -32,7 +32,8 @@ bool tells_loss(Turn& turn) {
     Connection& client = turn.client;
     const model::Losses& losses = turn.service.cluster().losses();
     if (client.at_stake.checked >= losses.latest || turn.command.name == "info" ||
-        turn.command.has_secrets || !keyspace_of(turn) || client.cleared() == losses.latest) {
+        turn.command.has_secrets || only_asks_reactors(turn.command) || !keyspace_of(turn) ||
+        client.cleared() == losses.latest) {
         return false;
     }
     client.at_stake.checked = losses.checked_for(client.token());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "resp/error_text.h"
+#include "resp/handlers/monitor.h"
 #include "resp/session.h"
 #include "resp/words.h"
 
@@ -52,7 +53,7 @@ void judge_again(RespService& service, Connection& client) {
     if (const ByteView monitor[] = {"monitor"};
         service.sessions().monitors.contains(client.id) &&
         client.permit.check(command_table(), *command_table().row_for(monitor), monitor)) {
-        service.sessions().monitors.erase(client.id);
+        stop_monitoring(service, client);
         client.hang_up();
     }
     const Turn* const blocked = client.blocked_in;

@@ -364,7 +364,7 @@ TEST(Rights, LimitsRefuseByName) {
             const time::MonoTime began = stage.world.mono_now();
             EXPECT_EQ(co_await app.reply(), "(error) closed");
             EXPECT_GT(stage.world.mono_now() - began, 25s);
-            EXPECT_EQ(stage.service.users().bytes_in_flight, 0U);
+            EXPECT_EQ(stage.service.users().bytes_in_flight.value(), 0U);
 
             stage.service.users().limits = {.reply_bytes = 250'000, .bytes_in_flight = 150'000};
             co_await hears(admin, {{"MGET a a a", "limits.reply"},

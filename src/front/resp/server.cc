@@ -17,6 +17,11 @@ RespService::RespService(world::World& world, service::Cluster& cluster, time::D
     users().on_change = [this] { apply_user_changes(*this); };
 }
 
+world::Task<void> RespService::await_reactors() {
+    static_cast<void>(
+        co_await reactors_.ask_all([](RespService&) { return true; }, std::chrono::seconds(2)));
+}
+
 RespServer::RespServer(RespService& service, Options options, Clients clients)
     : Server(service.world(), std::move(options),
              {.name = "resp",

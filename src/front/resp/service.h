@@ -1,4 +1,4 @@
-// What the RESP connections of a node share: scripts, subscribers, blocked clients, statistics.
+// What the RESP connections of a reactor share: scripts, subscribers, blocked clients, statistics.
 #pragma once
 
 #include <map>
@@ -21,11 +21,18 @@ namespace distkv::resp {
 
 class RespSession;
 
-// The RESP connections of a node, on both of its ports. Each adds and removes itself.
+// The RESP connections of a reactor, on both ports. Each adds and removes itself.
 struct RespSessions {
     std::map<std::uint64_t, RespSession*> by_id;
-    std::set<std::uint64_t> monitors;
-    std::uint64_t last_id = 0;
+    std::set<std::uint64_t> monitors;  // Of all reactors.
+    world::World& world;
+    world::Tally ids = world.shared_tally("client ids");
+
+    // Ids ascend in the whole node, and name their reactors.
+    std::uint64_t new_id() { return ids.add(1) * world.reactor_count() + world.reactor().value; }
+    [[nodiscard]] base::ReactorId reactor_of(std::uint64_t id) const {
+        return {id % world.reactor_count()};
+    }
 
     // Returns null if it has closed. The pointer is valid until the caller waits.
     [[nodiscard]] RespSession* find(std::uint64_t id) const {
@@ -56,6 +63,14 @@ public:
     [[nodiscard]] Statistics& statistics() { return statistics_; }
     [[nodiscard]] Pause& pause() { return pause_; }
 
+    [[nodiscard]] world::Counterparts<RespService>& reactors() { return reactors_; }
+    // Runs `work(RespService&)` on all reactors. The client's reply waits for that.
+    void tell_all(Connection& client, const auto& work) {
+        reactors_.tell_all(work);
+        client.has_told_reactors = !reactors_.is_alone();
+    }
+    world::Task<void> await_reactors();
+
     void count_errors(const wire::RespWriter& out) {
         for (const base::Bytes& code : out.error_codes()) {
             ++counters().errors;
@@ -71,14 +86,15 @@ private:
     lua::Interpreter interpreter_;
     ScriptCache scripts_;
     Libraries libraries_;
-    RespSessions sessions_;
+    RespSessions sessions_{.world = world()};
     service::Sagas sagas_{world(), cluster()};
     Waiters waiters_;
     Channels channels_;
     Tracking tracking_;
     Sequences sequences_{*this};
-    Statistics statistics_;
+    Statistics statistics_{world()};
     Pause pause_{world()};
+    world::Counterparts<RespService> reactors_{world(), *this};
 };
 
 }  // namespace distkv::resp

@@ -46,7 +46,7 @@ RespSession::RespSession(RespService& service, world::Stream& stream, bool choos
       decoder_(wire::RespLimits{}),
       written_(service.world().scheduler()),
       sending_pushes_(service.world().scheduler()) {
-    client_.id = ++service.sessions().last_id;
+    client_.id = service.sessions().new_id();
     service.sessions().by_id[client_.id] = this;
     client_.chooses_nodes = chooses_nodes;
     client_.peer = stream.peer();
@@ -67,7 +67,7 @@ RespSession::~RespSession() {
     service_.channels().unsubscribe_all(client_);
     service_.tracking().stop(client_);
     service_.sessions().by_id.erase(client_.id);
-    service_.sessions().monitors.erase(client_.id);
+    stop_monitoring(service_, client_);
 }
 
 Task<void> RespSession::run() {
@@ -144,7 +144,7 @@ void RespSession::limit_reply(base::Bytes& replies, std::size_t from, const Comm
     if ((command.flags & flag::kReadonly) != 0 && (bytes > most || !held)) {
         replies.resize(from);
         replies.shrink_to_fit();
-        service_.users().overloads += held ? 1 : 0;
+        service_.users().overloads.add(held ? 1 : 0);
         RespWriter(replies, client_.version)
             .error(bytes > most ? model::reply_too_large(most) : error_text(held.error(), false));
     }
@@ -402,6 +402,9 @@ void RespSession::answer_protocol_error() {
 Task<bool> RespSession::send() {
     if (replies_.empty() && !client_.mute.is_on()) {
         co_return true;
+    }
+    if (std::exchange(client_.has_told_reactors, false)) {
+        co_await service_.await_reactors();
     }
     watch_.sent(client_, stopwatch_.sent(service_.world(), service_.counters()));
     client_.mute.drop(replies_);

@@ -40,7 +40,7 @@ void SlowLog::trim() {
 }
 
 void Spikes::note(Sample sample) {
-    if (samples.empty() || samples.back().second != sample.second) {
+    if (samples.empty() || samples.back().second < sample.second) {
         samples.push_back(sample);
     }
     samples.back().ms = std::max(samples.back().ms, sample.ms);
@@ -50,7 +50,10 @@ void Spikes::note(Sample sample) {
     }
 }
 
-Statistics::Statistics() : calls(all_commands().size()) {
+Statistics::Statistics(world::World& world)
+    : calls(all_commands().size()),
+      slow_ids(world.shared_tally("slow commands")),
+      reactors(world, *this) {
     for (const base::ByteView code : kKnownErrors) {
         known_errors[code] = 0;  // Prometheus misses the first error of a series that is new.
     }
@@ -97,19 +100,25 @@ void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> 
             }
             calls->latencies->record(took);
         }
-        if (Spikes& spikes = statistics_.spikes;
+        if (const Spikes& spikes = statistics_.spikes;
             spikes.threshold_ms > 0 && took / 1ms >= spikes.threshold_ms) {
-            spikes.note({world_.wall_now().time_since_epoch() / 1s, took / 1ms});
+            const Spikes::Sample sample{world_.wall_now().time_since_epoch() / 1s, took / 1ms};
+            statistics_.reactors.tell_all(
+                [sample](Statistics& there) { there.spikes.note(sample); }, world::IfFull::kDrop);
         }
-        SlowLog& log = statistics_.slow;
+        const SlowLog& log = statistics_.slow;
         if (log.slower_than_us >= 0 && time::to_micros(took) >= log.slower_than_us) {
-            log.entries.push_front({.id = log.next_id++,
-                                    .at = world_.wall_now(),
-                                    .took = took,
-                                    .words = words_for_log(),
-                                    .peer = client.peer,
-                                    .name = client.name});
-            log.trim();
+            SlowLog::Entry entry{.id = static_cast<std::int64_t>(statistics_.slow_ids.add(1) - 1),
+                                 .at = world_.wall_now(),
+                                 .took = took,
+                                 .words = words_for_log(),
+                                 .peer = client.peer,
+                                 .name = client.name};
+            const auto add = [entry = std::move(entry)](Statistics& there) {
+                there.slow.entries.push_front(entry);
+                there.slow.trim();
+            };
+            statistics_.reactors.tell_all(add, world::IfFull::kDrop);
         }
     }
     batch_.clear();

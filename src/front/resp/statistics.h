@@ -12,6 +12,7 @@
 #include "model/level.h"
 #include "service/counters.h"
 #include "wire/resp/resp_request.h"
+#include "world/counterparts.h"
 
 namespace distkv::resp {
 
@@ -34,7 +35,7 @@ struct SlowLog {
         std::string name;
     };
     std::deque<Entry> entries;  // Newest first.
-    std::int64_t next_id = 0;
+
     std::int64_t slower_than_us = 10'000;  // Negative: nothing is noted.
     std::int64_t entries_max = 128;
 
@@ -67,7 +68,7 @@ struct Statistics {
         time::Duration took{};
         std::unique_ptr<metrics::Histogram> latencies;  // Null until a call has been timed.
     };
-    Statistics();
+    explicit Statistics(world::World& world);
 
     void count_error(base::ByteView code);
 
@@ -80,9 +81,13 @@ struct Statistics {
     std::map<std::pair<std::string, model::Level>, std::uint64_t> mixed_levels;
     service::Counters
         at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
+    Traffic traffic;
+
+    // Each reactor has the entries and samples of all.
     SlowLog slow;
     Spikes spikes;
-    Traffic traffic;
+    world::Tally slow_ids;
+    world::Counterparts<Statistics> reactors;
 };
 
 // Times the commands of one connection. Like Stopwatch, it reads the clock once for all that are

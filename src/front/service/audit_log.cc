@@ -21,8 +21,17 @@ base::ByteView AuditEntry::kind_name() const {
 }
 
 void AuditLog::note(AuditEntry entry) {
-    ++totals_.at(entry.kind);
     entry.object.resize(std::min(entry.object.size(), kObjectBytesMax));
+    const auto work = [entry](AuditLog& there) { there.add(entry); };
+    if (entry.kind == AuditEntry::kRefusal) {
+        reactors_.tell_all(work, world::IfFull::kDrop);
+    } else {
+        reactors_.tell(world::kFirstReactor, work);
+    }
+}
+
+void AuditLog::add(AuditEntry entry) {
+    ++totals_.at(entry.kind);
     entry.first = entry.last = world_.wall_now();
     std::deque<AuditEntry>& latest = latest_.at(entry.kind);
     const auto same = std::ranges::find_if(latest, [&entry](const AuditEntry& each) {

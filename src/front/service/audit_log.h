@@ -9,6 +9,7 @@
 #include <functional>
 #include <string>
 
+#include "world/counterparts.h"
 #include "world/line_budget.h"
 #include "world/world.h"
 
@@ -45,6 +46,7 @@ public:
 
     explicit AuditLog(world::World& world) : world_(world) {}
 
+    // The first reactor gets all entries. The others get the refusals, for ACL LOG.
     void note(AuditEntry entry);
 
     // Newest first.
@@ -59,11 +61,14 @@ public:
     std::function<void(const AuditEntry& entry, std::uint64_t left_out)> keep = nullptr;
 
 private:
+    void add(AuditEntry entry);
+
     world::World& world_;
     std::array<std::deque<AuditEntry>, AuditEntry::kKinds> latest_;
     std::array<std::uint64_t, AuditEntry::kKinds> totals_{};
     std::uint64_t next_id_ = 0;
     world::LineBudget refusals_;
+    world::Counterparts<AuditLog> reactors_{world_, *this};
 };
 
 }  // namespace distkv::service

@@ -91,12 +91,12 @@ Result<void> Logins::check_known() {
 
 Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, ByteView peer) {
     const access::User& user = account.user;
-    if (user.limits.connections != 0 && account.connections >= user.limits.connections) {
-        ++users_.overloads;
+    if (user.limits.connections != 0 && account.connections.value() >= user.limits.connections) {
+        users_.overloads.add(1);
         audit_.note({AuditEntry::kRefusal, user.name, Bytes(peer), "limit", "maxconnections"});
         return base::fail(Errc::kRetry,
                           fmt::format("user {} has {} connections to this node (maxconnections)",
-                                      user.name, account.connections));
+                                      user.name, account.connections.value()));
     }
     if (!how.empty()) {
         audit_.note({AuditEntry::kLogin, user.name, Bytes(peer), Bytes(how), {}});
@@ -152,7 +152,7 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
     co_await of_host.wait_for_turn();
     Place at_thread(*this, "");  // Only counts: the thread has its own queue.
     if (at_thread.line().length > kHashingMax) {
-        ++users_.overloads;
+        users_.overloads.add(1);
         co_return base::fail(Errc::kRetry, "overloaded: too many clients are logging in");
     }
     std::string proof = co_await compute(world_, std::move(hash));
@@ -167,8 +167,14 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
 
 Task<Result<Login>> Logins::by_password(Credentials given, std::string peer, time::Budget budget) {
     CO_TRY(check_known());
-    Result<std::string> proof = co_await world::with_deadline(
-        world_.scheduler(), budget.deadline(), find_proof(given, Bytes(host_of_peer(peer))));
+    // The first reactor has the lines, so that more reactors allow no more guesses.
+    const auto prove = [=](Logins& first) -> Task<Result<std::string>> {
+        CO_TRY(first.check_known());
+        co_return co_await world::with_deadline(first.world_.scheduler(), budget.deadline(),
+                                                first.find_proof(given, Bytes(host_of_peer(peer))));
+    };
+    Result<std::string> proof = co_await reactors_.ask(world::kFirstReactor, prove);
+    users_.follow();
     if (!proof) {
         co_return base::fail(Errc::kRetry, proof.error().code == Errc::kRetry
                                                ? proof.error().detail

@@ -63,6 +63,7 @@ private:
     Users& users_;
     AuditLog& audit_;
     std::map<std::string, Line> lines_;  // By host; by host and user; and "" for all.
+    world::Counterparts<Logins> reactors_{world_, *this};
 };
 
 }  // namespace distkv::service

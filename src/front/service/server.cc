@@ -17,10 +17,12 @@ public:
     Seat(Server& server, std::uint64_t id, Served& served) : server_(server), id_(id) {
         server_.sessions_.emplace(id, &served);
         ++server_.protocol_.counters.connections_open;
+        server_.open_.add(1);
     }
     ~Seat() {
         server_.sessions_.erase(id_);
         --server_.protocol_.counters.connections_open;
+        server_.open_.subtract(1);
     }
     Seat(const Seat&) = delete;
     Seat& operator=(const Seat&) = delete;
@@ -37,12 +39,17 @@ Server::Server(world::World& world, Options options, Protocol protocol)
       connections_(world.scheduler()),
       accepting_(world.scheduler()) {}
 
-Task<Result<void>> Server::start() {
+Task<Result<void>> Server::start(std::uint16_t port) {
     if (options_.endpoint.empty()) {
         co_return Result<void>();
     }
+    if (port != 0) {
+        options_.endpoint.replace(options_.endpoint.rfind(':') + 1, std::string::npos,
+                                  std::to_string(port));
+    }
     listener_ = CO_TRY(co_await world_.streams().listen(options_.endpoint));
     port_ = listener_->port();
+    open_ = world_.shared_tally("clients at " + std::to_string(port_));
     protocol_.counters.connections_max = options_.connections_max;
     protocol_.counters.silence_max = options_.silence_max;
     accepting_.spawn("accept_clients", accept_all());
@@ -88,7 +95,7 @@ Task<void> Server::accept_all() {
                                {{"protocol", protocol_.name}, {"why", stream.error()}});
             co_return;
         }
-        if (sessions_.size() >= options_.connections_max) {
+        if (open_.value() >= options_.connections_max) {
             ++protocol_.counters.connections_refused;
             co_await refuse(*std::move(stream));
             continue;

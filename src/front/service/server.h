@@ -43,7 +43,8 @@ public:
     Server& operator=(const Server&) = delete;
 
     // Returns kInvalid if it cannot listen at the endpoint.
-    world::Task<base::Result<void>> start();
+    // A reactor other than the first passes the first's port().
+    world::Task<base::Result<void>> start(std::uint16_t port = 0);
     world::Task<void> stop();
 
     // Applies to clients that connect from now on.
@@ -78,6 +79,7 @@ private:
     std::unique_ptr<world::Listener> listener_;
     std::uint16_t port_ = 0;
     std::map<std::uint64_t, Served*> sessions_;  // By the connection's id.
+    world::Tally open_;                          // The sessions of all reactors at this port.
     std::uint64_t last_id_ = 0;
     bool watches_silence_ = false;
     world::Scope connections_;

@@ -17,22 +17,22 @@ world::Task<base::Result<wire::Json>> Service::trace(TraceQuery query) {
 
 void Service::write_access_metrics(metrics::MetricsText& text) {
     using metrics::Kind;
-    const auto one = [&text](base::ByteView name, Kind kind, base::ByteView help,
-                             std::uint64_t value) {
-        text.family(name, kind, help);
-        text.sample({}, value);
-    };
-    one("distkv_users", Kind::kGauge, "Users, with the default one.", users_.all().size());
-    one("distkv_open_to_anyone", Kind::kGauge, "1 if clients need no credentials.",
-        users_.is_open() ? 1 : 0);
-    one("distkv_client_bytes_in_flight", Kind::kGauge,
-        "Large requests and replies that are under way.", users_.bytes_in_flight);
-    one("distkv_overloads_total", Kind::kCounter,
-        "Refusals by a limit on a user, on bytes in flight, or on logins.", users_.overloads);
+    text.one("distkv_users", Kind::kGauge, "Users, with the default one.", users_.all().size());
+    text.one("distkv_open_to_anyone", Kind::kGauge, "1 if clients need no credentials.",
+             users_.is_open() ? 1 : 0);
+    text.one("distkv_client_bytes_in_flight", Kind::kGauge,
+             "Large requests and replies that are under way.", users_.bytes_in_flight.value());
+    text.one("distkv_overloads_total", Kind::kCounter,
+             "Refusals by a limit on a user, on bytes in flight, or on logins.",
+             users_.overloads.value());
     text.family("distkv_audit_total", Kind::kCounter, "Logins, refusals and administrative acts.");
     for (const auto kind : {AuditEntry::kLogin, AuditEntry::kRefusal, AuditEntry::kAct}) {
         text.sample({{"kind", AuditEntry{.kind = kind}.kind_name()}}, audit_.total(kind));
     }
+}
+
+world::Task<std::vector<Counters>> Service::counters_of_node() {
+    return all_counters_.ask_all([](const Counters& there) { return there; });
 }
 
 }  // namespace distkv::service

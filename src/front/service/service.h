@@ -1,4 +1,4 @@
-// What all connections of a node share, whatever protocol they speak.
+// What all connections of a reactor share, whatever protocol they speak.
 #pragma once
 
 #include <cstdint>
@@ -73,6 +73,9 @@ public:
     // Call this when the request has its answer.
     Told explain(Recording recording) { return explainer_.finish(std::move(recording)); }
 
+    // Returns the counters for RESP of each reactor.
+    world::Task<std::vector<Counters>> counters_of_node();
+
     void write_access_metrics(metrics::MetricsText& text);
 
     // The names by which HTTP clients without credentials may call this node, besides its addresses
@@ -100,6 +103,7 @@ private:
     AuditLog audit_{world_};
     Users users_{world_, cluster_};
     Logins logins_{world_, cluster_, users_, audit_};
+    world::Counterparts<Counters> all_counters_{world_, counters_};
 };
 
 }  // namespace distkv::service

@@ -43,14 +43,14 @@ bool Account::accepts(ByteView proof) const {
 
 Login::Login(Users& users, Account& account, std::string proof)
     : users_(&users), account_(&account), proof_(std::move(proof)) {
-    ++account_->connections;
+    account_->connections.add(1);
 }
 
 Login::~Login() {
     if (account_ != nullptr) {
-        --account_->connections;
-        account_->bytes_in_flight -= held_;
-        users_->bytes_in_flight -= held_;
+        account_->connections.subtract(1);
+        account_->bytes_in_flight.subtract(held_);
+        users_->bytes_in_flight.subtract(held_);
     }
 }
 
@@ -85,26 +85,30 @@ Result<void> Login::hold_many(std::size_t bytes) {
         return {};  // A stranger can send only a little.
     }
     bytes = bytes > access::kSmallBytes ? bytes : 0;
-    const std::uint64_t of_user = account_->bytes_in_flight - held_ + bytes;
-    const std::uint64_t of_all = users_->bytes_in_flight - held_ + bytes;
+    const std::uint64_t of_user = account_->bytes_in_flight.value() - held_ + bytes;
+    const std::uint64_t of_all = users_->bytes_in_flight.value() - held_ + bytes;
     const std::uint64_t own_max = user().limits.bytes_in_flight;
     const bool is_own = own_max != 0 && of_user > own_max;
     if (bytes > held_ && (is_own || of_all > users_->limits.bytes_in_flight)) {
-        ++users_->overloads;
+        users_->overloads.add(1);
         return base::fail(Errc::kRetry,
                           fmt::format("overloaded: more than {} bytes would be in flight ({})",
                                       is_own ? own_max : users_->limits.bytes_in_flight,
                                       is_own ? "the user's maxinflight" : "limits.in_flight"));
     }
-    account_->bytes_in_flight = of_user;
-    users_->bytes_in_flight = of_all;
+    account_->bytes_in_flight.add(bytes - held_);  // A decrease wraps around.
+    users_->bytes_in_flight.add(bytes - held_);
     held_ = bytes;
     return {};
 }
 
 // ---- Users
 
-Users::Users(world::World& world, Cluster& cluster) : world_(world), cluster_(cluster) {
+Users::Users(world::World& world, Cluster& cluster)
+    : bytes_in_flight(world.shared_tally("bytes in flight")),
+      overloads(world.shared_tally("overloads")),
+      world_(world),
+      cluster_(cluster) {
     adopt({}, {});
 }
 
@@ -114,6 +118,15 @@ void Users::follow() {
         (cluster != known_.cluster || cluster_.settings().version > known_.settings.version)) {
         adopt(cluster, cluster_.settings());
     }
+}
+
+void Users::offer(const KnownUsers& users) {
+    reactors_.tell_all([users](Users& there) {
+        if (users.cluster == there.known_.cluster &&
+            users.settings.version > there.known_.settings.version) {
+            there.adopt(users.cluster, users.settings);
+        }
+    });
 }
 
 void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings) {
@@ -131,7 +144,10 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         known_.settings.texts.emplace(name, text);
     }
     for (const auto& [name, user] : users) {
-        accounts_.try_emplace(name);
+        if (const auto [at, is_new] = accounts_.try_emplace(name); is_new) {
+            at->second.connections = world_.shared_tally("connections of " + name);
+            at->second.bytes_in_flight = world_.shared_tally("bytes of " + name);
+        }
     }
     for (auto& [name, account] : accounts_) {
         account.exists = users.contains(name);
@@ -143,7 +159,7 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         account.user = std::move(now);
     }
     std::erase_if(accounts_, [](const auto& each) {
-        return !each.second.exists && each.second.connections == 0;
+        return !each.second.exists && each.second.connections.value() == 0;
     });
     on_change();
 }

@@ -12,6 +12,7 @@
 
 #include "access/users.h"
 #include "service/cluster.h"
+#include "world/counterparts.h"
 #include "world/off_reactor.h"
 #include "world/world.h"
 
@@ -35,8 +36,8 @@ struct Account {
     access::User user;  // One that was deleted is off.
     bool exists = false;
     std::uint64_t rights_version = 0;  // Grows when its rights change.
-    std::uint64_t connections = 0;
-    std::uint64_t bytes_in_flight = 0;
+    world::Tally connections;
+    world::Tally bytes_in_flight;
     // Spares the hashing: the keyed digest of a password that was right, and its hash.
     std::map<base::Bytes, std::string> verified;
 
@@ -101,6 +102,8 @@ public:
     void forget() { is_known_ = false; }
     [[nodiscard]] bool is_known() const { return is_known_; }
     void adopt(base::ClusterId cluster, const model::SharedSettings& settings);
+    // Has all reactors adopt these users, if they are newer.
+    void offer(const KnownUsers& users);
     // Adopts the cluster's settings if they are newer. Cheap if they are not.
     void follow();
     [[nodiscard]] const KnownUsers& known() const { return known_; }
@@ -124,8 +127,8 @@ public:
 
     std::function<void()> on_change = [] {};
     ClientLimits limits;
-    std::uint64_t bytes_in_flight = 0;
-    std::uint64_t overloads = 0;  // Refusals by a limit of a user, or by `limits`.
+    world::Tally bytes_in_flight;
+    world::Tally overloads;  // Refusals by a limit of a user, or by `limits`.
 
 private:
     world::Task<base::Result<model::SettingChange>> confirm(const Login& by,
@@ -140,6 +143,7 @@ private:
     KnownUsers known_;
     // Invariant: an account stays while it has connections.
     std::map<std::string, Account, std::less<>> accounts_;
+    world::Counterparts<Users> reactors_{world_, *this};
 };
 
 // Runs `work` on the thread for computations.

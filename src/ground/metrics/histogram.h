@@ -33,6 +33,13 @@ public:
         nanos_ += nanos * times;
     }
 
+    void add(const Histogram& other) {
+        for (std::size_t bucket = 0; bucket < kBuckets; ++bucket) {
+            counts_[bucket] += other.counts_[bucket];
+        }
+        nanos_ += other.nanos_;
+    }
+
     [[nodiscard]] std::uint64_t count_in(std::size_t bucket) const { return counts_[bucket]; }
     [[nodiscard]] time::Duration sum() const {
         return time::Duration(static_cast<std::int64_t>(nanos_));

@@ -24,6 +24,7 @@ ByteView name_of(Kind kind) {
         case Kind::kCounter:
             return "counter";
         case Kind::kGauge:
+        case Kind::kPeak:
             return "gauge";
         case Kind::kHistogram:
             break;
@@ -76,35 +77,56 @@ double seconds(time::Duration span) {
 
 void MetricsText::family(ByteView name, Kind kind, ByteView help) {
     CHECK(is_name(name), name);
-    CHECK(names_.emplace(name).second, name);
-    name_ = name;
-    kind_ = kind;
-    out_ += "# HELP " + name_ + ' ';
-    append_escaped(out_, help, false);
-    out_ += "\n# TYPE " + name_ + ' ';
-    out_ += name_of(kind);
-    out_ += '\n';
+    CHECK(std::ranges::count(families_, name, &Family::name) == 0, name);
+    families_.push_back({Bytes(name), kind, Bytes(help)});
 }
 
 void MetricsText::line(ByteView suffix, Labels labels, ByteView end_of_bucket, double value) {
-    out_ += name_;
-    out_ += suffix;
+    Bytes series = families_.back().name + Bytes(suffix);
     char before = '{';
     for (const Label& label : labels) {
-        append_label(out_, before, label);
+        append_label(series, before, label);
         before = ',';
     }
     if (!end_of_bucket.empty()) {
-        append_label(out_, before, {.name = "le", .value = end_of_bucket});
+        append_label(series, before, {.name = "le", .value = end_of_bucket});
         before = ',';
     }
-    out_ += before == ',' ? "} " : " ";
-    append_number(out_, value);
-    out_ += '\n';
+    series += before == ',' ? "}" : "";
+    families_.back().samples.push_back({std::move(series), value});
+}
+
+void MetricsText::add(const MetricsText& other) {
+    for (const Family& theirs : other.families_) {
+        const auto ours = std::ranges::find(families_, theirs.name, &Family::name);
+        CHECK(ours != families_.end(), theirs.name);
+        for (const Sample& sample : theirs.samples) {
+            const auto same = std::ranges::find(ours->samples, sample.series, &Sample::series);
+            if (same == ours->samples.end()) {
+                ours->samples.push_back(sample);
+            } else {
+                same->value = ours->kind == Kind::kPeak ? std::max(same->value, sample.value)
+                                                        : same->value + sample.value;
+            }
+        }
+    }
+}
+
+Bytes MetricsText::take() && {
+    Bytes out;
+    for (const Family& family : families_) {
+        append_escaped(out += "# HELP " + family.name + ' ', family.help, false);
+        out += "\n# TYPE " + family.name + ' ' + Bytes(name_of(family.kind)) + '\n';
+        for (const Sample& sample : family.samples) {
+            append_number(out += sample.series + ' ', sample.value);
+            out += '\n';
+        }
+    }
+    return out;
 }
 
 void MetricsText::sample(Labels labels, const Histogram& histogram) {
-    CHECK(kind_ == Kind::kHistogram);
+    CHECK(families_.back().kind == Kind::kHistogram);
     std::uint64_t so_far = 0;
     for (std::size_t bucket = 0; bucket < Histogram::kBuckets; ++bucket) {
         so_far += histogram.count_in(bucket);

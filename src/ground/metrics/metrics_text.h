@@ -15,8 +15,8 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
-#include <set>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -26,7 +26,8 @@ namespace distkv::metrics {
 
 inline constexpr base::ByteView kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-enum class Kind : std::uint8_t { kCounter, kGauge, kHistogram };
+// A peak is a gauge of which add() takes the highest value, and not the sum.
+enum class Kind : std::uint8_t { kCounter, kGauge, kPeak, kHistogram };
 
 struct Label {
     base::ByteView name;
@@ -42,20 +43,37 @@ public:
     template <class Number>
         requires std::integral<Number> || std::floating_point<Number>
     void sample(Labels labels, Number value) {
-        CHECK(kind_ != Kind::kHistogram);
+        CHECK(families_.back().kind != Kind::kHistogram);
         line({}, labels, {}, static_cast<double>(value));
     }
     void sample(Labels labels, const Histogram& histogram);
 
-    [[nodiscard]] base::Bytes take() && { return std::move(out_); }
+    // Writes a family with one sample.
+    void one(base::ByteView name, Kind kind, base::ByteView help, std::uint64_t value) {
+        family(name, kind, help);
+        sample({}, value);
+    }
+
+    // Adds the samples of another reactor. This text must have all its families.
+    void add(const MetricsText& other);
+
+    [[nodiscard]] base::Bytes take() &&;
 
 private:
+    struct Sample {
+        base::Bytes series;  // The name with the labels.
+        double value = 0;
+    };
+    struct Family {
+        base::Bytes name;
+        Kind kind = Kind::kGauge;
+        base::Bytes help;
+        std::vector<Sample> samples = {};
+    };
+
     void line(base::ByteView suffix, Labels labels, base::ByteView end_of_bucket, double value);
 
-    base::Bytes out_;
-    base::Bytes name_;
-    std::set<base::Bytes> names_;
-    Kind kind_ = Kind::kGauge;
+    std::vector<Family> families_;
 };
 
 }  // namespace distkv::metrics

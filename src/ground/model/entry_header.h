@@ -29,9 +29,15 @@ namespace distkv::model {
 
 // Identifies one proposal for ever, so that a retry across leaders takes effect once.
 struct ProposalId {
-    std::uint64_t coordinator = 0;  // The node that asks.
+    std::uint64_t coordinator = 0;  // The node that asks, plus 2^32 times its reactor.
     std::uint64_t incarnation = 0;  // Which start of that node.
     std::uint64_t sequence = 0;     // A stamp of its clock; 0 means no id.
+
+    // The clocks of two reactors may make the same stamp.
+    static std::uint64_t coordinator_at(base::NodeId node, base::ReactorId reactor) {
+        return node.value | reactor.value << 32U;
+    }
+    [[nodiscard]] base::NodeId node() const { return {coordinator & UINT32_MAX}; }
 
     auto operator<=>(const ProposalId&) const = default;
 };

@@ -135,11 +135,11 @@ TEST(Calls, ReactorsAnswerEachOther) {
     options.reactors = 4;
     std::atomic<int> finished = 0;
     run_node(options, [&](World& world) -> Task<void> {
-        const std::uint64_t self = world.reactors().self().value;
+        const std::uint64_t self = world.reactor().value;
         for (std::uint64_t i = 0; i < 400; ++i) {
-            const base::ReactorId to{(self + i) % world.reactors().count()};
+            const base::ReactorId to{(self + i) % world.reactor_count()};
             const auto answer = co_await world::call(
-                world, to, [i](World& there) { return 1000 * i + there.reactors().self().value; });
+                world, to, [i](World& there) { return 1000 * i + there.reactor().value; });
             EXPECT_EQ(answer.value(), 1000 * i + to.value);
         }
         ++finished;
@@ -154,7 +154,7 @@ TEST(Calls, ACancelledCallerIsForgottenAndTheWorkIsDone) {
     std::latch release(1);
     std::atomic<bool> done = false;
     run_node(options, [&](World& world) -> Task<void> {
-        if (world.reactors().self().value == 1) {
+        if (world.reactor().value == 1) {
             EXPECT_TRUE(co_await eventually(world, [&] { return done.load(); }));
             co_return;
         }
@@ -177,7 +177,7 @@ TEST(Calls, AFullReactorSaysRetry) {
     std::atomic<std::size_t> ran = 0;
     std::atomic<bool> done = false;
     run_node(options, [&](World& world) -> Task<void> {
-        if (world.reactors().self().value == 1) {
+        if (world.reactor().value == 1) {
             EXPECT_TRUE(co_await eventually(world, [&] { return done.load(); }));
             co_return;
         }

@@ -13,7 +13,7 @@
 
 namespace distkv::os {
 
-// Shared by the reactors of a node.
+// Each reactor has its own.
 struct FileThreads {
     Worker io;
     Worker sync;

@@ -1,9 +1,12 @@
 #include "os/node.h"
 
+#include <sched.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <utility>
 
 #include "base/check.h"
@@ -15,6 +18,15 @@
 namespace distkv::os {
 namespace {
 
+// The usual soft limit of 1,024 is too low for the stores and connections of many reactors.
+void allow_all_descriptors() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        limit.rlim_cur = limit.rlim_max;
+        static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));
+    }
+}
+
 std::uint64_t system_random() {
     std::uint64_t word = 0;
     CHECK(::getrandom(&word, sizeof word, 0) == sizeof word);
@@ -22,6 +34,17 @@ std::uint64_t system_random() {
 }
 
 }  // namespace
+
+std::size_t usable_cores() {
+    cpu_set_t allowed{};
+    const std::size_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                                  ? static_cast<std::size_t>(CPU_COUNT(&allowed))
+                                  : std::thread::hardware_concurrency();
+    std::size_t quota = 0;
+    std::size_t period = 0;
+    std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period;  // Without a quota it says "max".
+    return std::max<std::size_t>(1, period == 0 ? cores : std::min(cores, quota / period));
+}
 
 base::Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
     if (options.reactors == 0 || options.reactors > base::limits::kReactorsMax) {
@@ -36,6 +59,7 @@ base::Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
 
 base::Result<void> Node::prepare() {
     ignore_broken_pipes();
+    allow_all_descriptors();
     if (options_.stop_on_signals) {
         block_stop_signals();
     }
@@ -48,7 +72,7 @@ base::Result<void> Node::prepare() {
     if (!options_.data_directory.empty()) {
         directory_ = TRY(DataDirectory::open(options_.data_directory));
     }
-    files_ = std::make_unique<FileThreads>();
+
     resolver_ = std::make_unique<Worker>();
     const base::Rng rng(options_.seed ? *options_.seed : system_random());
     const std::uint64_t incarnation = system_random();
@@ -61,11 +85,6 @@ base::Result<void> Node::prepare() {
     }
     for (const auto& [address, endpoint] : options_.peers) {
         set_peer(address, endpoint);
-    }
-    // Siblings can be reached like any other peer.
-    for (std::size_t i = 0; options_.listen && i < options_.reactors; ++i) {
-        set_peer({.node = options_.node, .reactor = {i}},
-                 {.host = options_.listen->host, .port = ports_[i]});
     }
     if (options_.stop_on_signals) {
         Reactor& first = *reactors_.front();
@@ -95,12 +114,14 @@ base::Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed,
             .seed = seed,
             .log = options_.log_dial != nullptr
                        ? base::Log(*options_.log_dial, stamped_sink(me, options_.log_lines))
-                       : base::Log(options_.log_level, stamped_sink(me, options_.log_lines))},
-        Reactor::Identity{
-            .reactor = id, .grace = options_.grace, .wall_ahead = options_.wall_ahead},
-        siblings_, TRY(Poller::make()));
+                       : base::Log(options_.log_level, stamped_sink(me, options_.log_lines)),
+            .reactor = id,
+            .reactor_count = options_.reactors},
+        Reactor::Identity{.grace = options_.grace, .wall_ahead = options_.wall_ahead}, siblings_,
+        TRY(Poller::make()));
     auto network = network_for(*reactor, id, incarnation, std::move(listener));
-    auto disk = std::make_unique<Disk>(*reactor, reactor->mailbox(), *files_,
+    auto disk = std::make_unique<Disk>(*reactor, reactor->mailbox(),
+                                       *files_.emplace_back(std::make_unique<FileThreads>()),
                                        directory_ ? &*directory_ : nullptr);
     auto streams = std::make_unique<Streams>(*reactor, reactor->poller(), reactor->alarms(),
                                              Streams::Resolving{reactor->mailbox(), *resolver_},
@@ -112,20 +133,11 @@ base::Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed,
 }
 
 base::Result<Fd> Node::listener_for(base::ReactorId id) {
-    if (!options_.listen) {
-        ports_.push_back(0);
+    if (!options_.listen || id != world::kFirstReactor) {
         return Fd();
     }
-    Endpoint at = *options_.listen;
-    if (at.port != 0) {
-        if (at.port + id.value > UINT16_MAX) {
-            return base::fail(base::Errc::kInvalid,
-                              "no port " + std::to_string(at.port + id.value) + " to listen at");
-        }
-        at.port = static_cast<std::uint16_t>(at.port + id.value);
-    }
-    Fd listener = TRY(listen_at(at));
-    ports_.push_back(TRY(port_of(listener)));
+    Fd listener = TRY(listen_at(*options_.listen));
+    port_ = TRY(port_of(listener));
     return listener;
 }
 
@@ -157,11 +169,6 @@ Node::~Node() {
     }
     stop();
     join();
-}
-
-std::uint16_t Node::port(base::ReactorId reactor) const {
-    CHECK(reactor.value < ports_.size());
-    return ports_[reactor.value];
 }
 
 void Node::set_peer(const world::Address& peer, const Endpoint& endpoint) {

@@ -34,7 +34,7 @@ struct NodeOptions {
 
     std::string data_directory;  // Empty: none.
 
-    // Reactor i listens at port + i, or at a free port if port is 0. If unset, none listens.
+    // One port takes the peers of all reactors; 0 picks a free one. If unset, none listens.
     std::optional<Endpoint> listen;
     std::map<world::Address, Endpoint> peers;
     std::optional<TlsOptions> tls;         // With peers.
@@ -59,6 +59,9 @@ struct NodeOptions {
     base::Log::Sink log_lines = base::stderr_sink();  // Called from every reactor's thread.
 };
 
+// Returns how many cores this process may keep busy, by its affinity and its control group.
+std::size_t usable_cores();
+
 class Node {
 public:
     static base::Result<std::unique_ptr<Node>> make(NodeOptions options);
@@ -68,8 +71,8 @@ public:
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
-    // Returns the port at which a reactor listens, or 0 if it does not listen.
-    [[nodiscard]] std::uint16_t port(base::ReactorId reactor) const;
+    // Returns the port for peers, or 0 if it does not listen.
+    [[nodiscard]] std::uint16_t port() const { return port_; }
 
     // Call before start(). Afterwards a task must call its own Network's set_peer() instead.
     void set_peer(const world::Address& peer, const Endpoint& endpoint);
@@ -99,10 +102,10 @@ private:
     std::optional<DataDirectory> directory_;
     std::unique_ptr<TlsContext> tls_;
     std::unique_ptr<TlsContext> client_tls_;
-    std::vector<std::uint16_t> ports_;
+    std::uint16_t port_ = 0;
     Siblings siblings_;  // Outlives the workers, which post to it.
     std::unique_ptr<Worker> resolver_;
-    std::unique_ptr<FileThreads> files_;
+    std::vector<std::unique_ptr<FileThreads>> files_;
     std::vector<std::unique_ptr<Reactor>> reactors_;
     std::unique_ptr<StopSignals> signals_;
     std::vector<std::thread> threads_;

@@ -92,7 +92,7 @@ TEST(Node, ServesItsSiblingsUntilAllHaveEnded) {
     options.reactors = 2;
     std::atomic<int> answered = 0;
     run_node(options, [&](World& world) -> Task<void> {
-        if (world.reactors().self().value == 0) {
+        if (world.reactor().value == 0) {
             co_return;  // Its main function ends, but its reactor runs on.
         }
         for (int i = 0; i < 10; ++i) {
@@ -107,13 +107,10 @@ TEST(Node, SiblingsAreReachedByFramesToo) {
     NodeOptions options = quiet_options(1);
     options.reactors = 2;
     run_node(options, [](World& world) -> Task<void> {
-        const std::uint64_t other = 1 - world.reactors().self().value;
+        const std::uint64_t other = 1 - world.reactor().value;
         EXPECT_TRUE(world.network().send(address(1, other), "hello"));
         const world::Frame frame = co_await world.network().receive();
         EXPECT_EQ(frame.from, address(1, other));
-        // Wait until our frame is sent. If we ended first, the sibling would never get it.
-        EXPECT_TRUE(co_await eventually(
-            world, [&] { return network_of(world).counters().frames_sent > 0; }));
     });
 }
 
@@ -134,7 +131,7 @@ TEST(Node, RefusesBadOptions) {
     EXPECT_EQ(Node::make(none).error().detail, "0 reactors: expected 1 to 256");
     NodeOptions taken = quiet_options(2);
     const auto first = make_node(quiet_options(1));
-    taken.listen = loopback(first->port({0}));
+    taken.listen = loopback(first->port());
     const auto second = Node::make(taken);
     ASSERT_FALSE(second);
     EXPECT_TRUE(second.error().detail.contains("Address already in use")) << second.error().detail;
@@ -151,11 +148,11 @@ TEST(SignalChild, DISABLED_Run) {
     options.grace = 1h;
     const std::string argument = Child::argument();
     run_node(options, [&](World& world) -> Task<void> {
-        if (world.reactors().self().value == 0) {
+        if (world.reactor().value == 0) {
             std::ofstream(argument + "/running") << "yes";
         }
         co_await until_stopped(world);
-        if (world.reactors().self().value == 0) {
+        if (world.reactor().value == 0) {
             std::ofstream(argument + "/stopped") << "yes";
             if (std::filesystem::exists(argument + "/stay")) {
                 co_await for_ever(world);

@@ -148,7 +148,7 @@ void Reactor::sleep_until_something_happens() {
 }
 
 void Reactor::begin_stop() {
-    if (stopping()) {
+    if (std::exchange(has_begun_stop_, true)) {
         scope_.cancel();
         return;
     }
@@ -164,6 +164,11 @@ time::MonoTime Reactor::mono_now() {
 time::WallTime Reactor::wall_now() {
     const time::WallTime now(read_clock(CLOCK_REALTIME));
     return identity_.wall_ahead ? now + identity_.wall_ahead() : now;
+}
+
+world::Tally Reactor::tally(const std::string& name) {
+    const std::scoped_lock lock(siblings_.mutex);
+    return siblings_.tallies.find_or_add(name);
 }
 
 bool Reactor::post(base::ReactorId to, Work work) {

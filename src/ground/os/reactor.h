@@ -25,6 +25,8 @@ using Main = std::function<world::Task<void>(world::World&)>;
 struct Siblings {
     std::vector<std::unique_ptr<Mailbox>> mailboxes;
     std::atomic<std::size_t> mains_running = 0;
+    std::mutex mutex;  // For `tallies`.
+    world::Tallies tallies;
 
     // Call when a main function has ended. The last call wakes all reactors, so their loops end.
     void main_ended();
@@ -33,7 +35,6 @@ struct Siblings {
 class Reactor final : public world::World, private world::Reactors {
 public:
     struct Identity {
-        base::ReactorId reactor;
         time::Duration grace;  // The time from a request to stop until tasks are cancelled.
         std::function<time::Duration()> wall_ahead;  // See NodeOptions.
     };
@@ -47,7 +48,7 @@ public:
 
     [[nodiscard]] Poller& poller() { return poller_; }
     [[nodiscard]] Alarms& alarms() { return alarms_; }
-    [[nodiscard]] Mailbox& mailbox() { return *siblings_.mailboxes[identity_.reactor.value]; }
+    [[nodiscard]] Mailbox& mailbox() { return *siblings_.mailboxes[reactor().value]; }
     [[nodiscard]] Network& os_network() { return *network_; }
 
     // Returns when the main functions of all reactors have ended. Siblings are served until then.
@@ -67,8 +68,7 @@ public:
     void start_computing(BlockingWork work) override;
 
 private:
-    [[nodiscard]] std::size_t count() const override { return siblings_.mailboxes.size(); }
-    [[nodiscard]] base::ReactorId self() const override { return identity_.reactor; }
+    [[nodiscard]] world::Tally tally(const std::string& name) override;
     [[nodiscard]] bool post(base::ReactorId to, Work work) override;
     void answer(base::ReactorId to, Work work) override;
 
@@ -85,6 +85,7 @@ private:
     Poller poller_;
     Alarms alarms_;
     Alarm grace_;
+    bool has_begun_stop_ = false;
     time::MonoTime now_;  // When this pass began.
     time::MonoTime polled_;
     world::WaitList half_steps_;

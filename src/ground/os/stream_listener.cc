@@ -53,14 +53,20 @@ world::Task<base::Result<std::unique_ptr<world::Stream>>> StreamListener::accept
         while (!accepting_.ready) {
             co_await accepting_.wait();
         }
-        if (auto stream = try_accept()) {
+        if (socket_) {
+            try_accept();
+        }
+        auto dealt = dealer_.take();
+        if (auto stream = dealt ? admit(std::move(dealt->first), dealt->second) : nullptr) {
             co_return stream;
+        }
+        if (!socket_ && !dealt) {
+            accepting_.ready = false;
         }
     }
 }
 
-// Returns null if no connection waits, or if it was refused.
-std::unique_ptr<world::Stream> StreamListener::try_accept() {
+void StreamListener::try_accept() {
     SocketAddress peer;
     sockaddr_storage from{};
     socklen_t size = sizeof from;
@@ -68,11 +74,11 @@ std::unique_ptr<world::Stream> StreamListener::try_accept() {
     Fd socket(::accept4(socket_.get(), into, &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (!socket) {
         cannot_accept(errno);
-        return nullptr;
+        return;
     }
     accepting_.spend(0);
     peer.bytes.assign(reinterpret_cast<const char*>(&from), size);
-    return admit(std::move(socket), peer);
+    dealer_.deal({std::move(socket), std::move(peer)});
 }
 
 void StreamListener::cannot_accept(int error) {
@@ -90,6 +96,7 @@ void StreamListener::cannot_accept(int error) {
     // Otherwise that one connection broke before we took it.
 }
 
+// Returns null if the connection is refused.
 std::unique_ptr<world::Stream> StreamListener::admit(Fd socket, const SocketAddress& peer) {
     const auto refuse = [&](const std::string& why) {
         if (const auto left_out = streaming_.lines.admit(streaming_.world.mono_now())) {

@@ -6,11 +6,13 @@
 
 #include "os/alarm.h"
 #include "os/stream.h"
+#include "world/dealer.h"
 
 namespace distkv::os {
 
 class StreamListener final : public world::Listener, private PollHandler {
 public:
+    // Only the first reactor has a socket.
     StreamListener(Streaming& streaming, Fd socket, std::uint16_t port);
     ~StreamListener() override;
 
@@ -22,7 +24,7 @@ public:
 
 private:
     void on_ready(Ready ready) override;
-    std::unique_ptr<world::Stream> try_accept();
+    void try_accept();
     std::unique_ptr<world::Stream> admit(Fd socket, const SocketAddress& peer);
     void cannot_accept(int error);
 
@@ -33,6 +35,8 @@ private:
     Seats seats_;
     Alarm again_;
     bool watched_ = false;
+    world::Dealer<std::pair<Fd, SocketAddress>> dealer_{streaming_.world, port_,
+                                                        [this] { accepting_.set_ready(); }};
 };
 
 }  // namespace distkv::os

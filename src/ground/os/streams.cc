@@ -45,11 +45,17 @@ Task<Result<std::vector<SocketAddress>>> Streams::addresses_of(std::string endpo
 
 Task<Result<std::unique_ptr<world::Listener>>> Streams::listen(std::string endpoint) {
     const bool has_tls = CO_TRY(take_scheme(endpoint));
-    const auto addresses = co_await addresses_of(std::move(endpoint));
+    const auto addresses = co_await addresses_of(endpoint);
     if (!addresses) {
         co_return base::fail(Errc::kInvalid, addresses.error().detail);
     }
-    auto listener = CO_TRY(listen_there(addresses->front()));
+    std::unique_ptr<world::Listener> listener;
+    if (streaming_.world.is_first_reactor()) {
+        listener = CO_TRY(listen_there(addresses->front()));
+    } else {
+        listener =
+            std::make_unique<StreamListener>(streaming_, Fd(), parse_endpoint(endpoint)->port);
+    }
     co_return has_tls ? listen_with_tls(streaming_, std::move(listener)) : std::move(listener);
 }
 

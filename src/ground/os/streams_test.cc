@@ -185,7 +185,7 @@ TEST(Streams, ABusyConnectionLetsOthersRun) {
 TEST(Network, NodesAreIntroducedWhileTheyRun) {
     const auto a = make_node(quiet_options(1));
     const auto b = make_node(quiet_options(2));
-    b->set_peer(address(1), loopback(a->port({0})));
+    b->set_peer(address(1), loopback(a->port()));
     b->start([](World& world) -> Task<void> {
         const world::Frame frame = co_await world.network().receive();
         EXPECT_TRUE(world.network().send(frame.from, "answer"));
@@ -199,7 +199,7 @@ TEST(Network, NodesAreIntroducedWhileTheyRun) {
         EXPECT_TRUE(network.send(address(2), "question"));
         EXPECT_TRUE(co_await eventually(
             world, [&] { return network_of(world).counters().connect_failures > 0; }));
-        EXPECT_TRUE(network.introduce(address(2), to_string(loopback(b->port({0})))));  // Right.
+        EXPECT_TRUE(network.introduce(address(2), to_string(loopback(b->port()))));  // Right.
         EXPECT_EQ((co_await network.receive()).payload, "answer");
     });
     a->join();

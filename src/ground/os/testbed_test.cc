@@ -74,8 +74,8 @@ Endpoint loopback(std::uint16_t port) {
 }
 
 void introduce(Node& a, std::uint64_t a_id, Node& b, std::uint64_t b_id) {
-    a.set_peer(address(b_id), loopback(b.port({0})));
-    b.set_peer(address(a_id), loopback(a.port({0})));
+    a.set_peer(address(b_id), loopback(b.port()));
+    b.set_peer(address(a_id), loopback(a.port()));
 }
 
 bool wait_until(const std::function<bool()>& condition) {

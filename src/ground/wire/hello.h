@@ -21,7 +21,7 @@
 namespace distkv::wire {
 
 // Raise it when peers of two releases could no longer understand each other.
-inline constexpr std::uint8_t kPeerProtocolVersion = 16;
+inline constexpr std::uint8_t kPeerProtocolVersion = 17;
 
 inline constexpr std::size_t kHelloBytes = 53;
 

@@ -16,7 +16,7 @@ Hello example() {
 
 TEST(Hello, GoldenBytes) {
     const base::Bytes bytes = encode_hello(example());
-    EXPECT_EQ(bytes, base::Bytes("DKVP\x10"
+    EXPECT_EQ(bytes, base::Bytes("DKVP\x11"
                                  "\x22\x11\x00\x00\x00\x00\x00\x00"
                                  "\x07\x00\x00\x00\x00\x00\x00\x00"
                                  "\x01\x00\x00\x00\x00\x00\x00\x00"
@@ -45,9 +45,9 @@ TEST(Hello, EveryOtherLengthIsRefused) {
 
 TEST(Hello, NamesWhatIsWrong) {
     base::Bytes other_version = encode_hello(example());
-    other_version[4] = 17;
+    other_version[4] = 18;
     EXPECT_EQ(to_string(decode_hello(other_version).error()),
-              "invalid: the peer speaks version 17, we speak 16");
+              "invalid: the peer speaks version 18, we speak 17");
     EXPECT_EQ(to_string(decode_hello("GET / HTTP/1.1").error()),
               "corrupt: the connection does not begin with a hello");
     const Party me{.node = {9}, .reactor = {0}};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "world/off_reactor.h"
 #include "world/reactors.h"
 #include "world/signal.h"
 #include "world/task.h"
@@ -12,28 +13,31 @@
 
 namespace distkv::world {
 
-// `work(World& there)` runs on that reactor and must not wait. Fails with kRetry if its inbox was
-// full; nothing has happened then. Cancelling the caller does not stop the work.
-template <class Work, class T = std::invoke_result_t<Work, World&>>
-Task<base::Result<T>> call(World& here, base::ReactorId to, Work work) {
-    struct Answer : PendingCalls::Call {
-        explicit Answer(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
-        std::optional<T> value;
-        Signal changed;
-    };
-    Answer answer(here);
-    auto there = [from = here.reactors().self(), number = answer.number(),
-                  work = std::move(work)](World& other) mutable {
-        auto back = [number, value = work(other)](World& home) mutable {
-            if (PendingCalls::Call* waiting = home.pending_calls().find(number)) {
-                auto& found = static_cast<Answer&>(*waiting);
-                found.value = std::move(value);
-                found.changed.wake_all();
-            }
-        };
-        other.reactors().answer(from, std::move(back));
-    };
-    if (!here.reactors().post(to, std::move(there))) {
+// Where the answer to a call goes. Send exactly one.
+template <class T>
+struct ReplyTo {
+    void send(World& here, base::Result<T> value) const {
+        here.reactors().answer(reactor,
+                               [to = number, value = std::move(value)](World& there) mutable {
+                                   Awaited<base::Result<T>>::deliver(there, to, std::move(value));
+                               });
+    }
+    static Task<void> await(ReplyTo asker, World& here, Task<base::Result<T>> work) {
+        asker.send(here, co_await std::move(work));
+    }
+
+    base::ReactorId reactor;
+    std::uint64_t number = 0;
+};
+
+// `work(World& there, ReplyTo<T>)` runs on that reactor and must not wait. Fails with kRetry if its
+// inbox was full; nothing has happened then. Cancelling the caller does not stop the work.
+template <class T, class Work>
+Task<base::Result<T>> call_with_reply(World& here, base::ReactorId to, Work work) {
+    Awaited<base::Result<T>> answer(here);
+    auto sent = [asker = ReplyTo<T>{here.reactor(), answer.number()},
+                 work = std::move(work)](World& there) mutable { work(there, asker); };
+    if (!here.reactors().post(to, std::move(sent))) {
         co_return base::fail(base::Errc::kRetry,
                              "reactor " + to_string(to) + " has no room for more messages");
     }
@@ -41,6 +45,15 @@ Task<base::Result<T>> call(World& here, base::ReactorId to, Work work) {
         co_await answer.changed.wait();
     }
     co_return std::move(*answer.value);
+}
+
+// The same for `work(World& there)` that returns its answer.
+template <class Work, class T = std::invoke_result_t<Work, World&>>
+Task<base::Result<T>> call(World& here, base::ReactorId to, Work work) {
+    return call_with_reply<T>(here, to,
+                              [work = std::move(work)](World& there, ReplyTo<T> asker) mutable {
+                                  asker.send(there, work(there));
+                              });
 }
 
 }  // namespace distkv::world

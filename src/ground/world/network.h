@@ -1,4 +1,4 @@
-// Frames between reactors of different nodes.
+// Frames between reactors, of this node or of others.
 //
 // Delivery is best effort, and the protocols above must not assume more. A frame may be lost,
 // arrive after a later one, or arrive twice (but only within one run of the receiver: frames in
@@ -24,6 +24,8 @@
 
 namespace distkv::world {
 
+class World;
+
 struct Address {
     base::NodeId node;
     base::ReactorId reactor;
@@ -38,9 +40,10 @@ constexpr Address control_address(base::NodeId node) {
     return {node, {0}};
 }
 
-// The reactor that holds a node's replicas of partitions. A node uses only one so far.
-constexpr Address data_address(base::NodeId node) {
-    return {node, {0}};
+// Returns where a node has its replica of a group, by the directory. The first reactor answers for
+// a node that has none.
+constexpr Address replica_address(const auto& directory, base::GroupId group, base::NodeId node) {
+    return {node, directory.reactor_of(group, node).value_or(base::ReactorId())};
 }
 
 struct Frame {
@@ -149,8 +152,8 @@ public:
     Network(const Network&) = delete;
     Network& operator=(const Network&) = delete;
 
-    // Sets a peer's endpoint, "host:port" (see stream.h), which send() needs. Call it again if the
-    // peer moves. Fails with kInvalid if the endpoint is malformed or there are too many peers.
+    // Sets the endpoint of a peer's node, "host:port" (see stream.h), which send() needs. Call it
+    // again if the node moves. kInvalid: the endpoint is malformed, or there are too many peers.
     virtual base::Result<void> introduce(Address peer, std::string endpoint) = 0;
 
     // Queues a frame and returns at once. Errors: kRetry when the outbox towards that peer is full
@@ -172,6 +175,8 @@ public:
 
 protected:
     Inbox& inbox() { return inbox_; }
+    // Sends a frame to another reactor of this node.
+    static base::Result<void> send_within(World& here, base::ReactorId to, base::Bytes payload);
 
 private:
     Inbox inbox_;

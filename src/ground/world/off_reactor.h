@@ -16,24 +16,31 @@
 
 namespace distkv::world {
 
+// A value that another thread will send.
+template <class T>
+struct Awaited : PendingCalls::Call {
+    explicit Awaited(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
+
+    static void deliver(World& here, std::uint64_t number, T&& sent) {
+        if (auto* const waiting = static_cast<Awaited*>(here.pending_calls().find(number))) {
+            waiting->value.emplace(std::move(sent));
+            waiting->changed.wake_all();
+        }
+    }
+
+    std::optional<T> value;
+    Signal changed;
+};
+
 // `start` gets a function to call on another thread, and must post its result to this reactor.
 // `work` must own all that it uses.
 template <class Start, class Work, class T = std::invoke_result_t<Work>>
 Task<T> off_reactor_through(World& here, Start start, Work work) {
-    struct Answer : PendingCalls::Call {
-        explicit Answer(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
-        std::optional<T> value;
-        Signal changed;
-    };
-    Answer answer(here);
+    Awaited<T> answer(here);
     start(World::BlockingWork(
         [number = answer.number(), work = std::move(work)]() mutable -> Reactors::Work {
             return [number, value = work()](World& there) mutable {
-                if (PendingCalls::Call* waiting = there.pending_calls().find(number)) {
-                    auto& found = static_cast<Answer&>(*waiting);
-                    found.value.emplace(std::move(value));
-                    found.changed.wake_all();
-                }
+                Awaited<T>::deliver(there, number, std::move(value));
             };
         }));
     while (!answer.value) {

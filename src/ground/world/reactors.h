@@ -9,11 +9,20 @@
 #include <map>
 
 #include "base/id.h"
+#include "world/tally.h"
 #include "world/waiter.h"
 
 namespace distkv::world {
 
 class World;
+
+// It also runs what a node has only once: the directory, probes and planning.
+inline constexpr base::ReactorId kFirstReactor{0};
+
+// Returns the prefix of a reactor's files in the data directory.
+inline std::string folder_of(base::ReactorId reactor) {
+    return reactor == kFirstReactor ? "" : "reactor-" + to_string(reactor) + "/";
+}
 
 class Reactors {
 public:
@@ -25,15 +34,16 @@ public:
     Reactors(const Reactors&) = delete;
     Reactors& operator=(const Reactors&) = delete;
 
-    [[nodiscard]] virtual std::size_t count() const = 0;
-    [[nodiscard]] virtual base::ReactorId self() const = 0;
-
     // Returns false, and drops the work, if the target's inbox is full (limits::kReactorInboxMax).
     [[nodiscard]] virtual bool post(base::ReactorId to, Work work) = 0;
 
     // Posts the answer to work that `to` posted here. It ignores the inbox limit: there are no more
     // answers than calls in flight, and those are bounded where they are made.
     virtual void answer(base::ReactorId to, Work work) = 0;
+
+    [[nodiscard]] virtual Tally tally(const std::string& name) = 0;
+
+    std::map<std::pair<const void*, std::uint64_t>, void*> objects;  // See counterparts.h.
 };
 
 // Calls that wait for an answer from another reactor, by number. A number, not a pointer, travels,

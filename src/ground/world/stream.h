@@ -63,7 +63,8 @@ public:
     Streams(const Streams&) = delete;
     Streams& operator=(const Streams&) = delete;
 
-    // Port 0 picks a free port. Fails with kInvalid if the endpoint is bad or in use.
+    // Port 0 picks a free port. kInvalid: the endpoint is bad or in use. Only the first
+    // reactor opens a port. Another one names that port, and gets its share of the connections.
     virtual Task<base::Result<std::unique_ptr<Listener>>> listen(std::string endpoint) = 0;
 
     // Fails with kRetry if nothing listens there (yet). The caller must supply the timeout.

@@ -31,7 +31,8 @@ Task<void> Switchboard::run() {
 void Switchboard::hand_over(const Frame& frame) {
     const std::size_t format =
         frame.payload.empty() ? 0 : static_cast<std::uint8_t>(frame.payload.front());
-    if (is_deaf_ && format != static_cast<std::size_t>(FrameFormat::kUsers)) {
+    if (is_deaf_ && frame.from.node != world_.node() &&
+        format != static_cast<std::size_t>(FrameFormat::kUsers)) {
         return;
     }
     if (format >= actors_.size() || !actors_[format]) {

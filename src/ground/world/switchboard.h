@@ -33,8 +33,8 @@ public:
     // While it runs, it is the reactor's only receiver of frames.
     Task<void> run();
 
-    // While it is deaf, it drops all frames but kUsers. The other nodes then treat this one as cut
-    // off, but a revocation still reaches it.
+    // While it is deaf, it drops the frames of other nodes, except kUsers. They then treat this one
+    // as cut off, but a revocation still reaches it.
     void set_deaf(bool is_deaf) { is_deaf_ = is_deaf; }
     [[nodiscard]] bool is_deaf() const { return is_deaf_; }
 

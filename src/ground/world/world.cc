@@ -4,6 +4,8 @@ namespace distkv::world {
 
 World::World(Parts parts)
     : node_(parts.node),
+      reactor_(parts.reactor),
+      reactor_count_(parts.reactor_count),
       rng_(base::Rng(parts.seed).fork("node")),
       disorder_(base::Rng(parts.seed).fork("disorder")),
       log_(std::move(parts.log)),

@@ -34,6 +34,8 @@ public:
         std::uint64_t seed;
         base::Log log;
         bool disorder = false;  // See Scheduler.
+        base::ReactorId reactor = {};
+        std::size_t reactor_count = 1;
     };
     explicit World(Parts parts);
     virtual ~World() = default;
@@ -58,6 +60,14 @@ public:
     virtual void start_computing(BlockingWork work) { start_blocking(std::move(work)); }
 
     [[nodiscard]] base::NodeId node() const { return node_; }
+    [[nodiscard]] base::ReactorId reactor() const { return reactor_; }
+    [[nodiscard]] bool is_first_reactor() const { return reactor_ == kFirstReactor; }
+    [[nodiscard]] std::size_t reactor_count() const { return reactor_count_; }
+    [[nodiscard]] Address address() const { return {node_, reactor_}; }
+    // Each reactor asks once for a name, and keeps the result.
+    [[nodiscard]] Tally shared_tally(const std::string& name) {
+        return reactor_count_ == 1 ? Tally() : reactors().tally(name);
+    }
     [[nodiscard]] base::Rng& rng() { return rng_; }
     [[nodiscard]] const base::Log& log() const { return log_; }
     [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
@@ -115,6 +125,8 @@ private:
     }
 
     base::NodeId node_;
+    base::ReactorId reactor_;
+    std::size_t reactor_count_;
     base::Rng rng_;
     base::Rng disorder_;
     base::Log log_;

@@ -28,12 +28,15 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
             {.node = {other}, .endpoint = fmt::format("node-{}:7400", other)});
     }
     options.open_engine = [](world::World& world) -> OpenedEngine {
-        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(world, {}));
+        const memory_engine::MemoryEngineOptions own{
+            .directory = world::folder_of(world.reactor()) + "engine"};
+        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(world, own));
     };
     return options;
 }
 
 OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options) {
+    options.directory.insert(0, world::folder_of(world.reactor()));
     auto below = CO_TRY(co_await memory_engine::MemoryEngine::open(world, std::move(options)));
     const std::size_t bytes = std::size_t{1} << world.rng().between(8, 16);
     co_return write_buffer::add_write_buffer(world, std::move(below),

@@ -26,12 +26,13 @@ Node::Node(Stage& stage, Fabric& fabric, Exchange& exchange, Options options, Pr
 }
 
 Node::~Node() {
-    reactors_.clear();
+    std::exchange(reactors_, {}).clear();
 }
 
 void Node::start() {
     CHECK(!up());
     ++starts_;
+    tallies_ = {};
     stage_.trace.add(stage_.now(), TraceKind::kStart, id(), starts_);
     for (std::size_t i = 0; i < options_.reactors; ++i) {
         reactors_.push_back(std::make_unique<Reactor>(*this, i, stage_.rng.next()));
@@ -46,6 +47,12 @@ void Node::crash() {
     kill();
     disk_.crash();
     clock_.reboot(stage_.now());
+}
+
+void Node::stall(base::ReactorId reactor, time::Duration length) {
+    if (reactor.value < reactors_.size()) {
+        reactors_[reactor.value]->stall(length);
+    }
 }
 
 void Node::pause() {
@@ -78,7 +85,7 @@ void Node::kill() {
     stage_.trace.add(stage_.now(), TraceKind::kCrash, id(), starts_);
     paused_ = stopping_ = false;
     exchange_.node_died(id());  // First, so that its streams cannot close gracefully.
-    reactors_.clear();
+    std::exchange(reactors_, {}).clear();
 }
 
 }  // namespace distkv::sim

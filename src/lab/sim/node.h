@@ -44,6 +44,9 @@ public:
     Node& operator=(const Node&) = delete;
 
     void start();
+    // Call it while the node is down.
+    void set_reactors(std::size_t count) { options_.reactors = count; }
+    void stall(base::ReactorId reactor, time::Duration length);
     void crash();  // The power fails. Nothing survives but what the disk had made durable.
     void kill();   // The program dies; what it wrote stays, synced or not.
     void pause();
@@ -69,6 +72,7 @@ private:
     Exchange& exchange_;
     Options options_;
     Program program_;
+    world::Tallies tallies_;
     Clock clock_;
     DiskImage disk_;
     std::vector<std::unique_ptr<Reactor>> reactors_;

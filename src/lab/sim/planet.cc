@@ -47,7 +47,9 @@ void Planet::place_nodes(const Program& program) {
         Node::Options node{.id = {i + 1},
                            .name = options_.sites[i].name,
                            .place = options_.sites[i].place,
-                           .reactors = options_.reactors_per_node.value_or(drawn),
+                           .reactors = i < options_.reactors.size()
+                                           ? options_.reactors[i]
+                                           : options_.reactors_per_node.value_or(drawn),
                            .clock = draw_clock({i + 1}, rng)};
         nodes_.push_back(
             std::make_unique<Node>(stage_, fabric_, exchange_, std::move(node), program));

@@ -38,6 +38,7 @@ struct PlanetOptions {
     // Drawn from the seed when not given.
     std::optional<Weather> weather = std::nullopt;
     std::optional<std::size_t> reactors_per_node = std::nullopt;
+    std::vector<std::size_t> reactors = {};  // Overrides that for the first nodes.
 
     // How wrong a healthy clock may be at the beginning.
     time::Duration clock_error_max{};

@@ -38,13 +38,13 @@ Task<void> until_asked_to_stop(World& world) {
 TEST(Planet, AFrameTakesAtLeastTheTimeOfLight) {
     std::vector<time::Duration> taken;
     Planet planet(two_sites(2s), [&](World& world) -> Task<void> {
-        if (world.reactors().self() == base::ReactorId{0} && world.node() == base::NodeId{1}) {
+        if (world.reactor() == base::ReactorId{0} && world.node() == base::NodeId{1}) {
             EXPECT_TRUE(world.network().send({{2}, {1}}, "ping").has_value());
             const time::MonoTime sent = world.mono_now();
             const world::Frame reply = co_await world.network().receive();
             EXPECT_EQ(reply.payload, "ping pong");
             taken.push_back(world.mono_now() - sent);
-        } else if (world.reactors().self() == base::ReactorId{1}) {
+        } else if (world.reactor() == base::ReactorId{1}) {
             for (;;) {
                 const world::Frame frame = co_await world.network().receive();
                 EXPECT_TRUE(world.network().send(frame.from, frame.payload + " pong").has_value());
@@ -62,10 +62,9 @@ TEST(Planet, AFrameTakesAtLeastTheTimeOfLight) {
 TEST(Planet, ReactorsOfANodeCallEachOther) {
     std::vector<std::string> answers;
     Planet planet(two_sites(1s), [&](World& world) -> Task<void> {
-        if (world.reactors().self() == base::ReactorId{0}) {
-            const auto answer = co_await world::call(world, {1}, [](World& there) {
-                return "reactor " + to_string(there.reactors().self());
-            });
+        if (world.reactor() == base::ReactorId{0}) {
+            const auto answer = co_await world::call(
+                world, {1}, [](World& there) { return "reactor " + to_string(there.reactor()); });
             answers.push_back(answer.value_or("none"));
         }
         co_await until_asked_to_stop(world);
@@ -79,7 +78,7 @@ TEST(Planet, MessagesBetweenReactorsKeepTheirOrderWhenSomeAreLate) {
     options.weather->reactor_delay_ppm = 300'000;
     std::vector<int> arrived;
     Planet planet(options, [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{1} && world.reactors().self() == base::ReactorId{0}) {
+        if (world.node() == base::NodeId{1} && world.reactor() == base::ReactorId{0}) {
             for (int n = 0; n < 50; ++n) {
                 EXPECT_TRUE(world.reactors().post({1}, [&, n](World&) { arrived.push_back(n); }));
             }
@@ -102,7 +101,7 @@ TEST(Planet, WhatIsDueWhileAReactorIsBusyHappensInOnePass) {
     };
     Planet planet(options, [&](World& world) -> Task<void> {
         world::Scope sleepers(world.scheduler());
-        if (world.node() == base::NodeId{1} && world.reactors().self() == base::ReactorId{0}) {
+        if (world.node() == base::NodeId{1} && world.reactor() == base::ReactorId{0}) {
             for (int n = 1; n <= 100; ++n) {
                 sleepers.spawn("sleep", sleep(world, n * 1ms));
             }
@@ -118,7 +117,7 @@ TEST(Planet, ACancelledCallLeavesNothingBehind) {
     int worked = 0;
     std::size_t pending = 99;
     Planet planet(two_sites(1s), [&](World& world) -> Task<void> {
-        if (world.reactors().self() == base::ReactorId{0}) {
+        if (world.reactor() == base::ReactorId{0}) {
             const auto ask = [&](World& here) -> Task<Result<int>> {
                 co_return co_await world::call(here, {1}, [&worked](World&) { return ++worked; });
             };
@@ -244,8 +243,7 @@ std::uint64_t trace_of(const Chatter& chatter, std::optional<Weather> weather = 
             if (++message == chatter.spoil_message) {
                 payload[0] ^= 1;
             }
-            static_cast<void>(
-                world.network().send({other, world.reactors().self()}, std::move(payload)));
+            static_cast<void>(world.network().send({other, world.reactor()}, std::move(payload)));
             static_cast<void>(co_await world.disk().replace("note", std::to_string(message)));
         }
     });

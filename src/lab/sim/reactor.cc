@@ -35,11 +35,13 @@ base::Log log_of(const Stage& stage, base::NodeId node) {
 }
 
 world::World::Parts parts_of(const Stage& stage, base::NodeId node, std::size_t index,
-                             std::uint64_t seed) {
+                             std::size_t count, std::uint64_t seed) {
     return {.node = node,
             .seed = base::Rng(seed).fork("reactor" + std::to_string(index)).next(),
             .log = log_of(stage, node),
-            .disorder = true};
+            .disorder = true,
+            .reactor = {index},
+            .reactor_count = count};
 }
 
 }  // namespace
@@ -60,6 +62,9 @@ base::Result<void> SimNetwork::send(world::Address to, base::Bytes payload) {
     if (stage_.peers_are_strangers && to.node != self_.node && !introduced_.contains(to.node)) {
         return base::fail(base::Errc::kRetry,
                           "the address of " + to_string(to) + " is not known yet");
+    }
+    if (to.node == self_.node && to != self_) {
+        return send_within(world_, to.reactor, std::move(payload));
     }
     auto sent = fabric_.send(self_, to, std::move(payload));
     if (!sent && sent.error().code == base::Errc::kRetry) {
@@ -89,7 +94,7 @@ bool SimNetwork::deliver(const world::Frame& frame) {
 // ---- reactor
 
 Reactor::Reactor(Node& node, std::size_t index, std::uint64_t seed)
-    : World(parts_of(node.stage_, node.id(), index, seed)),
+    : World(parts_of(node.stage_, node.id(), index, node.options_.reactors, seed)),
       node_(node),
       stage_(node.stage_),
       start_(node.starts_),
@@ -138,7 +143,7 @@ world::Task<void> Reactor::run_program() {
 }
 
 void Reactor::run() {
-    stage_.ran_last = node();
+    stage_.ran_last = address();
     if (node_.paused_) {
         return;
     }
@@ -196,8 +201,8 @@ void Reactor::wake_at(TrueTime at) {
 
 // ---- siblings
 
-std::size_t Reactor::count() const {
-    return node_.options_.reactors;
+world::Tally Reactor::tally(const std::string& name) {
+    return node_.tallies_.find_or_add(name);
 }
 
 bool Reactor::post(base::ReactorId to, Work work) {
@@ -215,6 +220,9 @@ void Reactor::answer(base::ReactorId to, Work work) {
 }
 
 void Reactor::send_to(base::ReactorId to, Work work) {
+    if (!node_.up()) {
+        return;  // The process is dying, and destructors speak.
+    }
     TrueTime at = stage_.now() + kReactorHop + stage_.up_to(kReactorHop);
     if (stage_.strikes(Fault::kReactorDelay, stage_.weather.reactor_delay_ppm)) {
         at += stage_.up_to(kReactorHopSlow);

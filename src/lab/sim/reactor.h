@@ -56,11 +56,15 @@ public:
 
     // Runs everything that is ready; called at the end of every event that touched this reactor.
     void run();
+    // Runs nothing for that long, while the other reactors go on.
+    void stall(time::Duration length) {
+        busy_until_ = std::max(busy_until_, stage_.now() + length);
+    }
 
 private:
     // world::Reactors
-    [[nodiscard]] std::size_t count() const override;
-    [[nodiscard]] base::ReactorId self() const override { return {index_}; }
+    [[nodiscard]] world::Tally tally(const std::string& name) override;
+
     [[nodiscard]] bool post(base::ReactorId to, Work work) override;
     void answer(base::ReactorId to, Work work) override;
 

@@ -10,6 +10,7 @@
 #include "sim/trace.h"
 #include "sim/weather.h"
 #include "world/marks.h"
+#include "world/network.h"
 
 namespace distkv::sim {
 
@@ -24,7 +25,7 @@ struct Stage {
     Weather weather = Weather::calm();
     bool peers_are_strangers = false;    // Peers must be introduced first, as with sockets.
     std::set<base::NodeId> good_clocks;  // Their walls never err.
-    base::NodeId ran_last;               // The node whose program ran last; a checker may reset it.
+    world::Address ran_last;             // The reactor that ran last; a checker may reset it.
     Lines diary;  // Receives the nodes' log lines with their time; may be empty.
 
     [[nodiscard]] TrueTime now() const { return events.now(); }

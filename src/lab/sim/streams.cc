@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "world/dealer.h"
 #include "world/exclusive.h"
 #include "world/signal.h"
 
@@ -94,21 +95,30 @@ public:
     }
 
     Result<void> listen() {
-        at_ = TRY(streams_.exchange_.listen(at_, [this, &streams = streams_] {
-            changed_.wake_all();
-            streams.run_();
-        }));
-        listening_ = true;
+        if (streams_.world_.is_first_reactor()) {
+            at_ = TRY(streams_.exchange_.listen(at_, [this, &streams = streams_] {
+                changed_.wake_all();
+                streams.run_();
+            }));
+            listening_ = true;
+        }
+        dealer_.emplace(streams_.world_, at_.number, [this] { changed_.wake_all(); });
         return {};
     }
 
     Task<Result<std::unique_ptr<world::Stream>>> accept() override {
         const Exclusive::Use use(accepting_);
         for (;;) {
-            if (const auto end = streams_.exchange_.accept(at_)) {
+            const auto accepted = listening_ ? streams_.exchange_.accept(at_) : std::nullopt;
+            if (accepted) {
+                dealer_->deal(*accepted);
+            }
+            if (const auto end = dealer_->take()) {
                 co_return std::make_unique<SimStream>(streams_, *end);
             }
-            co_await changed_.wait();
+            if (!accepted) {
+                co_await changed_.wait();
+            }
         }
     }
     [[nodiscard]] std::uint16_t port() const override { return at_.number; }
@@ -119,6 +129,7 @@ private:
     world::Signal changed_;
     Exclusive accepting_;
     bool listening_ = false;
+    std::optional<world::Dealer<Exchange::End>> dealer_;
 };
 
 Task<Result<std::unique_ptr<world::Listener>>> SimStreams::listen(std::string endpoint) {

@@ -46,6 +46,7 @@ struct ClusterRun {
     bool lifetimes = false;      // More clients let the fields of hashes expire.
     // More clients play an application of examples/: one of kExamples.
     std::string example = {};
+    std::size_t reactors = 1;  // Each server has from one to that many.
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.

@@ -70,6 +70,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(anchors, run.feeds&& run.seed % 4 == 2)        \
     X(event_streams, run.event_streams)              \
     X(lifetimes, run.lifetimes)                      \
+    X(stalls, run.reactors > 1 && !is_calm_run(run)) \
     X(views, run.feeds&& run.event_streams)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);

@@ -40,8 +40,8 @@ struct Watchers {
     template <class... Arguments>
     using List = std::vector<std::function<void(Arguments...)>>;
 
-    // After each event, for the node that ran. No other can have changed.
-    List<node::Running&> event;
+    // After each event, for the reactor that ran. No other can have changed.
+    List<node::Running&> event;  // Only for first reactors.
     List<node::Running&, base::GroupId, const partition::Record&> replica;      // Each it has.
     List<node::Running&, base::GroupId, const partition::Record&> home_leader;  // Each it leads.
 
@@ -62,8 +62,10 @@ public:
     base::Rng disks_rng = rng.fork("disks");    // For disks that hang or go back to a backup.
     const Layout layout;
     sim::Planet& planet;
-    std::map<base::NodeId, node::Running*> up;  // Only the harness writes this
-    std::set<base::NodeId> joined;              // and this.
+    // Only the harness writes these three.
+    std::map<base::NodeId, node::Running*> up;  // The first reactor of each node.
+    std::map<world::Address, node::Running*> reactors;
+    std::set<base::NodeId> joined;
     Facts facts;
     Watchers on;
     sim::RunReport report;

@@ -26,6 +26,7 @@ public:
 
     // These spawn the tasks of a machine, at each of its starts. A server has joined by then.
     virtual void start_on_server(world::Scope& /*tasks*/, node::Running& /*running*/) {}
+    virtual void start_on_reactor(world::Scope& /*tasks*/, node::Running& /*running*/) {}
     virtual void start_on_client(world::Scope& /*tasks*/, world::World& /*world*/) {}
 
     // Runs at the end, unless a violation has stopped the run early.

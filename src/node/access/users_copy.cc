@@ -124,8 +124,8 @@ void serve_users(world::World& world, world::Switchboard& switchboard, service::
         const std::uint64_t version = theirs->known.settings.version;
         if (theirs->is_question && version < ours.settings.version) {
             send_users(world, frame.from, {.known = ours});
-        } else if (!theirs->is_question && version > ours.settings.version) {
-            users.adopt(ours.cluster, theirs->known.settings);
+        } else if (!theirs->is_question) {
+            users.offer(theirs->known);
         }
     });
 }

@@ -15,68 +15,77 @@ using control::Condition;
 namespace {
 
 multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t level_known) {
-    Bulletin& bulletin = reactor.bulletin;
+    Knowledge& knowledge = reactor.knowledge;
     return {
         .address_of = [&](GroupId group,
-                          raft::ReplicaId id) { return bulletin.addresses.address_of(group, id); },
+                          raft::ReplicaId id) { return knowledge.addresses.address_of(group, id); },
         .make_machine = [&, level_known](GroupId group,
                                          raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
             if (group == control::kDirectoryGroup) {
                 return std::make_unique<control::DirectoryMachine>(reactor.world, "directory",
-                                                                   bulletin.copy, level_known);
+                                                                   knowledge.copy, level_known);
             }
             return std::make_unique<partition::StoreMachine>(reactor.store, group);
         },
         .has_room =
             [&](GroupId group, world::Address at) {
                 const bool is_directory = group == control::kDirectoryGroup;
-                return !bulletin.has_condition(
+                return !knowledge.has_condition(
                     at.node, is_directory ? Condition::kDiskFull : Condition::kDiskLow);
             },
         .is_essential =
             [&](GroupId group, base::ByteView entry) {
-                return !bulletin.has_condition(reactor.world.node(), Condition::kDiskFull) &&
+                return !knowledge.has_condition(reactor.world.node(), Condition::kDiskFull) &&
                        (group == control::kDirectoryGroup || partition::is_steering(entry));
             },
         .close_time = [&] { return reactor.clock.stamp_now().value_or(time::Hlc{}); },
-        .ceiling_max = [&](world::Address from) { return bulletin.latest_from(from.node); },
-        .fell_silent = [&](world::Address there) { reactor.calls.give_up(there); }};
+        .ceiling_max = [&](world::Address from) { return knowledge.latest_from(from.node); },
+        .fell_silent =
+            [&](world::Address there) {
+                reactor.calls.give_up(there);
+                knowledge.probes->publish();
+            }};
 }
 
 partition::PartitionOptions partition_options(ReactorStorage& reactor,
                                               const AssemblyOptions& options) {
-    const Bulletin& bulletin = reactor.bulletin;
+    const Knowledge& knowledge = reactor.knowledge;
     return {
         .work_at_once = options.work_at_once,
-        .latest_from = [&](base::NodeId node) { return bulletin.latest_from(node); },
+        .latest_from = [&](base::NodeId node) { return knowledge.latest_from(node); },
         .notified =
             [&] {
-                return bulletin.copy.state().contents().settings.text_of(model::kNotifiedSetting);
+                return knowledge.copy.state().contents().settings.text_of(model::kNotifiedSetting);
             },
         .directory_permits =
             [&](GroupId home, std::uint64_t epoch) {
                 return !reactor.switchboard.is_deaf() &&
-                       bulletin.copy.permits(home, epoch, reactor.world.mono_now());
+                       knowledge.copy.permits(home, epoch, reactor.world.mono_now());
             }};
 }
 
-std::function<const directory::State&()> directory_in(const Bulletin& bulletin) {
-    return [&]() -> const directory::State& { return bulletin.copy.state(); };
+std::function<const directory::State&()> directory_in(const Knowledge& knowledge) {
+    return [&]() -> const directory::State& { return knowledge.copy.state(); };
 }
 
 }  // namespace
 
 world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
     const std::uint64_t level_known = options.enrolment.info.feature_level;
-    host = CO_TRY(
-        co_await multiraft::Host::open(world, options.host, host_services(*this, level_known)));
+    knowledge.addresses.learn(options.contacts);
+    multiraft::HostOptions own = options.host;
+    own.ends_with_world = false;
+    own.urgent_group = control::kDirectoryGroup;
+    own.log.directory.insert(0, world::folder_of(world.reactor()));
+    own.snapshots.insert(0, world::folder_of(world.reactor()));
+    host = CO_TRY(co_await multiraft::Host::open(world, own, host_services(*this, level_known)));
     calls.set_detour([this](world::Address silent, const peer::Calls::MayRelay& may_relay) {
         return host->detour_to(silent, may_relay);
     });
     switchboard.connect(world::FrameFormat::kGroups,
                         [this](const world::Frame& frame) { host->receive(frame); });
     partitions.emplace(world, *host, store, clock, partition_options(*this, options));
-    partitions->writes.set_room([&known = bulletin](GroupId group) {
+    partitions->writes.set_room([&known = knowledge](GroupId group) {
         return known.probes->has_room(group, known.addresses);
     });
     co_return base::Result<void>();
@@ -90,7 +99,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                   .store = storage.store,
                   .partitions = *storage.partitions,
                   .clock = storage.clock,
-                  .directory = directory_in(storage.bulletin),
+                  .directory = directory_in(storage.knowledge),
                   .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
       reconciler(
           storage.world, *storage.host, storage.store, *storage.partitions, plane.directory,
@@ -105,7 +114,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                    .host = *storage.host,
                    .partitions = *storage.partitions,
                    .clock = storage.clock,
-                   .directory = directory_in(storage.bulletin),
+                   .directory = directory_in(storage.knowledge),
                    .distance_share = options.distance_share}),
       driver({storage.world, storage.clock, *storage.partitions, coordinator}),
       served(storage.world, storage.clock, driver.parts(), plane.directory, plane.probes,

@@ -1,11 +1,11 @@
-// What each reactor of a node has for itself. A node runs one reactor so far.
+// What each reactor of a node has for itself.
 #pragma once
 
 #include <memory>
 #include <optional>
 
 #include "node/assembly.h"
-#include "node/assembly/per_node.h"
+#include "node/assembly/control_plane.h"
 
 namespace distkv::node {
 
@@ -16,7 +16,7 @@ struct ReactorStorage {
 
     world::World& world;
     clock::DurableClock& clock;
-    Bulletin& bulletin;
+    Knowledge& knowledge;
     partition::Store store;
     world::Switchboard switchboard{world};
     peer::Calls calls{world, switchboard};
@@ -24,8 +24,7 @@ struct ReactorStorage {
     std::optional<partition::Partitions> partitions = {};
 };
 
-// What works on a reactor's replicas, and serves its clients. These parts still call the control
-// plane directly, which a second reactor could not.
+// What works on a reactor's replicas, and serves its clients.
 struct ReactorServices {
     ReactorServices(ReactorStorage& storage, ControlPlane& plane, AssemblyOptions& options);
 

@@ -96,7 +96,7 @@ HttpTransactions::HttpTransactions(resp::RespService& service, AddressOf address
 // Returns how the ids of this reactor begin.
 std::string HttpTransactions::place() const {
     world::World& world = service_.world();
-    return fmt::format("{}-{}-", world.node().value, world.reactors().self().value);
+    return fmt::format("{}-{}-", world.node().value, world.reactor().value);
 }
 
 // The world's random numbers can be predicted. Their digest under the cluster's key cannot.
@@ -115,7 +115,7 @@ Result<void> HttpTransactions::check_room(const service::Login& login) const {
     if (own < kOpenOfUserMax && open_.size() < kOpenMax) {
         return {};
     }
-    ++service_.users().overloads;
+    service_.users().overloads.add(1);
     return base::fail(Errc::kRetry,
                       fmt::format("overloaded: a node keeps {} open transactions, and {} of one "
                                   "user; commit or roll back some",

@@ -77,6 +77,11 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
     for (; bytes_ > kBytesMax; ++evicted_) {
         erase(entries_.find(*by_use_.front()));
     }
+    vouch(context);
+    return reply;
+}
+
+void Scratch::vouch(const model::Context& context) const {
     if (context.certificate != nullptr) {
         consistency::add_part(*context.certificate, {.level = context.level,
                                                      .age_us = std::nullopt,
@@ -86,7 +91,6 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
     if (context.explanation != nullptr) {
         context.explanation->add({.kind = model::StepKind::kFoundInMemory, .node = world_.node()});
     }
-    return reply;
 }
 
 Result<model::Reply> Scratch::evaluate(std::span<const model::Op> ops,

@@ -24,6 +24,8 @@ public:
     service::ScanPage scan(model::KeyspaceId keyspace, service::ScanFrom from);
     model::KeyCount count(model::KeyspaceId keyspace);
     void flush(model::KeyspaceId keyspace);
+    // Fills in the certificate and the explanation, as run() does.
+    void vouch(const model::Context& context) const;
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t evicted() const { return evicted_; }

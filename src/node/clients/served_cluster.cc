@@ -44,25 +44,7 @@ std::uint64_t copies_in(const directory::Branch& branch) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
 }
 
-Task<std::vector<Result<model::Done>>> each_of(Result<Reply> reply, std::span<const Op> ops) {
-    std::vector<Result<model::Done>> done;
-    done.reserve(ops.size());
-    for (std::size_t i = 0; i < ops.size(); ++i) {
-        done.push_back(reply ? Result<model::Done>({std::move(reply->answers[i]), reply->at, {}})
-                             : std::unexpected(reply.error()));
-    }
-    co_return done;
-}
-
 }  // namespace
-
-Result<Reply> ServedCluster::run_in_scratch(const model::Context& context, std::span<const Op> ops,
-                                            std::span<const model::Watched> watched) {
-    for (const Op& op : ops) {
-        TRY(check_is_here(copy_.state().holder_of(context.keyspace, op.key)));
-    }
-    return scratch_.run(context, ops, watched);
-}
 
 Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
                                        std::vector<model::Watched> watched) {
@@ -72,7 +54,7 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         co_return co_await record_run(std::move(context), std::move(ops), std::move(watched));
     }
     if (is_scratch(context.level)) {
-        co_return run_in_scratch(context, ops, watched);
+        co_return co_await run_in_scratch(std::move(context), std::move(ops), std::move(watched));
     }
     auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
@@ -99,7 +81,8 @@ std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& conte
         return record_read_now(context, ops);
     }
     if (is_scratch(context.level)) {
-        return run_in_scratch(context, ops);
+        return world_.is_first_reactor() ? std::optional(run_in_own_scratch(context, ops))
+                                         : std::nullopt;
     }
     auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
@@ -142,7 +125,7 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context co
         return record_run_each(std::move(context), ops);
     }
     if (is_scratch(context.level)) {
-        return each_of(run_in_scratch(context, ops), ops);
+        return run_each_in_scratch(std::move(context), ops);
     }
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
@@ -219,7 +202,7 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
         if (from.hidden) {
             co_return needs_replicas("this list");
         }
-        co_return scratch_.scan(context.keyspace, from);
+        co_return co_await scan_scratch(context.keyspace, from);
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
@@ -231,7 +214,8 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
 
 Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
     if (is_scratch(context.level)) {
-        service::ScanPage all = scratch_.scan(context.keyspace, {.keys_max = SIZE_MAX});
+        service::ScanPage all =
+            CO_TRY(co_await scan_scratch(context.keyspace, {.keys_max = SIZE_MAX}));
         for (service::ScannedKey& each : all.keys) {
             CO_TRY(take(std::move(each.key)));
         }
@@ -247,7 +231,9 @@ Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey
 
 Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) {
     if (is_scratch(context.level)) {
-        co_return scratch_.count(context.keyspace);
+        co_return co_await reactors_.ask(
+            world::kFirstReactor,
+            [id = context.keyspace](ServedCluster& first) { return first.scratch_.count(id); });
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
@@ -259,8 +245,11 @@ Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) 
 
 Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
     if (is_scratch(context.level)) {
-        scratch_.flush(context.keyspace);
-        co_return time::Hlc{};
+        co_return co_await reactors_.ask(world::kFirstReactor,
+                                         [id = context.keyspace](ServedCluster& first) {
+                                             first.scratch_.flush(id);
+                                             return time::Hlc{};
+                                         });
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     co_return keyspace ? co_await families_.flush(in_keyspace(std::move(context), *keyspace))
@@ -474,6 +463,8 @@ Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
     if (!co_await directory_.catch_up(budget)) {
         co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
     }
+    // The question arrives behind the change, so all connections of this node then have it.
+    static_cast<void>(co_await reactors_.ask_all([](ServedCluster&) { return true; }));
     co_return Result<void>();
 }
 

@@ -103,9 +103,18 @@ private:
     void note_subject(const model::Context& context, std::span<const model::Op> ops);
 
     [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
-    base::Result<model::Reply> run_in_scratch(const model::Context& context,
-                                              std::span<const model::Op> ops,
-                                              std::span<const model::Watched> watched = {});
+    // served_scratch.cc
+    world::Task<base::Result<model::Reply>> run_in_scratch(model::Context context,
+                                                           std::vector<model::Op> ops,
+                                                           std::vector<model::Watched> watched);
+    world::Task<std::vector<base::Result<model::Done>>> run_each_in_scratch(
+        model::Context context, std::span<const model::Op> ops);
+    world::Task<base::Result<service::ScanPage>> scan_scratch(model::KeyspaceId keyspace,
+                                                              service::ScanFrom from);
+    base::Result<model::Reply> run_in_own_scratch(const model::Context& context,
+                                                  std::span<const model::Op> ops,
+                                                  std::span<const model::Watched> watched = {});
+
     world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
     world::Task<base::Result<void>> catch_up(time::Budget budget);
     world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(
@@ -123,6 +132,7 @@ private:
     Recorder recorder_{world_};
     Scratch scratch_{world_};
     Families families_{world_, coordinator_, copy_.state()};
+    world::Counterparts<ServedCluster> reactors_{world_, *this};
 };
 
 }  // namespace distkv::node

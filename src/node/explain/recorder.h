@@ -54,7 +54,7 @@ public:
     [[nodiscard]] const TraceOptions& options() const { return options_; }
 
     void begin_second() {
-        credit_ = options_.per_second;
+        credit_ = (options_.per_second + world_.reactor_count() - 1) / world_.reactor_count();
         wants_sample_ = credit_ > 0;
     }
     // Whether to record a request that has to wait. The node's own have no client.

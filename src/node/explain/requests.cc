@@ -19,6 +19,17 @@ constexpr time::Duration kKeptListedWithin = std::chrono::seconds(1);
 constexpr time::Duration kCollectorTimeout = std::chrono::seconds(5);
 constexpr std::size_t kRequestsOfAnExport = 16;  // Clients wait while their JSON is made.
 
+Task<std::vector<KeptRequest>> kept_by_node(Running& running, ListRequests wanted) {
+    const auto find = [wanted](Running& there) { return there.served.recorder().find(wanted); };
+    auto each = co_await running.reactors.ask_all(find);
+    std::vector<KeptRequest> all;
+    for (auto& some : each) {
+        std::ranges::move(some, std::back_inserter(all));
+    }
+    keep_newest(all, wanted.limit);
+    co_return all;
+}
+
 Result<void> check_listing(const ListRequests& wanted) {
     if (wanted.limit == 0 || wanted.limit > ListRequests::kLimitMax) {
         return base::fail(base::Errc::kInvalid, fmt::format("limit must be a number from 1 to {}",
@@ -47,7 +58,7 @@ Requests::Requests(Running& running, double distance_share)
         [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
             const auto wanted = CO_TRY(admin::from_json<ListRequests>(question));
             CO_TRY(check_listing(wanted));
-            co_return encode(recorder_.find(wanted));
+            co_return encode(co_await kept_by_node(running_, wanted));
         });
 }
 
@@ -66,10 +77,10 @@ Task<void> Requests::run() {
 Task<Result<admin::RequestList>> Requests::list(const ListRequests& wanted) {
     CO_TRY(check_listing(wanted));
     admin::RequestList all;
-    std::vector<KeptRequest> found = recorder_.find(wanted);
+    std::vector<KeptRequest> found = co_await kept_by_node(running_, wanted);
     const auto ask = [&](base::NodeId node) -> Task<void> {
         const auto answer =
-            co_await running_.calls.ask(world::data_address(node), peer::Service::kRequests,
+            co_await running_.calls.ask(world::control_address(node), peer::Service::kRequests,
                                         admin::to_json(wanted).line(), kKeptListedWithin);
         if (auto its = answer ? decode_kept_requests(*answer) : std::unexpected(answer.error())) {
             std::ranges::move(*its, std::back_inserter(found));

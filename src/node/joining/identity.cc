@@ -22,7 +22,7 @@ namespace {
 
 constexpr const char* kFile = "identity";
 constexpr std::string_view kTitle = "DistKV data directory, format ";
-constexpr std::uint64_t kFormat = 15;
+constexpr std::uint64_t kFormat = 16;
 constexpr std::size_t kChecksumLineBytes = sizeof "checksum 00000000";  // With its newline.
 
 // A line has at most three numbers and an endpoint, and each possible node has one line.

@@ -8,7 +8,7 @@
 // written after the identity. So files without an identity belong to another program, or to a node
 // that lost its identity, and are not touched.
 //
-//     DistKV data directory, format 15
+//     DistKV data directory, format 16
 //     incarnation 000102030405060708090a0b0c0d0e0f
 //     cluster 81985529216486895 shop
 //     node 3

@@ -54,7 +54,7 @@ Task<void> write(World& world, std::string name, std::string text) {
 // ---- The text
 
 constexpr std::string_view kGolden =
-    "DistKV data directory, format 15\n"
+    "DistKV data directory, format 16\n"
     "incarnation 000102030405060708090a0b0c0d0e0f\n"
     "cluster 81985529216486895 shop\n"
     "node 3\n"
@@ -62,7 +62,7 @@ constexpr std::string_view kGolden =
     "feature_level 1\n"
     "seat 1 1 10.0.0.1:7400\n"
     "seat 2 4 [fe80::1]:7400\n"
-    "checksum 7c4c2995\n";
+    "checksum 48ceb812\n";
 
 TEST(IdentityText, GoldenAndDamaged) {
     const std::string text = encode(golden());
@@ -86,18 +86,18 @@ std::string with_checksum(const std::string& lines) {
 }
 
 TEST(IdentityText, OfAnotherFormatIsRefusedByName) {
-    for (const std::string format : {"14", "16"}) {
+    for (const std::string format : {"15", "17"}) {
         const auto found =
             decode_identity(with_checksum("DistKV data directory, format " + format + "\nnew 1\n"));
         ASSERT_FALSE(found);
         EXPECT_EQ(found.error().code, Errc::kInvalid);
         EXPECT_TRUE(found.error().detail.starts_with("the directory has format " + format +
-                                                     ", and this program reads only format 15."));
+                                                     ", and this program reads only format 16."));
     }
 }
 
 TEST(IdentityText, WithARightChecksumMustStillMakeSense) {
-    const std::string title = "DistKV data directory, format 15\n";
+    const std::string title = "DistKV data directory, format 16\n";
     const std::string drawn = title + "incarnation 000102030405060708090a0b0c0d0e0f\n";
     EXPECT_TRUE(decode_identity(with_checksum(drawn)));
     for (const std::string& lines :
@@ -157,7 +157,7 @@ TEST(Identity, FilesOfSomebodyElseAreNotTouched) {
 
 TEST(Identity, ThatCannotBeReadNamesTheFile) {
     on_a_disk([](World& world) -> Task<void> {
-        co_await write(world, "identity", "DistKV data directory, format 15\n");
+        co_await write(world, "identity", "DistKV data directory, format 16\n");
         const auto damaged = co_await open_identity(world, settings_of());
         EXPECT_EQ(damaged.error().code, Errc::kCorrupt);
         EXPECT_EQ(damaged.error().detail,

@@ -53,19 +53,13 @@ struct JoinRequest {
 
     admin::Fields fields() {
         directory::MemberInfo& info = ask.info;
-        return {{"token", ask.token},
-                {"incarnation", incarnation},
-                {"region", ask.region},
-                {"rack", info.rack},
-                {"weight", info.weight},
-                {"software", info.software},
-                {"feature_level", info.feature_level},
-                {"peer", info.endpoints.peer},
-                {"resp", info.endpoints.resp},
-                {"http", info.endpoints.http},
-                {"cluster", info.endpoints.cluster},
-                {"tls", ask.peers_speak_tls},
-                {"needs_authority", ask.needs_authority}};
+        return {{"token", ask.token},          {"incarnation", incarnation},
+                {"region", ask.region},        {"rack", info.rack},
+                {"weight", info.weight},       {"reactors", info.reactors},
+                {"software", info.software},   {"feature_level", info.feature_level},
+                {"peer", info.endpoints.peer}, {"resp", info.endpoints.resp},
+                {"http", info.endpoints.http}, {"cluster", info.endpoints.cluster},
+                {"tls", ask.peers_speak_tls},  {"needs_authority", ask.needs_authority}};
     }
     [[nodiscard]] Result<JoinAsk> decoded() const {
         JoinAsk whole = ask;

@@ -83,12 +83,19 @@ Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace) {
     }
     const std::uint64_t version = found->pins.back().policy_version;
     const bool is_inside = node.coordinator.border().admits(node.world.node(), keyspace);
-    if (is_inside ? !has_logged(node, keyspace, version) : may_have_replica(node, keyspace)) {
+    const auto is_ready = [=](Running& there) {
+        return is_inside ? has_logged(there, keyspace, version)
+                         : !may_have_replica(there, keyspace);
+    };
+    if (co_await node.reactors.ask_all(is_ready) != std::vector(node.world.reactor_count(), true)) {
         co_return base::fail(Errc::kRetry, "a replica here is not ready");
     }
     CO_TRY(co_await flush_directory(node));
     if (!is_inside && !MUTANT(node_confirms_a_pin_uncleaned)) {
-        CO_TRY(co_await rewrite_disk(node, keyspace));
+        const auto rewrite = [=](Running& there) { return rewrite_disk(there, keyspace); };
+        for (base::ReactorId each; each.value < node.world.reactor_count(); ++each.value) {
+            CO_TRY(co_await node.reactors.ask(each, rewrite));
+        }
     }
     const directory::ConfirmPin command{keyspace, version, node.world.node(),
                                         time::Hlc::at(node.clock.stamping_wall())};

@@ -45,6 +45,7 @@ public:
                 continue;
             }
             const bool must_confirm =
+                node_.world.is_first_reactor() &&
                 std::ranges::binary_search(keyspace.unconfirmed, node_.world.node());
             is_needed = is_needed || must_confirm || keyspace.is_opening || follows_sun(keyspace);
             if (must_confirm) {
@@ -113,7 +114,7 @@ Task<void> keep_places(Running& node, admin::RegionWatch& watch) {
 void write_places(const Running& node, metrics::MetricsText& text) {
     using metrics::Kind;
     const directory::State& state = node.directory.state();
-    text.family("distkv_pinning_nodes", Kind::kGauge,
+    text.family("distkv_pinning_nodes", Kind::kPeak,
                 "Nodes that have not confirmed the pin of a keyspace yet.");
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (keyspace.pin.is_set() && keyspace.state == directory::KeyspaceState::kActive) {
@@ -139,7 +140,7 @@ void write_places(const Running& node, metrics::MetricsText& text) {
     for (const auto& [of, sum] : sums) {
         text.sample({{"keyspace", of.first}, {"region", of.second}}, sum.refused);
     }
-    text.family("distkv_sun_moved_timestamp_seconds", Kind::kGauge,
+    text.family("distkv_sun_moved_timestamp_seconds", Kind::kPeak,
                 "When the sun last moved the home of a keyspace, in seconds since 1970; 0: never.");
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (follows_sun(keyspace)) {

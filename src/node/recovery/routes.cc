@@ -41,6 +41,10 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
 // the whole log counts, as it would for a new leader.
 Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
+    auto whole = co_await running.reactors.ask_all(&whole_replicas);
+    if (whole.size() < running.world.reactor_count()) {
+        co_return base::fail(Errc::kRetry, "a reactor of this node does not answer");
+    }
     const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
     if (group == nullptr) {
         co_return base::fail(Errc::kRetry, "this node has no replica of the directory");
@@ -53,7 +57,10 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
         .members = group->core.membership(),
         .taken = std::move(taken),
         .hears = {hears.begin(), hears.end()},
-        .whole = whole_replicas(running)};
+        .whole = {}};
+    for (std::set<base::GroupId>& some : whole) {
+        survivor.whole.merge(some);
+    }
     const std::uint64_t last =
         std::min(group->core.log().last_index(), running.host.log().find(group->id)->last());
     while (survivor.end.index < last) {

@@ -24,6 +24,7 @@ struct Settings {
     std::string place;  // Coordinates of the region, if its name does not give them.
     std::string rack;
     std::uint64_t weight = 100;
+    std::uint64_t reactors = 0;  // 0: one for each two cores, but no fewer than before.
 
     std::string cluster_name;
     std::vector<std::string> join;  // HTTP endpoints. If empty, this node founds a cluster.

@@ -92,6 +92,7 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"node.rack", When::kAfterRestart,
      Text{&S::rack, directory::is_label, "up to 64 printable ASCII characters"}},
     {"node.weight", When::kAfterRestart, Whole{&S::weight, 0, directory::kWeightMax}},
+    {"node.reactors", When::kAfterRestart, Whole{&S::reactors, 0, limits::kReactorsMax}},
 
     {"cluster.join", When::kAfterRestart,
      Texts{&S::join, is_address, R"(["10.0.0.1:8009", "10.0.0.2:8009"])"}},

@@ -41,6 +41,7 @@ struct RocksOptions {
     std::size_t memtable_bytes = std::size_t{64} << 20;
 
     int background_threads = 2;  // For flushes and compactions; shared by the process's engines.
+    int stores = 1;              // The process gets that many times as many threads.
 
     Compaction compaction = Compaction::kLeveled;
 };

@@ -76,6 +76,10 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.memtable_prefix_bloom_size_ratio = 0.02;
     chosen.allow_concurrent_memtable_write = false;
     chosen.max_background_jobs = options.background_threads;
+    for (const auto pool : {rocksdb::Env::Priority::LOW, rocksdb::Env::Priority::HIGH}) {
+        chosen.env->IncBackgroundThreadsIfNeeded(options.stores * options.background_threads / 2,
+                                                 pool);
+    }
     // RocksDB must not retry by itself; see Store::flush().
     chosen.max_bgerror_resume_count = 0;
     // Unflushed data is in the node's log, so shutdown need not wait for a flush.

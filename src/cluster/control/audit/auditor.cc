@@ -112,8 +112,9 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
     question.fixed(kVersion);
     question.varint(group.value);
     question.varint(index);
-    const auto answer = co_await calls_.ask(world::data_address(node), peer::Service::kAudits,
-                                            std::move(question).take(), kCallTimeout);
+    const auto answer =
+        co_await calls_.ask(world::replica_address(client_.state(), group, node),
+                            peer::Service::kAudits, std::move(question).take(), kCallTimeout);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.
         co_return base::fail(Errc::kUnknown, answer.error().detail);

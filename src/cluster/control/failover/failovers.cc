@@ -29,7 +29,7 @@ Failovers::Failovers(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
         peer::Service::kSurvivors,
         [this](world::Address, base::Bytes, time::Budget) -> Task<Result<base::Bytes>> {
-            co_return encode(led_here());
+            co_return encode(co_await led_by_node());
         });
 }
 
@@ -50,6 +50,15 @@ Survivors Failovers::led_here() const {
     return survivors;
 }
 
+Task<Survivors> Failovers::led_by_node() {
+    std::vector<Survivors> each = co_await reactors_.ask_all(std::mem_fn(&Failovers::led_here));
+    Survivors all;
+    for (Survivors& some : each) {
+        all.merge(some);
+    }
+    co_return all;
+}
+
 Task<Survivors> Failovers::ask_survivors() {
     Survivors all;
     // A former leader may answer beside the present one.
@@ -61,7 +70,7 @@ Task<Survivors> Failovers::ask_survivors() {
     };
     const auto ask = [&](NodeId node) -> Task<void> {
         const auto answer = co_await parts_.calls.ask(
-            world::data_address(node), peer::Service::kSurvivors, {}, kSurvivorTimeout);
+            world::control_address(node), peer::Service::kSurvivors, {}, kSurvivorTimeout);
         if (answer) {
             add(decode_survivors(*answer).value_or(Survivors()));
         }
@@ -73,7 +82,7 @@ Task<Survivors> Failovers::ask_survivors() {
         }
     }
     co_await asking.join();
-    add(led_here());
+    add(co_await led_by_node());
     co_return all;
 }
 

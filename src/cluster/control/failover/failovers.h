@@ -42,6 +42,7 @@ public:
 
 private:
     [[nodiscard]] Survivors led_here() const;
+    world::Task<Survivors> led_by_node();
     [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
     world::Task<void> decide(Survivors survivors);
     [[nodiscard]] bool awaits_absent(const directory::MoveHome& move, const Survivors& survivors);
@@ -52,6 +53,7 @@ private:
     std::map<std::pair<base::GroupId, std::uint64_t>, time::MonoTime> deposed_;
     // Since when each branch has given no answer, while a failover with loss waited for it.
     std::map<base::GroupId, time::MonoTime> absent_;
+    world::Counterparts<Failovers> reactors_{parts_.world, *this};
 };
 
 }  // namespace distkv::control

@@ -29,8 +29,9 @@ std::optional<Address> AddressBook::address_of(base::GroupId group, raft::Replic
         return std::nullopt;
     }
     const auto found = branch->replicas.find(replica);
-    return found == branch->replicas.end() ? std::nullopt
-                                           : std::optional(world::data_address(found->second.node));
+    return found == branch->replicas.end()
+               ? std::nullopt
+               : std::optional(Address{found->second.node, found->second.reactor});
 }
 
 bool AddressBook::is_removed(base::NodeId node) const {

@@ -42,6 +42,7 @@ public:
     void set_refuses(bool refuses) { refuses_ = refuses; }
     // Returns the nodes whose writes the policy refuses now.
     [[nodiscard]] const std::set<base::NodeId>& refused() const { return refused_; }
+    void set_refused(std::set<base::NodeId> nodes) { refused_ = std::move(nodes); }
     // Fails with kRetry for such a node, and counts that.
     base::Result<void> admit_write(base::NodeId from);
     [[nodiscard]] std::uint64_t refusals() const { return refusals_; }

@@ -99,6 +99,23 @@ void PeerClocks::judge(const ClockRound& round) {
     }
 }
 
+// The wall may have jumped since the verdict, so the monotonic clock carries its time over.
+void PeerClocks::follow(const Verdict& verdict) {
+    known_ = verdict.known;
+    off_ = verdict.off;
+    const ClockFacts& first = verdict.own;
+    if (first.standing == time::Standing::kAsks) {
+        return;
+    }
+    const time::ClockReading now = clock_.read_clocks();
+    const time::Duration jumped = (now.wall - first.reading.wall) - (now.mono - first.reading.mono);
+    if (first.goes_by == time::Duration{} && std::chrono::abs(jumped) < kGood) {
+        clock_.go_by_wall(first.standing);
+    } else {
+        clock_.use_cluster_time(first.standing, jumped - first.goes_by);
+    }
+}
+
 void PeerClocks::go_by(const time::AgreedTime& agreed, const time::ToldClock& own) {
     CHECK(own.node == world_.node());
     const bool wall_is_right = agreed.where.meets(own.wall.widened(kGood));

@@ -33,6 +33,23 @@ class PeerClocks {
 public:
     PeerClocks(world::World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
 
+    struct Known {
+        std::uint64_t incarnation = 0;
+        time::OffsetBounds bounds;
+        time::MonoTime heard_at{};  // Our clock, at its last answer.
+        time::Duration goes_by{};
+        time::Standing standing = time::Standing::kAsks;
+    };
+
+    // Only the first reactor judges. The others follow its verdict.
+    struct Verdict {
+        ClockFacts own;
+        std::map<base::NodeId, Known> known;
+        std::set<base::NodeId> off;
+    };
+    [[nodiscard]] Verdict verdict() const { return {facts_of(clock_), known_, off_}; }
+    void follow(const Verdict& verdict);
+
     // Takes the answer to a probe that was sent at `sent`.
     void take(base::NodeId node, time::MonoTime sent, const ClockFacts& facts);
 
@@ -57,14 +74,6 @@ public:
     [[nodiscard]] bool asks() const { return clock_.asks(); }
 
 private:
-    struct Known {
-        std::uint64_t incarnation = 0;
-        time::OffsetBounds bounds;
-        time::MonoTime heard_at{};  // Our clock, at its last answer.
-        time::Duration goes_by{};
-        time::Standing standing = time::Standing::kAsks;
-    };
-
     void go_by(const time::AgreedTime& agreed, const time::ToldClock& own);
     void name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told);
 

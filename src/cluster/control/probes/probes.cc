@@ -34,6 +34,11 @@ constexpr time::Duration kAsksFor = 2s;
 // This empty file exists while the node does not go by its wall clock.
 constexpr const char* kWallIsOffFile = "clock.off";
 
+bool has_changed(const auto& before, const auto& now) {
+    return before.conditions != now.conditions ||
+           !std::ranges::equal(std::views::keys(before.leads), std::views::keys(now.leads));
+}
+
 bool is_an_active_region(const multiraft::Host& host, const directory::State& directory) {
     return std::ranges::any_of(host.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host.find(id);
@@ -69,10 +74,12 @@ Task<void> keep_time_alone(world::World& world, clock::DurableClock& clock, time
 }  // namespace
 
 Task<void> Probes::run(DirectoryClient& client) {
-    const auto news = [this]() -> Task<base::Result<void>> {
-        co_await news_.wait();
-        co_return base::Result<void>();
-    };
+    if (!world_.is_first_reactor()) {
+        co_return co_await report_to_first(client);
+    }
+    for (base::ReactorId other{1}; other.value < world_.reactor_count(); ++other.value) {
+        reports_.try_emplace(other);
+    }
     under_way_.spawn("gossip", gossip_.run());
     under_way_.spawn("watch_elections", watch_elections());
     bool has_news = false;
@@ -88,8 +95,11 @@ Task<void> Probes::run(DirectoryClient& client) {
                 light_.forget(node);
             }
         }
-        conditions_.set(Condition::kRefusesWrites, !light_.refused().empty());
-        if (!keeps_time_alone && is_an_active_region(host_, client.state())) {
+        conditions_here_.set(Condition::kRefusesWrites, !light_.refused().empty());
+        join_conditions();
+        publish();
+        if (!keeps_time_alone && (is_an_active_region(host_, client.state()) ||
+                                  any_reports(&Report::is_an_active_region))) {
             keeps_time_alone = true;  // It is due after the last round that has waited for others.
             under_way_.spawn("time_alone", keep_time_alone(world_, partitions_.replicas.clock(),
                                                            began_ + kAsksFor + 2 * kAsksEvery));
@@ -100,8 +110,14 @@ Task<void> Probes::run(DirectoryClient& client) {
             }
         }
         const time::MonoTime again = clocks_.asks() ? std::min(due, now + kAsksEvery) : due;
-        has_news = (co_await world::with_deadline(world_.scheduler(), again, news())).has_value();
+        has_news =
+            (co_await world::with_deadline(world_.scheduler(), again, await_news())).has_value();
     }
+}
+
+Task<base::Result<void>> Probes::await_news() {
+    co_await news_.wait();
+    co_return base::Result<void>();
 }
 
 // Others should know at once whom to ask.
@@ -114,11 +130,26 @@ Task<void> Probes::watch_elections() {
 }
 
 void Probes::set_condition(Condition why, bool holds) {
-    if (conditions_.has(why) != holds) {
-        conditions_.set(why, holds);
-        note_room(world_.node(), conditions_);
+    if (conditions_here_.has(why) != holds) {
+        conditions_here_.set(why, holds);
+        join_conditions();
         news_.wake_all();
     }
+}
+
+// A reactor that is stuck is as bad as a disk that hangs: other nodes must take over.
+void Probes::join_conditions() {
+    if (!world_.is_first_reactor()) {
+        return;
+    }
+    conditions_ = conditions_here_;
+    for (const auto& [reactor, report] : reports_) {
+        conditions_ = Conditions(conditions_.bits() | report.conditions.bits());
+        if (report.rounds_old > kUpFor / kProbeEvery) {
+            conditions_.set(Condition::kDiskHangs, true);
+        }
+    }
+    note_room(world_.node(), conditions_);
 }
 
 void Probes::note_room(NodeId node, Conditions conditions) {
@@ -171,22 +202,26 @@ void Probes::judge_clocks(DirectoryClient& client) {
         }
         round.clocks = std::max(round.clocks, everyone.size());
     }
-    round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
+    round.decides = has_group_that_settles_the_time() || any_reports(&Report::settles_the_time);
+    round.clocks = std::max(round.clocks, round.others.size() + 1);
+    clocks_.judge(round);
+}
+
+bool Probes::has_group_that_settles_the_time() const {
+    return std::ranges::any_of(host_.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host_.find(id);
         return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
-            const auto at = addresses.address_of(id, replica);
+            const auto at = addresses_.address_of(id, replica);
             return at && clocks_.offset_of(at->node);
         });
     });
-    round.clocks = std::max(round.clocks, round.others.size() + 1);
-    clocks_.judge(round);
 }
 
 Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     CHECK(node != world_.node());
     Probe probe{.revision = client.state().revision(), .leads = {}, .conditions = conditions_};
-    for (const auto& [group, rate] : led_here_) {
-        probe.leads.push_back({.group = group, .requests_per_s = rate.per_s});
+    for (const auto& [group, per_s] : leads_) {
+        probe.leads.push_back({.group = group, .requests_per_s = per_s});
     }
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));
@@ -204,6 +239,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
                     clocks_.off());
         if (clocks_.asks()) {
             judge_clocks(client);
+            publish();
         }
     } else if (answered.error().code == base::Errc::kInvalid) {
         world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
@@ -212,11 +248,16 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
 }
 
 void Probes::take(NodeId from, const Probe& probe) {
+    const bool was_up = is_up(from);
     Heard& heard = heard_[from];
-    heard = {.at = world_.mono_now(), .leads = {}, .conditions = probe.conditions};
+    const Heard before = std::exchange(
+        heard, {.at = world_.mono_now(), .leads = {}, .conditions = probe.conditions});
     note_room(from, probe.conditions);
     for (const Led& led : probe.leads) {
         heard.leads.emplace(led.group, led.requests_per_s);
+    }
+    if (!was_up || has_changed(before, heard)) {
+        publish();
     }
 }
 
@@ -280,7 +321,8 @@ std::vector<NodeId> Probes::hears() const {
 
 NodeId Probes::leader_of(GroupId group) const {
     const multiraft::GroupView* here = host_.find(group);
-    if (here != nullptr && here->is_leader()) {
+    if (here != nullptr ? here->is_leader()
+                        : leads_.contains(group) && !led_here_.contains(group)) {
         return world_.node();
     }
     const auto leader = last_leader(group);
@@ -300,8 +342,8 @@ std::map<NodeId, Probes::Heard>::const_iterator Probes::last_leader(GroupId grou
 }
 
 std::optional<std::uint64_t> Probes::requests_per_s(GroupId group) const {
-    if (const auto here = led_here_.find(group); here != led_here_.end()) {
-        return here->second.per_s;
+    if (const auto here = leads_.find(group); here != leads_.end()) {
+        return here->second;
     }
     const auto leader = last_leader(group);
     return leader == heard_.end() ? std::nullopt : std::optional(leader->second.leads.at(group));
@@ -323,6 +365,96 @@ void Probes::count(bool is_due) {
         led.emplace(group, rate);
     }
     led_here_ = std::move(led);
+    if (!world_.is_first_reactor()) {
+        return;
+    }
+    leads_.clear();
+    for (const auto& [group, rate] : led_here_) {
+        leads_.emplace(group, rate.per_s);
+    }
+    for (auto& [reactor, report] : reports_) {
+        if (is_due && report.rounds_old++ == kUpFor / kProbeEvery) {
+            world_.log().error("reactor_is_stuck", {{"reactor", reactor}});
+        }
+        leads_.insert(report.leads.begin(), report.leads.end());
+    }
+}
+
+// ---- Between the reactors of this node
+
+struct Probes::Bulletin {
+    std::map<NodeId, Heard> heard;
+    std::map<NodeId, time::MonoTime> answered;
+    std::map<GroupId, std::uint64_t> leads;
+    Conditions conditions;
+    std::set<NodeId> full;
+    std::set<NodeId> refused;
+    PeerClocks::Verdict clocks;
+    std::vector<Seat> seats;
+    std::map<world::Address, multiraft::Link> links = {};
+};
+
+void Probes::publish() {
+    if (reactors_.is_alone() || !world_.is_first_reactor()) {
+        return;
+    }
+    Bulletin next{heard_,
+                  answered_,
+                  leads_,
+                  conditions_,
+                  full_,
+                  light_.refused(),
+                  clocks_.verdict(),
+                  addresses_.seats()};
+    for (const NodeId node : addresses_.others()) {
+        next.links[world::control_address(node)] = host_.link_to(world::control_address(node));
+    }
+    const auto shared = std::make_shared<const Bulletin>(std::move(next));
+    reactors_.tell_others([shared](Probes& there) { there.take(*shared); }, world::IfFull::kDrop);
+}
+
+void Probes::take(const Bulletin& bulletin) {
+    heard_ = bulletin.heard;
+    answered_ = bulletin.answered;
+    leads_ = bulletin.leads;
+    conditions_ = bulletin.conditions;
+    full_ = bulletin.full;
+    light_.set_refused(bulletin.refused);
+    clocks_.follow(bulletin.clocks);
+    addresses_.learn(bulletin.seats);
+    host_.borrow_links(bulletin.links);
+}
+
+Task<void> Probes::report_to_first(DirectoryClient& client) {
+    under_way_.spawn("watch_elections", watch_elections());
+    for (time::MonoTime due{};;) {
+        const time::MonoTime now = world_.mono_now();
+        count(now >= due);
+        due = now >= due ? now + kProbeEvery : due;
+        Report report{.conditions = conditions_here_,
+                      .settles_the_time = has_group_that_settles_the_time(),
+                      .is_an_active_region = is_an_active_region(host_, client.state())};
+        for (const auto& [group, rate] : led_here_) {
+            report.leads.emplace(group, rate.per_s);
+        }
+        const auto work = [from = world_.reactor(), report](Probes& first) {
+            first.take(from, report);
+        };
+        reactors_.tell(world::kFirstReactor, work, world::IfFull::kDrop);
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), clocks_.asks() ? now + kAsksEvery : due, await_news()));
+    }
+}
+
+void Probes::take(base::ReactorId from, Report report) {
+    if (has_changed(reports_[from], report)) {
+        news_.wake_all();
+    }
+    reports_[from] = std::move(report);
+}
+
+bool Probes::any_reports(bool Report::* what) const {
+    return std::ranges::any_of(std::views::values(reports_), what);
 }
 
 }  // namespace distkv::control

@@ -1,9 +1,13 @@
 // A probe is a node's periodic status message to all others. Every node tracks the probes, so a new
 // leader of the directory already knows which nodes are up, and which groups they lead.
+//
+// Only the first reactor probes. The others send it *reports* of what they lead, and it sends them
+// *bulletins* of what it has heard. So all can answer who is up, who leads, and what time it is.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -24,6 +28,7 @@ public:
         : world_(world),
           host_(host),
           partitions_(partitions),
+          addresses_(addresses),
           clocks_(world, clock),
           light_(world),
           gossip_(world, calls, addresses, [this] { return hears(); }),
@@ -35,8 +40,11 @@ public:
     world::Task<void> run(DirectoryClient& client);
 
     void take(base::NodeId from, const Probe& probe);
+    // Sends a bulletin now, if this is the first reactor.
+    void publish();
 
-    // Sets or clears a reason for this node not to lead. All other nodes are told at once.
+    // Sets or clears a reason for this node not to lead. All other nodes are told at once. The node
+    // has it while any of its reactors does.
     void set_condition(Condition why, bool holds);
     [[nodiscard]] Conditions conditions_of(base::NodeId node) const;
 
@@ -94,6 +102,22 @@ private:
         std::uint64_t per_s = 0;     // Smoothed.
     };
 
+    struct Report {
+        std::map<base::GroupId, std::uint64_t> leads;
+        Conditions conditions;
+        bool settles_the_time = false;
+        bool is_an_active_region = false;
+        std::uint64_t rounds_old = 0;
+    };
+    struct Bulletin;
+
+    world::Task<void> report_to_first(DirectoryClient& client);
+    void take(base::ReactorId from, Report report);
+    void take(const Bulletin& bulletin);
+    void join_conditions();
+    [[nodiscard]] bool any_reports(bool Report::* what) const;
+    [[nodiscard]] bool has_group_that_settles_the_time() const;
+    world::Task<base::Result<void>> await_news();
     world::Task<void> probe(DirectoryClient& client, base::NodeId node);
     world::Task<void> watch_elections();
     void judge_clocks(DirectoryClient& client);
@@ -105,11 +129,15 @@ private:
     world::World& world_;
     multiraft::Host& host_;
     const partition::Partitions& partitions_;
+    AddressBook& addresses_;
     PeerClocks clocks_;
     LightWatch light_;
     AddressGossip gossip_;
     time::MonoTime began_;
-    std::map<base::GroupId, Rate> led_here_;
+    std::map<base::GroupId, Rate> led_here_;        // On this reactor.
+    std::map<base::GroupId, std::uint64_t> leads_;  // On any, as in Heard.
+    std::map<base::ReactorId, Report> reports_;
+    Conditions conditions_here_;  // Of this reactor.
     std::map<base::NodeId, Heard> heard_;
     std::map<base::NodeId, time::MonoTime> answered_;
     std::map<base::NodeId, RecentDurations> round_trips_;
@@ -117,7 +145,8 @@ private:
     Conditions conditions_;         // This node's own.
     std::set<base::NodeId> full_;   // Nodes whose disk has no room.
     world::Signal news_;            // Triggers a round of probes at once.
-    world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
+    world::Counterparts<Probes> reactors_{world_, *this};
+    world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::control

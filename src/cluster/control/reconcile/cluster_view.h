@@ -25,6 +25,7 @@ public:
                 directory::RegionId region = {});
 
     [[nodiscard]] const placement::Cluster& cluster() const { return cluster_; }
+    [[nodiscard]] directory::RegionId region() const { return region_; }
 
     // The node that leads the partition when it is up; others lead meanwhile and give it back.
     // Returns nullopt if none has been chosen, or if it has gone.

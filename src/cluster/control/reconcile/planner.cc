@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "control/reconcile/spans.h"
+#include "directory/branch.h"
 #include "directory/feature_level.h"
 #include "directory/spread.h"
 #include "directory/voters.h"
@@ -31,6 +32,35 @@ constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe i
 
 // The most leader transfers in one round. The next round sees their results.
 constexpr std::size_t kTransfersMax = 4;
+
+// A replica leaves a reactor that its node no longer wants by way of another node.
+std::vector<placement::Move> moves_off_surplus(const directory::State& state,
+                                               const ClusterView& view) {
+    std::vector<placement::Move> moves;
+    const auto& members = view.cluster().members;
+    for (const placement::Keyspace& keyspace : view.cluster().keyspaces) {
+        const std::vector<base::GroupId> groups = state.branches_in(keyspace.id, view.region());
+        for (const placement::Partition& partition : keyspace.partitions) {
+            const directory::Branch& branch = *state.find(groups[partition.id.value]);
+            const auto is_free = [&](const auto& member) {
+                return member.state == placement::MemberState::kActive &&
+                       !directory::holds_any(branch, member.id);
+            };
+            for (const auto& [id, replica] : branch.replicas) {
+                if (!replica.is_wanted() ||
+                    replica.reactor.value < state.find(replica.node)->info.reactors) {
+                    continue;
+                }
+                if (const auto to = std::ranges::find_if(members, is_free); to != members.end()) {
+                    moves.push_back({.partition = {keyspace.id, partition.id},
+                                     .from = replica.node,
+                                     .to = to->id});
+                }
+            }
+        }
+    }
+    return moves;
+}
 
 }  // namespace
 
@@ -230,7 +260,9 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     std::map<NodeId, std::size_t> busy = moves_by_node(client_.state());
     std::set<base::GroupId> touched;
     std::vector<directory::Place> places;
-    for (const placement::Move& move : placement::plan(view.cluster())) {
+    std::vector<placement::Move> moves = placement::plan(view.cluster());
+    std::ranges::move(moves_off_surplus(client_.state(), view), std::back_inserter(moves));
+    for (const placement::Move& move : moves) {
         // A partition's moves must keep their order, so consider only its first one.
         const base::GroupId group = view.group_of(move.partition);
         if (!touched.insert(group).second || !view.may_place(group, move)) {

@@ -21,6 +21,22 @@ namespace {
 constexpr time::Duration kReconcileEvery = 250ms;
 constexpr time::Duration kReconcileTimeout = 3s;
 
+// A node on an older disk may lack a reactor. The first one then reports its replicas as lost.
+std::vector<Duty> duties_here(const directory::State& state, const world::World& world) {
+    std::vector<Duty> here;
+    for (Duty duty : directory::duties_of(state, world.node())) {
+        const base::ReactorId reactor = state.find(duty.group)->replicas.at(duty.replica).reactor;
+        if (reactor == world.reactor()) {
+            here.push_back(duty);
+        } else if (world.is_first_reactor() && reactor.value >= world.reactor_count() &&
+                   state.find(world.node())->info.reactors <= world.reactor_count()) {
+            duty.task = duty.task == directory::Task::kDestroy ? duty.task : directory::Task::kKeep;
+            here.push_back(duty);
+        }
+    }
+    return here;
+}
+
 }  // namespace
 
 bool may_have_orphans(const directory::State& directory, GroupId group,
@@ -78,7 +94,7 @@ Task<void> Reconciler::do_duties() {
     }
     // Read together with the duties: the copy may become fresh while an older list is processed.
     const bool fresh = client_.is_fresh() || MUTANT(control_creates_from_a_stale_copy);
-    for (const Duty& duty : directory::duties_of(client_.state(), world_.node())) {
+    for (const Duty& duty : duties_here(client_.state(), world_)) {
         // A stale copy is trusted only about a replica that is here under the same id.
         const multiraft::GroupView* here = host_.find(duty.group);
         if (!fresh && (here == nullptr || here->replica != duty.replica)) {
@@ -132,6 +148,18 @@ Task<Result<void>> Reconciler::create(Duty duty) {
     if (host_.find(group) != nullptr || is_lost(group) || branch == nullptr) {
         co_return Result<void>();
     }
+    // A sole founder has led, if anyone has reported. No other branch could show what it has lost.
+    if (duty.task == directory::Task::kFound && branch->initial.size() == 1 &&
+        branch->reported_change > 0 && branch->is_home() &&
+        client_.state().others_of(group).empty()) {
+        if (!std::exchange(led_groups_[group].has_logged_outdated, true)) {
+            world_.log().error(
+                "only_replica_is_missing",
+                {{"group", group},
+                 {"why", "the log lacks it: put the log's files back, or restore the keyspace"}});
+        }
+        co_return Result<void>();
+    }
     CO_TRY(co_await host_.create({.group = group,
                                   .replica = duty.replica,
                                   .membership = duty.task == directory::Task::kFound
@@ -169,11 +197,15 @@ Task<Result<void>> Reconciler::report_lost(GroupId group) {
         co_return Result<void>();
     }
     const directory::Branch* branch = client_.state().find(group);
-    if (branch == nullptr || !directory::holds_any(*branch, world_.node())) {
+    const auto is_here = [this](const auto& at) {
+        return at.second.node == world_.node() && at.second.reactor == world_.reactor();
+    };
+    if (branch == nullptr || std::ranges::none_of(branch->replicas, is_here)) {
         co_return co_await host_.destroy(group);  // The directory has erased it.
     }
     for (const auto& [id, replica] : branch->replicas) {
-        if (replica.node != world_.node() || replica.destroyed) {
+        if (replica.node != world_.node() || replica.reactor != world_.reactor() ||
+            replica.destroyed) {
             continue;
         }
         if (!replica.lost) {

@@ -133,7 +133,7 @@ time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here
 // own stamps are ahead, the id may be as late as they are.
 Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
-    const base::NodeId node{request.id.coordinator};
+    const base::NodeId node = request.id.node();
     if (node != world_.node()) {
         TRY(check_sender_(node));
     }

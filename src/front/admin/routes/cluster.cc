@@ -103,11 +103,15 @@ Task<void> ask_for_traffic(world::World& world, HttpQuestion question, NodeTraff
 }
 
 Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& call) {
-    const service::Counters& resp = parts.service.counters();
-    const service::Counters& http = parts.service.http_counters();
+    const std::vector<service::Counters> resp = co_await parts.service.counters_of_node();
+    service::Counters all = parts.service.http_counters();
+    for (const service::Counters& one : resp) {
+        all.reads.add(one.reads);
+        all.writes.add(one.writes);
+    }
     std::map<base::NodeId, NodeTraffic> nodes;
-    nodes[parts.world.node()] = {.reads = requests_in(resp.reads) + requests_in(http.reads),
-                                 .writes = requests_in(resp.writes) + requests_in(http.writes)};
+    nodes[parts.world.node()] = {.reads = requests_in(all.reads),
+                                 .writes = requests_in(all.writes)};
     const std::string token = parts.service.logins().token_for(call.turn.caller->login());
     world::Scope asking(parts.world.scheduler());
     for (const auto& [node, member] : parts.state().contents().members) {

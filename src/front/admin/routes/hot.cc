@@ -23,7 +23,9 @@ void rank(std::vector<HotSpot>& spots, std::uint64_t limit) {
         }
         spots.back().reads_per_s += spot.reads_per_s;
         spots.back().writes_per_s += spot.writes_per_s;
-        std::ranges::copy(spot.via, std::back_inserter(spots.back().via));
+        if (!spot.via.empty() && std::ranges::count(spots.back().via, spot.via[0]) == 0) {
+            spots.back().via.push_back(spot.via[0]);
+        }
     }
     std::ranges::sort(spots, std::greater(),
                       [](const HotSpot& spot) { return spot.reads_per_s + spot.writes_per_s; });

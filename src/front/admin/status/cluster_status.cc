@@ -471,12 +471,17 @@ Verdict verdict_on(const ClusterStatus& status) {
         }
     }
     std::size_t changing = 0;
+    std::size_t short_of = 0;
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         changing += keyspace.changing;
+        short_of += keyspace.short_of;
     }
     std::string moving = changing == 0 ? std::string()
                                        : "; " + many(changing, "partition") +
                                              (changing == 1 ? " is" : " are") + " moving";
+    if (changing == 0 && short_of > 0) {  // Between two rounds of moves.
+        moving += "; replicas are still to come for " + many(short_of, "partition");
+    }
     moving += modes.empty() ? "" : "; " + modes;
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
         if (!keyspace.unconfirmed.empty() && keyspace.state == directory::KeyspaceState::kActive &&

@@ -163,7 +163,7 @@ TransactionList transactions_at(partition::LocalReplicas& replicas, const direct
             .waits_for = one.waits_for.transform(id_text)};
         const std::uint64_t began_us = std::min(time::Hlc{one.attempt.sequence}.micros(), now_us);
         list.transactions.push_back({.attempt = id_text(one.attempt),
-                                     .driver = {one.attempt.coordinator},
+                                     .driver = one.attempt.node(),
                                      .keyspace = keyspace_of(one.group),
                                      .age_ms = (now_us - began_us) / 1000,
                                      .state = one.state,

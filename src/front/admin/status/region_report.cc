@@ -34,6 +34,19 @@ void fields(auto& f, base::Like<RegionReport> auto& report) {
     }
 }
 
+RegionReport joined(std::vector<RegionReport> reports) {
+    RegionReport all;
+    for (RegionReport& one : reports) {
+        all.round_trips_us.merge(one.round_trips_us);
+        all.branches.merge(one.branches);
+        all.behind.merge(one.behind);
+        all.exposed.merge(one.exposed);
+        all.closed.merge(one.closed);
+        all.active.merge(one.active);
+    }
+    return all;
+}
+
 base::Bytes encode(const RegionReport& report) {
     return base::to_bytes(report);
 }

@@ -60,6 +60,9 @@ struct RegionReport {
 };
 using RegionReports = std::map<base::NodeId, RegionReport>;
 
+// Joins the reports of the reactors of one node.
+RegionReport joined(std::vector<RegionReport> reports);
+
 base::Bytes encode(const RegionReport& report);
 base::Result<RegionReport> decode_region_report(base::ByteView bytes);
 

@@ -38,6 +38,17 @@ std::uint64_t micros(time::Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
 }
 
+std::set<directory::KeyspaceId> exposed_keyspaces(const directory::State& state,
+                                                  const RegionReport& report) {
+    std::set<directory::KeyspaceId> keyspaces;
+    for (const auto& [home, closed] : report.closed) {
+        if (const directory::Branch* const branch = state.find(home)) {
+            keyspaces.insert(branch->keyspace);
+        }
+    }
+    return keyspaces;
+}
+
 std::string way_of(peer::Service service) {
     switch (service) {
         case peer::Service::kPartitions:
@@ -65,14 +76,14 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
                time::Budget) -> Task<Result<base::Bytes>> {
             if (question.starts_with(kLocksQuestion)) {
                 const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
-                co_return to_json(own_transactions(asked, from.node)).line();
+                co_return to_json(co_await node_transactions(asked, from.node)).line();
             }
             if (question == kHeatQuestion) {
-                co_return to_json(own_heat(from.node)).line();
+                co_return to_json(co_await node_heat(from.node)).line();
             }
             if (question.starts_with(kLedgerQuestion)) {
                 const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
-                co_return to_json(own_ledger(asked)).line();
+                co_return to_json(co_await node_ledger(asked)).line();
             }
             if (question == kLinksQuestion) {
                 co_return to_json(own_links()).line();
@@ -82,12 +93,13 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
                 while (parts_.copy.state().revision() < wanted) {  // The asker's timeout ends it.
                     co_await parts_.world.sleep_for(5ms);
                 }
+                co_await await_reactors();
                 co_return base::Bytes();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
             }
-            co_return encode(own());
+            co_return encode(co_await node_report());
         });
 }
 
@@ -187,20 +199,23 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
 
 // A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
 Task<RegionReport> RegionWatch::own_for_rpo() {
-    std::set<directory::KeyspaceId> keyspaces;
-    for (const auto& [home, closed] : own().closed) {
-        keyspaces.insert(parts_.copy.state().find(home)->keyspace);
-    }
     std::set<NodeId> leaders;
-    for (const directory::KeyspaceId id : keyspaces) {
+    for (const directory::KeyspaceId id :
+         exposed_keyspaces(parts_.copy.state(), co_await node_report())) {
         for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             leaders.insert(parts_.probes.leader_of(home));
         }
     }
     RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportTimeout / 2);
-    RegionReport& report = reports[parts_.world.node()] = own();
+    reports[parts_.world.node()] = co_await node_report();
+    const auto work = [reports](RegionWatch& there) { return there.own_exposed(reports); };
+    co_return joined(co_await reactors_.ask_all(work));
+}
+
+Task<Result<RegionReport>> RegionWatch::own_exposed(RegionReports reports) {
+    RegionReport report = own();
     std::size_t bytes_left = kCountedBytesMax;
-    for (const directory::KeyspaceId id : keyspaces) {
+    for (const directory::KeyspaceId id : exposed_keyspaces(parts_.copy.state(), report)) {
         const time::Hlc cut = safety().cut_of(id, reports);
         for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
@@ -215,7 +230,7 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
 
 Task<RegionReports> RegionWatch::ask_all(time::Budget budget) {
     RegionReports reports = co_await ask_others(kQuestion, budget);
-    reports[parts_.world.node()] = own();
+    reports[parts_.world.node()] = co_await node_report();
     co_return reports;
 }
 
@@ -273,7 +288,8 @@ Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
     std::map<NodeId, base::Bytes> answers =
         co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
-    std::vector<TransactionList> lists{own_transactions(asked, parts_.world.node())};
+    std::vector<TransactionList> lists;
+    lists.push_back(co_await node_transactions(asked, parts_.world.node()));
     for (const NodeId node : nodes) {
         if (node != parts_.world.node()) {
             lists.push_back(from_json<TransactionList>(answers[node])
@@ -317,10 +333,10 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
     const std::set<NodeId> nodes(members.begin(), members.end());
     std::map<NodeId, base::Bytes> answers = co_await answers_of(
         nodes, kHeatQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    const HotList here = co_await node_heat(parts_.world.node());
     HotList all;
     for (const NodeId node : nodes) {
-        if (auto one =
-                node == parts_.world.node() ? own_heat(node) : from_json<HotList>(answers[node])) {
+        if (auto one = node == parts_.world.node() ? here : from_json<HotList>(answers[node])) {
             std::ranges::move(one->partitions, std::back_inserter(all.partitions));
             std::ranges::move(one->keys, std::back_inserter(all.keys));
         } else {
@@ -360,6 +376,7 @@ Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
 }
 
 Task<void> RegionWatch::await_directory_everywhere(time::Budget budget) {
+    co_await await_reactors();
     const auto members = std::views::keys(parts_.copy.state().contents().members);
     const std::set<NodeId> nodes(members.begin(), members.end());
     static_cast<void>(co_await answers_of(
@@ -401,9 +418,9 @@ Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& i
     std::map<NodeId, base::Bytes> answers =
         co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    const NodeLedger here = co_await node_ledger(keyspace);
     for (const NodeId node : nodes) {
-        if (auto one = node == parts_.world.node() ? own_ledger(keyspace)
-                                                   : from_json<NodeLedger>(answers[node])) {
+        if (auto one = node == parts_.world.node() ? here : from_json<NodeLedger>(answers[node])) {
             into.nodes.push_back(*std::move(one));
         } else {
             into.unanswered.push_back(node);

@@ -87,8 +87,17 @@ private:
                                                             partition::Progress progress,
                                                             std::size_t& bytes_left);
     [[nodiscard]] RegionReport own() const;
+    world::Task<base::Result<RegionReport>> own_exposed(RegionReports reports);
+
+    // The functions named "own" above are about this reactor. These join those of all.
+    world::Task<RegionReport> node_report();
+    world::Task<HotList> node_heat(base::NodeId asker);
+    world::Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
+    world::Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
+    world::Task<void> await_reactors();
 
     Parts parts_;
+    world::Counterparts<RegionWatch> reactors_{parts_.world, *this};
 };
 
 }  // namespace distkv::admin

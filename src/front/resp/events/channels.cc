@@ -32,6 +32,9 @@ void push_to(const std::map<std::uint64_t, Connection*>& clients,
     out.array(words.size());
     std::ranges::for_each(words, [&out](ByteView word) { out.bulk(word); });
     for (const auto& [id, client] : clients) {
+        if (client == nullptr) {
+            continue;
+        }
         push[0] = client->version == wire::RespVersion::k3 ? '>' : '*';
         if (!about || client->may_see(about->keyspace, about->key)) {
             client->push(push);
@@ -76,6 +79,12 @@ void Channels::subscribe(Connection& client, Kind kind, ByteView name) {
     if (client.subscribed.names[kind].emplace(name).second) {
         client.subscribed.bytes += Subscriptions::kBytesOfEach + name.size();
         spaces_[client.subscribed.space][kind][Bytes(name)].emplace(client.id, &client);
+        ++own_[client.subscribed.space];
+        client.has_told_reactors = !reactors_.is_alone();
+        reactors_.tell_others([kind, space = client.subscribed.space, id = client.id,
+                               name = Bytes(name)](Channels& there) {
+            there.spaces_[space][kind][name].emplace(id, nullptr);
+        });
     }
 }
 
@@ -84,12 +93,17 @@ void Channels::unsubscribe(Connection& client, Kind kind, ByteView name) {
     if (own == client.subscribed.names[kind].end()) {
         return;
     }
-    Subscribers& all = spaces_[client.subscribed.space][kind];
-    const auto found = all.find(name);
-    found->second.erase(client.id);
-    if (found->second.empty()) {
-        all.erase(found);
-    }
+    --own_[client.subscribed.space];
+    client.has_told_reactors = !reactors_.is_alone();
+    reactors_.tell_all([kind, space = client.subscribed.space, id = client.id,
+                        name = Bytes(name)](Channels& there) {
+        Subscribers& all = there.spaces_[space][kind];
+        const auto found = all.find(name);
+        found->second.erase(id);
+        if (found->second.empty()) {
+            all.erase(found);
+        }
+    });
     client.subscribed.bytes -= Subscriptions::kBytesOfEach + name.size();
     client.subscribed.names[kind].erase(own);
 }
@@ -157,9 +171,14 @@ std::vector<model::Audience> Channels::audiences(const Keyspace& keyspace,
 }
 
 void Channels::notify_of_miss(const Keyspace& keyspace, ByteView key) {
-    if (heard_.empty() || !cluster_.settings().text_of(model::kNotifiedSetting).contains('m')) {
-        return;
+    if (!spaces_.empty() && cluster_.settings().text_of(model::kNotifiedSetting).contains('m')) {
+        reactors_.tell_all(
+            [keyspace, key = Bytes(key)](Channels& there) { there.hear_of_miss(keyspace, key); },
+            world::IfFull::kDrop);
     }
+}
+
+void Channels::hear_of_miss(const Keyspace& keyspace, ByteView key) {
     // A database may be heard under the id that stands in for it.
     const auto heard = std::ranges::find_if(heard_, [&keyspace](const auto& each) {
         return each.second.name == keyspace.name && each.second.space == space_of(keyspace);
@@ -170,8 +189,8 @@ void Channels::notify_of_miss(const Keyspace& keyspace, ByteView key) {
 }
 
 bool Channels::wants(KeyspaceId keyspace) const {
-    const auto found = spaces_.find(heard_.at(keyspace).space);
-    return found != spaces_.end() && !std::ranges::all_of(found->second, &Subscribers::empty);
+    const auto found = own_.find(heard_.at(keyspace).space);
+    return found != own_.end() && found->second > 0;
 }
 
 void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
@@ -207,7 +226,9 @@ void Channels::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     for (const Subscribers& subscribers : spaces_[heard_.at(keyspace).space]) {
         for (const auto& [name, clients] : subscribers) {
             for (const auto& [id, client] : clients) {
-                client->hang_up();
+                if (client != nullptr) {
+                    client->hang_up();
+                }
             }
         }
     }

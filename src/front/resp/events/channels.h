@@ -11,16 +11,20 @@
 
 #include "resp/connection.h"
 #include "service/event_watch.h"
+#include "world/counterparts.h"
 
 namespace distkv::resp {
 
 class Channels final : service::EventWatch::Listener {
 public:
     using Kind = Subscriptions::Kind;
+    // A client of another reactor is null here, and is only counted.
     using Subscribers = std::map<base::Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
 
     Channels(world::World& world, service::Cluster& cluster)
-        : cluster_(cluster), watch_(world, cluster, model::Topic::kMessages, *this) {}
+        : cluster_(cluster),
+          watch_(world, cluster, model::Topic::kMessages, *this),
+          reactors_(world, *this) {}
 
     // Keyspaces with the same space share their channels. All numbered databases have the same.
     static model::KeyspaceId space_of(const service::Keyspace& keyspace);
@@ -55,15 +59,18 @@ private:
     };
     using Space = std::array<Subscribers, Subscriptions::kKinds>;
 
+    void hear_of_miss(const service::Keyspace& keyspace, base::ByteView key);
     [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
     void hear(model::KeyspaceId keyspace, const model::Event& event) override;
     void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
 
     service::Cluster& cluster_;
     std::map<model::KeyspaceId, Heard> heard_;
-    std::map<model::KeyspaceId, Space> spaces_;  // 0 stands for all databases.
+    std::map<model::KeyspaceId, Space> spaces_;     // 0 stands for all databases.
+    std::map<model::KeyspaceId, std::size_t> own_;  // The subscriptions of this reactor, by space.
     Subscribers nobody_;
     service::EventWatch watch_;
+    world::Counterparts<Channels> reactors_;
 };
 
 }  // namespace distkv::resp

@@ -20,6 +20,26 @@ namespace {
 constexpr std::size_t kTrackedBytesMax = std::size_t{128} << 20;
 constexpr std::size_t kBytesOfReader = 128;
 
+void push_invalidation(Connection& told, std::optional<ByteView> key) {
+    const bool is_resp3 = told.version == wire::RespVersion::k3;
+    base::Bytes push;
+    wire::RespWriter out(push, told.version);
+    out.push(is_resp3 ? 2 : 3);
+    out.bulk(is_resp3 ? "invalidate" : "message");
+    if (!is_resp3) {
+        out.bulk("__redis__:invalidate");
+    }
+    if (key) {
+        out.array(1);
+        out.bulk(*key);
+    } else {
+        out.null();
+    }
+    if (key || !told.pushes.ends_with(push)) {  // Each partition reports a FLUSHDB.
+        told.push(push);
+    }
+}
+
 }  // namespace
 
 Tracking::Watch& Tracking::join(const Connection& client) {
@@ -180,33 +200,40 @@ void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteVie
     if (how.skips_own && writer == how.own_name) {
         return;
     }
-    RespSession* const other = sessions_.find(how.redirect == 0 ? id : how.redirect);
-    Connection& told = other != nullptr ? other->client() : client;
-    const bool is_resp3 = told.version == wire::RespVersion::k3;
-    if (!is_resp3 && (other == nullptr || how.redirect == 0 || told.subscribed.empty())) {
-        return;
+    if (how.redirect != 0) {
+        reactors_.tell(sessions_.reactor_of(how.redirect),
+                       [id, to = how.redirect, key = std::optional<base::Bytes>(key)](
+                           Tracking& there) { there.redirect(id, to, key); });
+    } else if (client.version == wire::RespVersion::k3) {
+        push_invalidation(client, key);
     }
-    base::Bytes push;
-    wire::RespWriter out(push, told.version);
-    out.push(is_resp3 ? 2 : 3);
+}
+
+void Tracking::redirect(std::uint64_t from, std::uint64_t to, std::optional<ByteView> key) {
+    RespSession* const other = sessions_.find(to);
     if (other == nullptr) {
-        out.bulk("tracking-redir-broken");
-        out.integer(static_cast<std::int64_t>(how.redirect));
-        told.push(push);
+        reactors_.tell(sessions_.reactor_of(from),
+                       [from](Tracking& there) { there.tell_of_broken_redirect(from); });
+    } else if (Connection& told = other->client();
+               told.version == wire::RespVersion::k3 || !told.subscribed.empty()) {
+        push_invalidation(told, key);
+    }
+}
+
+void Tracking::tell_of_broken_redirect(std::uint64_t id) {
+    const auto found = clients_.find(id);
+    if (found == clients_.end()) {
         return;
     }
-    out.bulk(is_resp3 ? "invalidate" : "message");
-    if (!is_resp3) {
-        out.bulk("__redis__:invalidate");
-    }
-    if (key) {
-        out.array(1);
-        out.bulk(*key);
-    } else {
-        out.null();
-    }
-    if (key || !told.pushes.ends_with(push)) {  // Each partition reports a FLUSHDB.
-        told.push(push);
+    Connection& client = *found->second;
+    client.tracked->is_broken = true;
+    if (client.version == wire::RespVersion::k3) {
+        base::Bytes push;
+        wire::RespWriter out(push, client.version);
+        out.push(2);
+        out.bulk("tracking-redir-broken");
+        out.integer(static_cast<std::int64_t>(client.tracked->redirect));
+        client.push(push);
     }
 }
 

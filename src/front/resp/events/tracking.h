@@ -11,6 +11,7 @@
 
 #include "resp/connection.h"
 #include "service/event_watch.h"
+#include "world/counterparts.h"
 
 namespace distkv::resp {
 
@@ -21,7 +22,8 @@ public:
     Tracking(world::World& world, service::Cluster& cluster, const RespSessions& sessions)
         : cluster_(cluster),
           sessions_(sessions),
-          watch_(world, cluster, model::Topic::kChanges, *this) {}
+          watch_(world, cluster, model::Topic::kChanges, *this),
+          reactors_(world, *this) {}
 
     world::Task<base::Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
         return watch_.begun({keyspace}, budget);
@@ -65,12 +67,15 @@ private:
     void note_write(Watch& watch, const Connection& client, base::ByteView key);
     void forget(Watch& watch, Readers::iterator key, base::ByteView writer);
     void invalidate(std::uint64_t id, std::optional<base::ByteView> key, base::ByteView writer);
+    void redirect(std::uint64_t from, std::uint64_t to, std::optional<base::ByteView> key);
+    void tell_of_broken_redirect(std::uint64_t id);
 
     service::Cluster& cluster_;
     const RespSessions& sessions_;
     std::map<std::uint64_t, Connection*> clients_;
     std::map<model::KeyspaceId, Watch> watches_;
     service::EventWatch watch_;
+    world::Counterparts<Tracking> reactors_;
 };
 
 }  // namespace distkv::resp

@@ -233,7 +233,8 @@ void acl_log(Turn& turn) {
     if (turn.words.size() == 3 && says(turn.words[2], "RESET")) {
         audit.note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer, "acl|log",
                     "RESET"});
-        audit.forget_refusals();
+        turn.service.tell_all(turn.client,
+                              [](RespService& there) { there.audit().forget_refusals(); });
         turn.out.simple("OK");
         return;
     }

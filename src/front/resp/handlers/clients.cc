@@ -1,5 +1,6 @@
 // Commands about the RESP connections of this node: CLIENT INFO, LIST, KILL, PAUSE, REPLY.
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 #include "resp/handlers/handlers.h"
@@ -56,19 +57,19 @@ std::string line_of(RespService& service, RespSession& session, distkv::time::Mo
 // A connection fits if it meets every condition that was given.
 struct Filter {
     std::set<std::uint64_t> ids;
-    std::optional<ByteView> address;
+    std::optional<std::string> address;
     std::optional<std::string> type;
-    std::optional<ByteView> user;
+    std::optional<std::string> user;
     bool skips_caller = false;
+    std::uint64_t caller = 0;
 
-    [[nodiscard]] std::vector<RespSession*> sessions(const Turn& turn) const {
+    [[nodiscard]] std::vector<RespSession*> sessions(RespService& service) const {
         std::vector<RespSession*> found;
-        for (const auto& [id, session] : turn.service.sessions().by_id) {
+        for (const auto& [id, session] : service.sessions().by_id) {
             if ((ids.empty() || ids.contains(id)) &&
                 (!address || *address == session->client().peer) &&
                 (!type || *type == (session->client().subscribed.empty() ? "normal" : "pubsub")) &&
-                (!user || *user == user_of(session->client())) &&
-                (!skips_caller || id != turn.client.id)) {
+                (!user || *user == user_of(session->client())) && (!skips_caller || id != caller)) {
                 found.push_back(session);
             }
         }
@@ -127,7 +128,7 @@ Result<void> add_condition(ByteView name, ByteView value, Filter& filter) {
 
 Result<Filter> filter_of_kill(wire::RespArguments words) {
     if (words.size() == 1) {
-        return Filter{.address = words[0]};
+        return Filter{.address = std::string(words[0])};
     }
     Filter filter{.skips_caller = true};
     for (std::size_t i = 0; i < words.size(); i += 2) {
@@ -139,24 +140,40 @@ Result<Filter> filter_of_kill(wire::RespArguments words) {
     return filter;
 }
 
-void say_lines(Turn& turn, const Filter& filter) {
-    const auto now = turn.service.world().mono_now();
+std::string lines_of(const Filter& filter, RespService& service) {
+    const auto now = service.world().mono_now();
     std::string text;
-    for (RespSession* const session : filter.sessions(turn)) {
-        text += line_of(turn.service, *session, now);
+    for (RespSession* const session : filter.sessions(service)) {
+        text += line_of(service, *session, now);
     }
-    turn.out.verbatim("txt", text);
+    return text;
+}
+
+// Returns how many connections fit.
+std::int64_t kill_all(const Filter& filter, RespService& service) {
+    const std::vector<RespSession*> sessions = filter.sessions(service);
+    for (RespSession* const session : sessions) {
+        if (session->client().id == filter.caller) {
+            session->client().closing = true;
+        } else {
+            service.sessions().by_id.erase(session->client().id);
+            session->cancel();
+        }
+    }
+    return std::ssize(sessions);
 }
 
 }  // namespace
 
 void client_info(Turn& turn) {
-    say_lines(turn, {.ids = {turn.client.id}});
+    turn.out.verbatim("txt", lines_of({.ids = {turn.client.id}}, turn.service));
 }
 
-void client_list(Turn& turn) {
+Task<void> client_list(Turn& turn) {
     if (const auto filter = filter_of_list(turn.words.subspan(2))) {
-        say_lines(turn, *filter);
+        const auto each =
+            co_await turn.service.reactors().ask_all(std::bind_front(lines_of, *filter));
+        turn.out.verbatim("txt", std::accumulate(each.begin(), each.end(), std::string()));
     } else {
         turn.out.error(filter.error().detail);
     }
@@ -175,13 +192,15 @@ void client_pause(Turn& turn) {
     } else if (*ms < 0) {
         turn.out.error("ERR timeout is negative");
     } else {
-        turn.service.pause().begin(std::chrono::milliseconds(*ms), says(mode, "ALL"));
+        turn.service.tell_all(turn.client, [ms = *ms, all = says(mode, "ALL")](RespService& there) {
+            there.pause().begin(std::chrono::milliseconds(ms), all);
+        });
         turn.out.simple("OK");
     }
 }
 
 void client_unpause(Turn& turn) {
-    turn.service.pause().lift();
+    turn.service.tell_all(turn.client, [](RespService& there) { there.pause().lift(); });
     turn.out.simple("OK");
 }
 
@@ -198,28 +217,22 @@ void client_reply(Turn& turn) {
     }
 }
 
-void client_kill(Turn& turn) {
-    const auto filter = filter_of_kill(turn.words.subspan(2));
+Task<void> client_kill(Turn& turn) {
+    auto filter = filter_of_kill(turn.words.subspan(2));
     if (!filter) {
         turn.out.error(filter.error().detail);
-        return;
+        co_return;
     }
     if (filter->user && turn.service.users().find(*filter->user) == nullptr) {
-        turn.out.error("ERR No such user " + quoted(*filter->user));
-        return;
+        turn.out.error("ERR No such user " + quoted(ByteView(*filter->user)));
+        co_return;
     }
-    const std::vector<RespSession*> sessions = filter->sessions(turn);
-    for (RespSession* const session : sessions) {
-        if (session->client().id == turn.client.id) {
-            turn.client.closing = true;
-        } else {
-            turn.service.sessions().by_id.erase(session->client().id);
-            session->cancel();
-        }
-    }
+    filter->caller = turn.client.id;
+    const auto each = co_await turn.service.reactors().ask_all(std::bind_front(kill_all, *filter));
+    const std::int64_t killed = std::reduce(each.begin(), each.end());
     if (turn.words.size() > 3) {
-        turn.out.integer(static_cast<std::int64_t>(sessions.size()));
-    } else if (sessions.empty()) {
+        turn.out.integer(killed);
+    } else if (killed == 0) {
         turn.out.error("ERR No such client");
     } else {
         turn.out.simple("OK");

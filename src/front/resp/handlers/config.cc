@@ -181,12 +181,14 @@ Task<Result<void>> carry_out(Turn& turn) {
             {std::string(model::kNotifiedSetting), changes.events}};
         CO_TRY(co_await cluster.change_settings(std::move(one), budget));
     }
-    SlowLog& slow = turn.service.statistics().slow;
-    slow.slower_than_us = changes.slower_than_us.value_or(slow.slower_than_us);
-    slow.entries_max = changes.slow_entries_max.value_or(slow.entries_max);
-    slow.trim();
-    Spikes& spikes = turn.service.statistics().spikes;
-    spikes.threshold_ms = changes.spike_threshold_ms.value_or(spikes.threshold_ms);
+    turn.service.tell_all(turn.client, [changes](RespService& there) {
+        SlowLog& slow = there.statistics().slow;
+        slow.slower_than_us = changes.slower_than_us.value_or(slow.slower_than_us);
+        slow.entries_max = changes.slow_entries_max.value_or(slow.entries_max);
+        slow.trim();
+        Spikes& spikes = there.statistics().spikes;
+        spikes.threshold_ms = changes.spike_threshold_ms.value_or(spikes.threshold_ms);
+    });
     co_return Result<void>();
 }
 
@@ -215,13 +217,15 @@ Task<void> config_set(Turn& turn) {
 }
 
 void config_resetstat(Turn& turn) {
-    Statistics& statistics = turn.service.statistics();
-    for (Statistics::Calls& calls : statistics.calls) {
-        calls = {};
-    }
-    statistics.traffic = {};
-    statistics.errors.clear();
-    statistics.at_reset = turn.service.counters();
+    turn.service.tell_all(turn.client, [](RespService& there) {
+        Statistics& statistics = there.statistics();
+        for (Statistics::Calls& calls : statistics.calls) {
+            calls = {};
+        }
+        statistics.traffic = {};
+        statistics.errors.clear();
+        statistics.at_reset = there.counters();
+    });
     turn.out.simple("OK");
 }
 

@@ -5,6 +5,7 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
+#include "resp/handlers/monitor.h"
 #include "resp/rights.h"
 #include "resp/words.h"
 #include "service/database.h"
@@ -227,7 +228,7 @@ void quit(Turn& turn) {
 void reset(Turn& turn) {
     turn.service.channels().unsubscribe_all(turn.client);
     turn.service.tracking().stop(turn.client);
-    turn.service.sessions().monitors.erase(turn.client.id);
+    stop_monitoring(turn.service, turn.client);
     turn.client.forget();
     start_afresh(turn.service, turn.client);
     turn.out.set_version(turn.client.version);

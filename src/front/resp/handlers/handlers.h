@@ -132,12 +132,12 @@ void client_fresh(Turn& turn);
 void client_trackinginfo(Turn& turn);
 
 // ../blocking.cc
-void client_unblock(Turn& turn);
+Task<void> client_unblock(Turn& turn);
 
 // clients.cc
 void client_info(Turn& turn);
-void client_list(Turn& turn);
-void client_kill(Turn& turn);
+Task<void> client_list(Turn& turn);
+Task<void> client_kill(Turn& turn);
 void client_pause(Turn& turn);
 void client_unpause(Turn& turn);
 void client_reply(Turn& turn);
@@ -150,7 +150,7 @@ void latency_latest(Turn& turn);
 void latency_history(Turn& turn);
 void latency_reset(Turn& turn);
 void latency_doctor(Turn& turn);
-void latency_histogram(Turn& turn);
+Task<void> latency_histogram(Turn& turn);
 
 // config.cc
 void config_get(Turn& turn);
@@ -160,7 +160,7 @@ void config_resetstat(Turn& turn);
 // info.cc
 Task<void> info(Turn& turn);
 // For EXEC. `counted` is what the partition has answered to the same words.
-void info_in_transaction(Turn& turn, const model::OpReply& counted);
+Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted);
 
 // ids.cc
 Task<void> id(Turn& turn);

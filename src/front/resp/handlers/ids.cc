@@ -28,7 +28,7 @@ Task<void> id(Turn& turn) {
         co_return;
     }
     turn.out.bulk(fmt::format("{:016x}-{:04x}-{:02x}-{:08x}", made->sequence, made->coordinator,
-                              world.reactors().self().value, made->incarnation & UINT32_MAX));
+                              world.reactor().value, made->incarnation & UINT32_MAX));
 }
 
 Task<void> sequence(Turn& turn) {

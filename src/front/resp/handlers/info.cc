@@ -7,6 +7,7 @@
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
+#include "resp/totals.h"
 #include "resp/words.h"
 #include "service/database.h"
 
@@ -14,7 +15,7 @@ namespace distkv::resp::answer {
 
 using base::ByteView;
 using distkv::time::Duration;
-using service::Counters;
+
 using namespace std::chrono_literals;
 
 namespace {
@@ -27,6 +28,7 @@ struct Facts {
     Turn& turn;
     service::NodeFacts node;
     std::optional<service::ProcessFacts> process;
+    Totals totals;
     std::optional<model::KeyCount> selected = {};
     std::map<std::uint64_t, model::KeyCount> databases = {};
 };
@@ -36,6 +38,14 @@ std::string line(ByteView name, ByteView value) {
 }
 std::string line(ByteView name, std::integral auto value) {
     return line(name, std::to_string(value));
+}
+
+std::string totals(const Facts& facts, std::initializer_list<ByteView> names) {
+    std::string text;
+    for (const ByteView name : names) {
+        text += line(name, facts.totals.fields.at(name));
+    }
+    return text;
 }
 
 // 150 hundredths are "1.50". `one` is a power of ten.
@@ -62,6 +72,7 @@ std::string server(const Facts& facts) {
            line("redis_mode", facts.turn.client.chooses_nodes ? "cluster" : "standalone") +
            line("distkv_version", facts.node.version) + line("node_id", facts.node.id.value) +
            line("availability_zone", service.cluster().region_of(facts.node.id)) +
+           line("reactors", service.world().reactor_count()) +
            line("arch_bits", 8 * sizeof(void*)) +
            (facts.process ? line("process_id", facts.process->id) : "") +
            line("uptime_in_seconds", service.up_for() / 1s) +
@@ -70,19 +81,10 @@ std::string server(const Facts& facts) {
 
 std::string clients(const Facts& facts) {
     RespService& service = facts.turn.service;
-    std::uint64_t blocked = 0;
-    std::uint64_t subscribed = 0;
-    std::uint64_t tracked = 0;
-    for (const auto& [id, session] : service.sessions().by_id) {
-        blocked += service.waiters().find(id) == nullptr ? 0 : 1;
-        subscribed += session->client().subscribed.empty() ? 0 : 1;
-        tracked += session->client().tracked ? 1 : 0;
-    }
-    const Counters& counters = service.counters();
     const Duration paused = service.pause().left();
-    return line("connected_clients", counters.connections_open) +
-           line("maxclients", counters.connections_max) + line("blocked_clients", blocked) +
-           line("pubsub_clients", subscribed) + line("tracking_clients", tracked) +
+    return totals(facts, {"connected_clients"}) +
+           line("maxclients", service.counters().connections_max) +
+           totals(facts, {"blocked_clients", "pubsub_clients", "tracking_clients"}) +
            line("paused_actions", paused == 0s                    ? "none"
                                   : service.pause().holds_reads() ? "all"
                                                                   : "write") +
@@ -113,28 +115,20 @@ std::string persistence(const Facts& facts) {
 
 std::string stats(const Facts& facts) {
     RespService& service = facts.turn.service;
-    const auto since_reset = [&](ByteView name, std::uint64_t Counters::* what) {
-        return line(name, service.counters().*what - service.statistics().at_reset.*what);
-    };
     const auto subscribed = [&](ByteView name, Subscriptions::Kind kind) {
         return keyspace_of(facts.turn)
                    ? line(name,
                           service.channels().subscribers(*facts.turn.client.keyspace, kind).size())
                    : "";
     };
-    const Traffic& traffic = service.statistics().traffic;
-    return since_reset("total_connections_received", &Counters::connections_accepted) +
-           since_reset("rejected_connections", &Counters::connections_refused) +
-           since_reset("total_commands_processed", &Counters::commands) +
-           since_reset("total_error_replies", &Counters::errors) +
-           since_reset("protocol_errors", &Counters::protocol_errors) +
-           line("total_net_input_bytes", traffic.bytes_in) +
-           line("total_net_output_bytes", traffic.bytes_out) + line("keyspace_hits", traffic.hits) +
-           line("keyspace_misses", traffic.misses) +
+    return totals(facts,
+                  {"total_connections_received", "rejected_connections", "total_commands_processed",
+                   "total_error_replies", "protocol_errors", "total_net_input_bytes",
+                   "total_net_output_bytes", "keyspace_hits", "keyspace_misses"}) +
            subscribed("pubsub_channels", Subscriptions::kChannel) +
            subscribed("pubsub_patterns", Subscriptions::kPattern) +
            subscribed("pubsubshard_channels", Subscriptions::kShard) +
-           line("expired_keys", facts.turn.service.cluster().expired_keys()) +
+           totals(facts, {"expired_keys"}) +
            (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
 }
 
@@ -154,8 +148,8 @@ std::string cpu(const Facts& facts) {
 
 std::string commandstats(const Facts& facts) {
     std::string text;
-    for (std::size_t i = 0; i < all_commands().size(); ++i) {
-        const auto& [count, took, latencies] = facts.turn.service.statistics().calls[i];
+    for (const auto& [i, calls] : facts.totals.calls) {
+        const auto& [count, took, latencies] = calls;
         const auto micros = static_cast<std::uint64_t>(took / 1us);
         if (count > 0) {
             text += line("cmdstat_" + std::string(all_commands()[i].name),
@@ -181,8 +175,8 @@ std::string percentile(const metrics::Histogram& histogram, std::uint64_t per_th
 
 std::string latencystats(const Facts& facts) {
     std::string text;
-    for (std::size_t i = 0; i < all_commands().size(); ++i) {
-        if (const auto& histogram = facts.turn.service.statistics().calls[i].latencies) {
+    for (const auto& [i, calls] : facts.totals.calls) {
+        if (const auto& histogram = calls.latencies) {
             text += line("latency_percentiles_usec_" + std::string(all_commands()[i].name),
                          fmt::format("p50={},p99={},p99.9={}", percentile(*histogram, 500),
                                      percentile(*histogram, 990), percentile(*histogram, 999)));
@@ -193,7 +187,7 @@ std::string latencystats(const Facts& facts) {
 
 std::string errorstats(const Facts& facts) {
     std::string text;
-    for (const auto& [code, count] : facts.turn.service.statistics().errors) {
+    for (const auto& [code, count] : facts.totals.errors) {
         text += line("errorstat_" + code, "count=" + std::to_string(count));
     }
     return text;
@@ -290,19 +284,21 @@ std::string wanted_sections(const Facts& facts) {
 }  // namespace
 
 Task<void> info(Turn& turn) {
-    Facts facts{turn, turn.service.cluster().facts(), turn.service.process()};
+    Facts facts{turn, turn.service.cluster().facts(), turn.service.process(),
+                co_await totals_of_node(turn.service)};
     co_await count_keys(facts);
     turn.out.verbatim("txt", wanted_sections(facts));
 }
 
 // Only the keys of the selected database are counted. Their section is the last.
-void info_in_transaction(Turn& turn, const model::OpReply& counted) {
+Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
     if (const auto* const refusal = std::get_if<base::Error>(&counted.answer)) {
         turn.out.error(refusal->detail);
-        return;
+        co_return;
     }
     std::string text =
-        wanted_sections({turn, turn.service.cluster().facts(), turn.service.process()});
+        wanted_sections({turn, turn.service.cluster().facts(), turn.service.process(),
+                         co_await totals_of_node(turn.service)});
     const ByteView said = std::get<model::MaybeBytes>(counted.answer).value();
     const auto number = service::database_named(turn.client.keyspace_name());
     if (std::size_t at = said.find(commands::kSelectedDatabase); number && at != ByteView::npos) {

@@ -66,7 +66,9 @@ bool said_error(Turn& turn, const Result<T>& keyspace) {
 
 Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
     note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(context)));
-    turn.service.sequences().lapse_all(context.keyspace);
+    turn.service.tell_all(turn.client, [id = context.keyspace](RespService& there) {
+        there.sequences().lapse_all(id);
+    });
     co_return Result<void>();
 }
 

@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
+#include "resp/totals.h"
 #include "resp/words.h"
 
 namespace distkv::resp::answer {
@@ -67,12 +68,14 @@ void latency_history(Turn& turn) {
 }
 
 void latency_reset(Turn& turn) {
-    Spikes& spikes = turn.service.statistics().spikes;
+    const Spikes& spikes = turn.service.statistics().spikes;
     const bool resets =
         !spikes.samples.empty() &&
         (turn.words.size() == 2 || std::ranges::count(turn.words, kLatencyEvent) > 0);
     if (resets) {
-        spikes = {.threshold_ms = spikes.threshold_ms};
+        turn.service.tell_all(turn.client, [ms = spikes.threshold_ms](RespService& there) {
+            there.statistics().spikes = {.threshold_ms = ms};
+        });
     }
     turn.out.integer(resets ? 1 : 0);
 }
@@ -94,19 +97,20 @@ void latency_doctor(Turn& turn) {
 }
 
 // The name of a container stands for its subcommands.
-void latency_histogram(Turn& turn) {
+Task<void> latency_histogram(Turn& turn) {
+    const Totals totals = co_await totals_of_node(turn.service);
     std::set<const Command*> named;
     for (const base::ByteView word : turn.words.subspan(2)) {
         named.insert(command_table().find(word));
     }
     std::map<base::ByteView, const metrics::Histogram*> found;
-    for (std::size_t i = 0; i < all_commands().size(); ++i) {
+    for (const auto& [i, calls] : totals.calls) {
         const Command& command = all_commands()[i];
-        const auto& histogram = turn.service.statistics().calls[i].latencies;
+        const auto& histogram = calls.latencies;
         const base::ByteView container = command.name.substr(0, command.name.find('|'));
         if (histogram && (named.empty() || named.contains(&command) ||
                           named.contains(command_table().find(container)))) {
-            found[command.name] = histogram.get();
+            found[command.name] = &*histogram;
         }
     }
     turn.out.map(found.size());

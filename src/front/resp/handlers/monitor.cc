@@ -56,9 +56,20 @@ void tell_monitors(const Turn& turn) {
     const std::string line = line_for_monitors(turn);
     const RespSessions& sessions = turn.service.sessions();
     for (const std::uint64_t id : sessions.monitors) {
-        if (RespSession* const session = sessions.find(id)) {
-            session->client().push(line);
-        }
+        const auto push = [id, line](RespService& there) {
+            RespSession* const session = there.sessions().find(id);
+            if (session != nullptr && there.sessions().monitors.contains(id)) {
+                session->client().push(line);
+            }
+        };
+        turn.service.reactors().tell(sessions.reactor_of(id), push, world::IfFull::kDrop);
+    }
+}
+
+void stop_monitoring(RespService& service, Connection& client) {
+    if (service.sessions().monitors.contains(client.id)) {
+        service.tell_all(
+            client, [id = client.id](RespService& there) { there.sessions().monitors.erase(id); });
     }
 }
 
@@ -67,7 +78,9 @@ void answer::monitor(Turn& turn) {
         turn.out.error("ERR MONITOR needs a connection; use RESP, or follow a feed");
         return;
     }
-    turn.service.sessions().monitors.insert(turn.client.id);
+    turn.service.tell_all(turn.client, [id = turn.client.id](RespService& there) {
+        there.sessions().monitors.insert(id);
+    });
     turn.out.simple("OK");
 }
 

@@ -6,5 +6,6 @@
 namespace distkv::resp {
 
 void tell_monitors(const Turn& turn);
+void stop_monitoring(RespService& service, Connection& client);
 
 }  // namespace distkv::resp

@@ -74,7 +74,15 @@ const KnownScript* find_script(const Turn& turn, ByteView sha) {
 }
 
 Result<const KnownScript*> load_script(const Turn& turn, ByteView code) {
-    return turn.service.scripts().load(code, turn.service.interpreter());
+    ScriptCache& scripts = turn.service.scripts();
+    const std::uint64_t loads = scripts.loads();
+    const KnownScript* const known = TRY(scripts.load(code, turn.service.interpreter()));
+    // Another reactor may have forgotten a script that this one still knows.
+    if (scripts.loads() != loads || is_subcommand(turn.command)) {
+        turn.service.tell_all(
+            turn.client, [script = *known](RespService& there) { there.scripts().add(script); });
+    }
+    return known;
 }
 
 }  // namespace
@@ -125,7 +133,7 @@ void script_flush(Turn& turn) {
         turn.out.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         return;
     }
-    turn.service.scripts() = {};
+    turn.service.tell_all(turn.client, [](RespService& there) { there.scripts() = {}; });
     turn.out.simple("OK");
 }
 

@@ -156,7 +156,8 @@ void slowlog_len(Turn& turn) {
 }
 
 void slowlog_reset(Turn& turn) {
-    turn.service.statistics().slow.entries.clear();
+    turn.service.tell_all(turn.client,
+                          [](RespService& there) { there.statistics().slow.entries.clear(); });
     turn.out.simple("OK");
 }
 

@@ -18,6 +18,14 @@ namespace {
 constexpr std::size_t kPrefixesMax = 256;
 constexpr std::size_t kPrefixBytesMax = 1024;
 
+constexpr const char* kNoSuchRedirect = "ERR The client ID you want redirect to does not exist";
+
+bool is_known_gone(const Turn& turn, std::uint64_t client) {
+    const RespSessions& sessions = turn.service.sessions();
+    return sessions.reactor_of(client) == sessions.world.reactor() &&
+           sessions.find(client) == nullptr;
+}
+
 Result<Tracked> options_in(const Turn& turn) {
     Tracked wanted;
     bool has_both = false;
@@ -29,8 +37,8 @@ Result<Tracked> options_in(const Turn& turn) {
                 return refuse("ERR A client can only redirect to a single other client");
             }
             wanted.redirect = static_cast<std::uint64_t>(TRY(integer_in(turn.words[++i])));
-            if (turn.service.sessions().find(wanted.redirect) == nullptr) {
-                return refuse("ERR The client ID you want redirect to does not exist");
+            if (is_known_gone(turn, wanted.redirect) || wanted.redirect == 0) {
+                return refuse(kNoSuchRedirect);
             }
         } else if (says(word, "PREFIX") && has_more) {
             wanted.prefixes.emplace_back(turn.words[++i]);
@@ -99,6 +107,15 @@ Result<void> check_change(const std::optional<Tracked>& now, Tracked& wanted) {
 
 Task<Result<void>> switch_tracking(Turn& turn) {
     Tracked wanted = CO_TRY(options_in(turn));
+    if (const std::uint64_t id = wanted.redirect; id != 0) {
+        const auto exists = [id](RespService& there) {
+            return there.sessions().find(id) != nullptr;
+        };
+        if (!CO_TRY(co_await turn.service.reactors().ask(turn.service.sessions().reactor_of(id),
+                                                         exists))) {
+            co_return refuse(kNoSuchRedirect);
+        }
+    }
     Tracking& tracking = turn.service.tracking();
     if (says(turn.words[2], "OFF")) {
         tracking.stop(turn.client);
@@ -167,7 +184,7 @@ void client_getredir(Turn& turn) {
 void client_trackinginfo(Turn& turn) {
     const Tracked how = turn.client.tracked.value_or(Tracked());
     const bool is_broken =
-        how.redirect != 0 && turn.service.sessions().find(how.redirect) == nullptr;
+        how.redirect != 0 && (how.is_broken || is_known_gone(turn, how.redirect));
     std::vector<ByteView> flags = {turn.client.tracked ? "on" : "off"};
     for (const auto& [holds, name] : std::initializer_list<std::pair<bool, ByteView>>{
              {how.broadcasts, "bcast"},

@@ -67,7 +67,7 @@ std::vector<model::Watched> watched_by(const Connection& client) {
 }
 
 // Writes each command's reply from its part of the answers.
-void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
+Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.out.array(transaction.queue.size());
     std::span<const model::OpReply> answers = reply.answers;
     std::vector<base::ByteView> words;
@@ -81,10 +81,12 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
         } else {
             words.assign(queued.words.begin(), queued.words.end());
             Turn part{turn.service, turn.client, *queued.command, words, turn.out};
-            if (queued.answers == 0) {
-                std::get<AnswerNow>(queued.command->how)(part);
+            if (const auto* const now = std::get_if<AnswerNow>(&queued.command->how)) {
+                (*now)(part);
+            } else if (queued.answers == 0) {
+                co_await std::get<AnswerLater>(queued.command->how)(part);
             } else {
-                answer::info_in_transaction(part, answers.front());
+                co_await answer::info_in_transaction(part, answers.front());
                 answers = answers.subspan(1);
             }
         }
@@ -107,7 +109,7 @@ base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
     return {};
 }
 
-void say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
+Task<void> say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.service.counters().count_guard(reply.answers.at(0));
     auto answers = commands::answers_within(reply.answers.at(0));
     if (answers && answers->size() != transaction.ops) {  // Two bodies have the same digest.
@@ -115,9 +117,9 @@ void say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply
     }
     if (!answers) {
         turn.out.error(error_text(answers.error(), true));
-        return;
+        co_return;
     }
-    say_replies(turn, transaction, {.answers = *std::move(answers), .at = reply.at});
+    co_await say_replies(turn, transaction, {.answers = *std::move(answers), .at = reply.at});
 }
 
 }  // namespace
@@ -141,7 +143,8 @@ void queue(Turn& turn) {
     } else {
         queued.words.assign(turn.words.begin(), turn.words.end());
     }
-    if (std::holds_alternative<AnswerLater>(turn.command.how)) {
+    if (std::holds_alternative<AnswerLater>(turn.command.how) &&
+        !only_asks_reactors(turn.command)) {
         if (const auto planned = plan_on_all_keys(turn, queued); !planned) {
             refuse_because(planned.error().detail);
             return;
@@ -210,7 +213,7 @@ Task<void> exec(Turn& turn) {
         co_return;
     }
     if (ops.empty() && watched.empty()) {
-        say_replies(turn, transaction, {});
+        co_await say_replies(turn, transaction, {});
         co_return;
     }
     if (ops.empty()) {
@@ -238,11 +241,11 @@ Task<void> exec(Turn& turn) {
         turn.out.null_array();
     } else if (has_guard) {
         turn.client.seen = std::max(turn.client.seen, reply->at);
-        say_guarded_replies(turn, transaction, *reply);
+        co_await say_guarded_replies(turn, transaction, *reply);
     } else {
         turn.client.seen = std::max(turn.client.seen, reply->at);
         CHECK(reply->answers.size() >= transaction.ops);
-        say_replies(turn, transaction, *reply);
+        co_await say_replies(turn, transaction, *reply);
     }
 }
 

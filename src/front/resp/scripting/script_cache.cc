@@ -82,6 +82,7 @@ Result<const KnownScript*> ScriptCache::load(ByteView code, lua::Interpreter& in
     }
     TRY(interpreter.check(code));
     script.code = code;
+    ++loads_;
     return keep(std::move(script));
 }
 

@@ -28,6 +28,13 @@ public:
     // kInvalid tells the client what is wrong with the code.
     base::Result<const KnownScript*> load(base::ByteView code, lua::Interpreter& interpreter);
 
+    void add(const KnownScript& script) {
+        if (find(script.sha) == nullptr) {
+            keep(script);
+        }
+    }
+    [[nodiscard]] std::uint64_t loads() const { return loads_; }  // Of code that was new.
+
 private:
     const KnownScript* keep(KnownScript script);
 
@@ -36,6 +43,7 @@ private:
     Scripts recent_;
     Scripts older_;
     std::size_t recent_bytes_ = 0;
+    std::uint64_t loads_ = 0;
 };
 
 // Returns the words of the first line, or none if it has no end or its quotes are unbalanced.

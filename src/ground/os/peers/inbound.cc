@@ -112,6 +112,9 @@ base::Result<bool> Inbound::deliver() {
             inbox.push(from_, payload);
         } else {
             TRY(greet(payload));
+            if (!transport_) {
+                return true;
+            }
         }
     }
     return false;
@@ -131,9 +134,24 @@ base::Result<void> Inbound::greet(base::ByteView payload) {
     if (theirs.cluster != peering_.cluster && peering_.options.on_foreign_hello) {
         peering_.options.on_foreign_hello(theirs);
     }
+    const bool is_here = theirs.to.reactor.value < peering_.world.reactor_count();
     TRY(wire::check_hello(theirs, peering_.cluster,
-                          {.node = peering_.me.node, .reactor = peering_.me.reactor}));
+                          {peering_.me.node, is_here ? theirs.to.reactor : peering_.me.reactor}));
     TRY(transport_->check_peer_is(theirs.from.node));
+    if (theirs.to.reactor == peering_.me.reactor) {
+        return answer(theirs);
+    }
+    owner_.pass_on(theirs, release());  // The caller sends nothing more until it has an answer.
+    return {};
+}
+
+void Inbound::take_over(const wire::Hello& theirs) {
+    if (const auto answered = answer(theirs); !answered) {
+        fail(answered.error());
+    }
+}
+
+base::Result<void> Inbound::answer(const wire::Hello& theirs) {
     hello_ = theirs;
     from_ = {.node = theirs.from.node, .reactor = theirs.from.reactor};
     decoder_.set_payload_bytes_max(base::limits::kFrameBytesMax);
@@ -176,13 +194,18 @@ void Inbound::fail(const base::Error& why) {
 
 void Inbound::close() {
     if (transport_) {
-        alarm_.clear();
-        if (std::exchange(watched_, false)) {
-            peering_.poller.remove(transport_->socket().get(), *this);
-        }
-        transport_.reset();
-        owner_.closed(*this);
+        release();
     }
+}
+
+std::unique_ptr<Transport> Inbound::release() {
+    alarm_.clear();
+    readable_ = false;
+    if (std::exchange(watched_, false)) {
+        peering_.poller.remove(transport_->socket().get(), *this);
+    }
+    owner_.closed(*this);
+    return std::move(transport_);
 }
 
 }  // namespace distkv::os

@@ -28,6 +28,8 @@ public:
 
         // Destroys the connection, later.
         virtual void closed(Inbound& connection) = 0;
+        // Gives the connection to the reactor that the hello names.
+        virtual void pass_on(const wire::Hello& hello, std::unique_ptr<Transport> transport) = 0;
 
     protected:
         ~Owner() = default;
@@ -40,6 +42,8 @@ public:
 
     // Returns false if epoll has no room.
     [[nodiscard]] bool watch();
+    // Goes on from a hello that the first reactor has read and checked.
+    void take_over(const wire::Hello& theirs);
 
     void on_ready(Ready ready) override;
 
@@ -60,7 +64,9 @@ private:
     base::Result<bool> deliver();
     base::Result<bool> read_some(std::size_t& budget);
     base::Result<void> greet(base::ByteView payload);
+    base::Result<void> answer(const wire::Hello& theirs);
     base::Result<void> write_hello();
+    std::unique_ptr<Transport> release();
     void fail(const base::Error& why);
 
     Peering& peering_;

@@ -74,20 +74,20 @@ Network::Network(Peering peering, Fd listener)
 Network::~Network() = default;
 
 void Network::set_peer(const world::Address& peer, Endpoint endpoint) {
-    if (const auto aside = asides_.find(peer); aside != asides_.end()) {
-        aside->second->set_endpoint(endpoint);
+    for (const auto* const all : {&outbounds_, &asides_}) {
+        for (const auto& [address, outbound] : *all) {
+            if (address.node == peer.node) {
+                outbound->set_endpoint(endpoint);
+            }
+        }
     }
-    if (Outbound* known = find(peer)) {
-        known->set_endpoint(std::move(endpoint));
-    } else {
-        outbounds_[peer] = std::make_unique<Outbound>(peering_, peer, std::move(endpoint), false);
-    }
+    endpoints_[peer.node] = std::move(endpoint);
 }
 
 base::Result<void> Network::introduce(world::Address peer, std::string endpoint) {
     Endpoint at = TRY(parse_endpoint(endpoint));
-    if (outbounds_.size() >= base::limits::kPeersMax && !outbounds_.contains(peer)) {
-        return base::fail(base::Errc::kInvalid, std::to_string(outbounds_.size()) +
+    if (endpoints_.size() >= base::limits::kPeersMax && !endpoints_.contains(peer.node)) {
+        return base::fail(base::Errc::kInvalid, std::to_string(endpoints_.size()) +
                                                     " peers are known already; no more are "
                                                     "allowed");
     }
@@ -97,9 +97,16 @@ base::Result<void> Network::introduce(world::Address peer, std::string endpoint)
 
 Outbound* Network::find(const world::Address& peer) {
     if (last_used_ == nullptr || last_used_->peer() != peer) {
-        const auto found = outbounds_.find(peer);
+        auto found = outbounds_.find(peer);
         if (found == outbounds_.end()) {
-            return nullptr;
+            const auto at = endpoints_.find(peer.node);
+            if (at == endpoints_.end()) {
+                return nullptr;
+            }
+            found =
+                outbounds_
+                    .emplace(peer, std::make_unique<Outbound>(peering_, peer, at->second, false))
+                    .first;
         }
         last_used_ = found->second.get();
     }
@@ -130,6 +137,9 @@ base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base:
     }
     if (to == peering_.me) {
         return send_to_self(std::move(payload));
+    }
+    if (to.node == peering_.me.node) {
+        return send_within(peering_.world, to.reactor, std::move(payload));
     }
     if (outbound == nullptr) {
         return base::fail(base::Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
@@ -217,6 +227,22 @@ bool Network::has_more() const {
 void Network::accepted(Fd socket) {
     ++peering_.counters.accepts;
     prepare_socket(socket, peering_.options.socket);
+    add_inbound(peering_.answering(std::move(socket)));
+}
+
+void Network::pass_on(const wire::Hello& hello, std::unique_ptr<Transport> transport) {
+    auto adopt = [hello, transport = std::move(transport)](world::World& there) mutable {
+        if (Inbound* const added =
+                static_cast<Network&>(there.network()).add_inbound(std::move(transport))) {
+            added->take_over(hello);
+        }
+    };
+    // If that reactor is full, the connection closes, and the peer calls again.
+    static_cast<void>(peering_.world.reactors().post(hello.to.reactor, std::move(adopt)));
+}
+
+// Returns null if there is no room for it.
+Inbound* Network::add_inbound(std::unique_ptr<Transport> transport) {
     if (inbounds_.size() >= peering_.options.inbound_max) {
         evict_a_stranger();
     }
@@ -225,16 +251,17 @@ void Network::accepted(Fd socket) {
             peering_.world.log().warn("connection_refused",
                                       {{"connections", inbounds_.size()}, {"left_out", *left_out}});
         }
-        return;
+        return nullptr;
     }
     Inbound::Owner& owner = *this;
-    auto connection =
-        std::make_unique<Inbound>(peering_, owner, peering_.answering(std::move(socket)));
+    auto connection = std::make_unique<Inbound>(peering_, owner, std::move(transport));
     Inbound& added = *connection;
     inbounds_.push_back(std::move(connection));
     if (!added.watch()) {
         added.close();
+        return nullptr;
     }
+    return &added;
 }
 
 // Connections that never send a hello must not keep real peers out.

@@ -20,7 +20,7 @@ public:
     Network(Peering peering, Fd listener);
     ~Network() override;
 
-    // Sets the endpoint of a peer, which send() needs. Call it again if the peer moves.
+    // Sets the endpoint of a peer's node, which send() needs. Call it again if the node moves.
     void set_peer(const world::Address& peer, Endpoint endpoint);
 
     base::Result<void> introduce(world::Address peer, std::string endpoint) override;
@@ -46,15 +46,18 @@ private:
     void deliver_to_self();
     void refill();
     void accepted(Fd socket);
+    Inbound* add_inbound(std::unique_ptr<Transport> transport);
     void evict_a_stranger();
 
     world::Inbox& inbox() override { return world::Network::inbox(); }
     void wants_turn(Inbound& connection) override;
     void became_peer(Inbound& connection) override;
     void closed(Inbound& connection) override;
+    void pass_on(const wire::Hello& hello, std::unique_ptr<Transport> transport) override;
 
     Peering peering_;
     time::MonoTime now_;
+    std::map<base::NodeId, Endpoint> endpoints_;
     std::map<world::Address, std::unique_ptr<Outbound>> outbounds_;
     std::map<world::Address, std::unique_ptr<Outbound>> asides_;  // For send_aside().
     Outbound* last_used_ = nullptr;                               // A cache: frames come in runs.

@@ -186,9 +186,9 @@ TEST(Network, FindsAPeerAgainThatWasRestarted) {
     const auto a = make_node(quiet_options(1, &lines));
     NodeOptions b_options = quiet_options(2);
     auto b = make_node(b_options);
-    b_options.listen = loopback(b->port({0}));
+    b_options.listen = loopback(b->port());
     introduce(*a, 1, *b, 2);
-    const Endpoint a_at = loopback(a->port({0}));
+    const Endpoint a_at = loopback(a->port());
     std::atomic<int> rounds = 0;
     b->start(echo_until_stopped);
     a->start([&](World& world) -> Task<void> {
@@ -266,7 +266,7 @@ TEST(Network, SomebodyElseAtThePeersAddressIsRefused) {
     Lines lines;
     const auto a = make_node(quiet_options(1));
     const auto b = make_node(quiet_options(2, &lines));
-    a->set_peer(address(3), loopback(b->port({0})));
+    a->set_peer(address(3), loopback(b->port()));
     b->start(echo_until_stopped);
     a->start([](World& world) { return expect_no_connection(world, address(3)); });
     a->join();
@@ -290,8 +290,8 @@ TEST(Network, RoomComesBackWhenFramesForADeadPeerAreDropped) {
 TEST(Network, APeerMayBeGivenByName) {
     const auto a = make_node(quiet_options(1));
     const auto b = make_node(quiet_options(2));
-    a->set_peer(address(2), {.host = "localhost", .port = b->port({0})});
-    b->set_peer(address(1), loopback(a->port({0})));
+    a->set_peer(address(2), {.host = "localhost", .port = b->port()});
+    b->set_peer(address(1), loopback(a->port()));
     b->start(echo_until_stopped);
     a->start([](World& world) -> Task<void> {
         EXPECT_TRUE(world.network().send(address(2), "x"));

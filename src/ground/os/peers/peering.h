@@ -52,7 +52,7 @@ struct NetworkOptions {
     // Gets the hellos of nodes of other clusters, on the reactor that refuses them.
     std::function<void(const wire::Hello&)> on_foreign_hello = nullptr;
 
-    std::size_t inbound_max = base::limits::kPeersMax;
+    std::size_t inbound_max = 4 * base::limits::kPeersMax;  // Each reactor of a peer may call.
 
     // Nodes send to each other many times a second, so a cut is noticed soon. The kernel's
     // acknowledgements decide, since a new connection would not help a node that is busy or paused.

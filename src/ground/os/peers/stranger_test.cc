@@ -53,7 +53,7 @@ struct Host {
             co_await world.network().receive();
         }
     }
-    [[nodiscard]] std::uint16_t port() const { return node->port({0}); }
+    [[nodiscard]] std::uint16_t port() const { return node->port(); }
 };
 
 Bytes frame(const Bytes& payload) {

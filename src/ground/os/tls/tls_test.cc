@@ -112,7 +112,7 @@ TEST_F(Tls, AUsersCertificateIsNoPeers) {
     user.client_tls->fingerprint = fingerprint_of(authority_.certificate);
     run_node(user, [&node](World& world) -> Task<void> {
         const auto stream =
-            co_await world.streams().connect("tls://" + to_string(loopback(node->port({0}))));
+            co_await world.streams().connect("tls://" + to_string(loopback(node->port())));
         EXPECT_FALSE(stream && co_await (*stream)->read(1));
     });
     EXPECT_TRUE(wait_until([&] { return lines.contains("certificate purpose"); }));
@@ -162,7 +162,7 @@ TEST_F(Tls, PlainAndTlsDoNotMix) {
     EXPECT_TRUE(lines.contains("the peer speaks TLS, and this node does not"));
     const auto node = make_node(options(2, "node-2", &lines));
     node->start(echo_until_stopped);
-    Stranger plain(node->port({0}));
+    Stranger plain(node->port());
     plain.say_hello(kCluster, 1, 2);
     EXPECT_TRUE(plain.is_thrown_out());
     EXPECT_TRUE(wait_until([&] { return lines.contains("warn stranger_refused"); }));

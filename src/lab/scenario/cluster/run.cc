@@ -51,12 +51,18 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
     for (std::size_t i = run.nodes; run.branches && i < layout.servers; ++i) {
         sites[i].place = sites[layout.stands_like({i + 1}).value - 1].place;
     }
+    base::Rng rng = base::Rng(run.seed).fork("reactors");
+    std::vector<std::size_t> reactors(layout.servers, run.reactors);
+    if (rng.below(2) == 0) {
+        std::ranges::generate(reactors, [&] { return 1 + rng.below(run.reactors); });
+    }
     return {.seed = run.seed,
             .sites = std::move(sites),
             .length = run.length,
             .heal_percent = 50,
             .weather = weather_of(run),
             .reactors_per_node = 1,
+            .reactors = std::move(reactors),
             .clock_error_max = 50ms,
             .good_clocks = layout.good_clocks,
             // A cluster that is still forming has no keyspace for their clients.
@@ -102,12 +108,14 @@ public:
 
 private:
     void after_event() {
-        const auto ran = bed_.up.find(std::exchange(planet_.stage().ran_last, {}));
-        if (ran == bed_.up.end()) {
+        const auto ran = bed_.reactors.find(std::exchange(planet_.stage().ran_last, {}));
+        if (ran == bed_.reactors.end()) {
             return;
         }
         node::Running& node = *ran->second;
-        notify(bed_.on.event, node);
+        if (node.world.is_first_reactor()) {
+            notify(bed_.on.event, node);
+        }
         if (run_.watch) {
             run_.watch(node);
         }
@@ -161,12 +169,31 @@ private:
         }
         while (!world.stopping() && !bed_.dead().contains(id)) {
             const base::Result<void> ended =
-                co_await node::run(world, options_for(id),
+                co_await node::run(world, options_for(id, world.reactor_count()),
                                    [this](node::Running& running) { return accompany(running); });
             if (!ended) {
                 notify(bed_.on.failure, id, ended.error());
             }
+            if (world.reactor_count() > 1) {
+                co_await end_reactor(world, ended.has_value());
+            }
             co_await world.sleep_for(kRestartServerAfter);
+        }
+    }
+
+    // The process ends with its last reactor. A service manager starts it again if one has failed.
+    Task<void> end_reactor(World& world, bool is_clean) {
+        const bool has_failed = world.shared_tally("failed reactors").add(is_clean ? 0 : 1) > 0;
+        if (world.shared_tally("ended reactors").add(1) < world.reactor_count()) {
+            co_await world.sleep_for(run_.length * 2);
+        }
+        world.ask_to_stop();
+        if (has_failed) {
+            bed_.after(2 * kRestartServerAfter, [&machine = planet_.node(world.node())] {
+                if (!machine.up()) {
+                    machine.start();
+                }
+            });
         }
     }
 
@@ -182,10 +209,17 @@ private:
 
     Task<void> accompany(node::Running& running) {
         const NodeId id = running.world.node();
-        bed_.up[id] = &running;
-        const OnExit on_exit([this, id, &running] {
+        const bool is_first = running.world.is_first_reactor();
+        bed_.reactors[running.world.address()] = &running;
+        if (is_first) {
+            bed_.up[id] = &running;
+        }
+        const OnExit on_exit([this, id, is_first, &running] {
             notify(bed_.on.stop, running);
-            bed_.up.erase(id);
+            bed_.reactors.erase(running.world.address());
+            if (is_first) {
+                bed_.up.erase(id);
+            }
         });
         while (running.directory.state().find(id) == nullptr) {
             co_await running.world.sleep_for(kJoinPoll);
@@ -193,13 +227,16 @@ private:
         bed_.joined.insert(id);
         world::Scope tasks(running.world.scheduler());
         for (const auto& workload : workloads_) {
-            workload->start_on_server(tasks, running);
+            if (is_first) {
+                workload->start_on_server(tasks, running);
+            }
+            workload->start_on_reactor(tasks, running);
         }
         co_await tasks.join();
         co_await running.world.sleep_for(1h);
     }
 
-    node::AssemblyOptions options_for(NodeId node) {
+    node::AssemblyOptions options_for(NodeId node, std::size_t reactors) {
         node::AssemblyOptions options =
             simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
                            {.cluster = {run_.seed + 1},
@@ -221,6 +258,7 @@ private:
         if (run_.seed % 4 == 3) {
             options.work_at_once = 48;  // Most scripts are then large requests.
         }
+        options.enrolment.info.reactors = reactors;
         options.audit_every = 15s;
         options.resp.shutdown_grace = 1s;
         options.shutdown_grace = 2s;

@@ -48,6 +48,7 @@ node::AssemblyOptions options_of(const World& world, std::string region, std::ui
     options.host.log.zeros_ahead = 4096;
     options.host.flush_bytes = kFlushEntries * multiraft::kEntryBytesMin;
     options.tier_bytes = 64 << 10;
+    options.enrolment.info.reactors = world.reactor_count();
     options.http.endpoint = host_of(world.node().value) + ":8009";
     return options;
 }
@@ -80,6 +81,12 @@ ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions region
       }) {
     if (std::getenv("DISTKV_DIARY") != nullptr) {  // Prints the logs of the nodes.
         planet_.stage().diary = [](std::string_view line) { std::cout << line << '\n'; };
+    }
+}
+
+void ThreeNodes::set_reactors(const std::vector<std::size_t>& counts) {
+    for (std::size_t i = 0; i < counts.size(); ++i) {
+        planet_.node({i + 1}).set_reactors(counts[i]);
     }
 }
 
@@ -159,6 +166,9 @@ Task<void> ThreeNodes::serve(World& world) {
 }
 
 Task<void> ThreeNodes::accompany(node::Running& running) {
+    if (!running.world.is_first_reactor()) {
+        co_return;
+    }
     const NodeId node = running.world.node();
     world::Scope tasks(running.world.scheduler());
     running_[node] = &running;

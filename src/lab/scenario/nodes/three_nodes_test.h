@@ -51,6 +51,8 @@ public:
     // Tells the keyspace nothing, neither its regions nor async. Call it before run().
     void keep_defaults() { keeps_defaults_ = true; }
 
+    // Sets the counts of the first nodes. Call it before run(). Acts run on first reactors.
+    void set_reactors(const std::vector<std::size_t>& counts);
     // Changes the options of every node. Set it before run().
     std::function<void(node::AssemblyOptions&)> configure = [](node::AssemblyOptions&) {};
 

@@ -100,7 +100,7 @@ std::optional<world::Address> PartitionCluster::address_of(GroupId group,
     if (branch == nullptr || !branch->replicas.contains(replica)) {
         return std::nullopt;
     }
-    return world::data_address(branch->replicas.at(replica).node);
+    return world::control_address(branch->replicas.at(replica).node);
 }
 
 partition::GroupState PartitionCluster::state_of(GroupId group) const {

@@ -107,7 +107,7 @@ multiraft::HostServices RaftCluster::services(World& world) {
             if (found == directory_.end()) {
                 return std::nullopt;
             }
-            return world::data_address(found->second.node);
+            return world::control_address(found->second.node);
         },
         .make_machine =
             [this, &world](GroupId group, ReplicaId) {
@@ -151,7 +151,7 @@ RaftCluster::Running::~Running() {
 }
 
 Task<void> RaftCluster::run_node(World& world) {
-    if (world.reactors().self() != base::ReactorId{0}) {
+    if (world.reactor() != base::ReactorId{0}) {
         co_return;
     }
     while (!world.stopping()) {

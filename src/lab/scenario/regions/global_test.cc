@@ -158,7 +158,8 @@ TEST(GlobalLong, AWriteTakesOneRoundTripAndWeakerReadsStayLocal) {
         co_await here.node.world.sleep_for(5s);
         co_await here.say("SELECT world");
         const time::Duration write = co_await here.median("SET a 1", "OK");
-        EXPECT_LT(write, *here.node.host.measured_round_trip(world::data_address({4})) * 115 / 100);
+        EXPECT_LT(write,
+                  *here.node.host.measured_round_trip(world::control_address({4})) * 115 / 100);
     });
     for (std::uint64_t node = 7; node <= 9; ++node) {
         const auto read = [](Globetrotter& here) -> Task<void> {

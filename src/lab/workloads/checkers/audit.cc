@@ -74,7 +74,7 @@ public:
         });
     }
 
-    void start_on_server(world::Scope& tasks, node::Running& running) override {
+    void start_on_reactor(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("auditor", audit(running));
     }
 

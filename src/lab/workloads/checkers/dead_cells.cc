@@ -81,7 +81,7 @@ class DeadCells final : public Workload {
 public:
     using Workload::Workload;
 
-    void start_on_server(world::Scope& tasks, node::Running& running) override {
+    void start_on_reactor(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("dead_cells", search(running));
     }
 

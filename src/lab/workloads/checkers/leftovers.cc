@@ -13,7 +13,7 @@ public:
         if (!bed_.is_all_healed()) {
             return;
         }
-        for (const auto& [node, running] : bed_.up) {
+        for (const auto& [node, running] : bed_.reactors) {
             for (const auto& [group, machine] : running->store.machines()) {
                 const partition::Transactions& kept = machine->now().transactions;
                 const auto leading = running->partitions.replicas.lead_now(group);

@@ -99,7 +99,7 @@ private:
                     fmt::format("group {} has two replicas on node {}", group, replica.node));
             }
         }
-        const auto leaders = std::ranges::count_if(bed_.up, [&](const auto& at) {
+        const auto leaders = std::ranges::count_if(bed_.reactors, [&](const auto& at) {
             const multiraft::GroupView* here = at.second->host.find(group);
             return here != nullptr && here->is_leader();
         });
@@ -127,7 +127,7 @@ private:
             return;
         }
         std::optional<time::Duration> age;
-        for (const auto& [node, running] : bed_.up) {
+        for (const auto& [node, running] : bed_.reactors) {
             age = age ? age : running->partitions.replicas.age_of(group);
         }
         if ((!age || *age > kAgeMax) && !waits_for_stamps(bed_)) {

@@ -68,7 +68,7 @@ public:
                 const auto leads = [group](const auto& at) {
                     return at.second->partitions.standbys.has_permission(group);
                 };
-                if (has_standby && std::ranges::none_of(bed_.up, leads)) {
+                if (has_standby && std::ranges::none_of(bed_.reactors, leads)) {
                     bed_.miss(
                         fmt::format("group {} is lost, but its standby has not taken over", group));
                 }

@@ -102,6 +102,8 @@ public:
     }
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("create", create(running));
+    }
+    void start_on_reactor(world::Scope& tasks, node::Running& running) override {
         if (run_.seed % 4 < 2 && !changes_modes(run_)) {
             tasks.spawn("operator", operate(running));
         }
@@ -426,7 +428,7 @@ private:
                                 keyspace.regions.size(), keyspace.paused.size()));
         }
         count("losers of conflicts", losers_.size());
-        for (const auto& [node, running] : bed_.up) {
+        for (const auto& [node, running] : bed_.reactors) {
             judge_rounds(*running);
             count("backlogs merged", running->partitions.merger.counts().backlogs);
         }

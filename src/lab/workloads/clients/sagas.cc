@@ -197,7 +197,7 @@ private:
     }
 
     void check_at_end(bool all_healed) override {
-        for (const auto& [node, running] : bed_.up) {
+        for (const auto& [node, running] : bed_.reactors) {
             for (const auto& [group, machine] : running->store.machines()) {
                 const partition::Record& record = machine->now();
                 if (all_healed && record.counts.sagas != 0 && record.state.is_home() &&

@@ -47,6 +47,8 @@ public:
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("operator", operate(running));
+    }
+    void start_on_reactor(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("corruption", corrupt_a_replica(running));
     }
 
@@ -112,7 +114,7 @@ private:
 
     // Counts the running replicas whose log reaches the index. Nothing can repair the only one.
     [[nodiscard]] std::ptrdiff_t copies_of(base::GroupId group, std::uint64_t index) const {
-        return std::ranges::count_if(bed_.up, [&](const auto& at) {
+        return std::ranges::count_if(bed_.reactors, [&](const auto& at) {
             const multiraft::GroupView* const here = at.second->host.find(group);
             return here != nullptr && here->core.log().last_index() >= index;
         });

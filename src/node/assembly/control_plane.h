@@ -1,5 +1,4 @@
-// What a node has once, however many reactors it runs. It lives on the reactor at
-// world::control_address().
+// A reactor's view of the cluster. The first reactor does the work, and the others follow it.
 #pragma once
 
 #include "control/failover/failovers.h"
@@ -13,8 +12,8 @@ struct ReactorStorage;
 
 // What the node knows about its cluster. The control plane writes it, and the storage of a reactor
 // reads nothing else of the node.
-struct Bulletin {
-    explicit Bulletin(world::World& world) : copy(world), addresses(world, copy) {}
+struct Knowledge {
+    explicit Knowledge(world::World& world) : copy(world), addresses(world, copy) {}
 
     [[nodiscard]] bool has_condition(base::NodeId node, control::Condition why) const {
         return probes != nullptr && probes->conditions_of(node).has(why);
@@ -26,15 +25,15 @@ struct Bulletin {
 
     control::DirectoryCopy copy;
     control::AddressBook addresses;
-    const control::Probes* probes = nullptr;  // Null while the log is opened.
+    control::Probes* probes = nullptr;  // Null while the log is opened.
 };
 
 // Watches the other nodes and talks to the directory. While this node leads the directory, it also
 // places replicas and decides failovers.
 struct ControlPlane {
-    ControlPlane(Bulletin& bulletin, ReactorStorage& first);
+    ControlPlane(Knowledge& knowledge, ReactorStorage& reactor);
 
-    void start(world::Scope& actors);
+    void start(world::Scope& actors, bool is_first);
 
     control::Probes probes;
     control::DirectoryClient directory;

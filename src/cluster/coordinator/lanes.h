@@ -1,0 +1,71 @@
+// Carries the first attempts of pipelines to the other reactors of this node, without encoding
+// them. The tasks of a pass share one message to each reactor.
+//
+// A lane tries only what can begin at once. Anything else comes back as kRetry, and then goes the
+// way of a request to another node.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "partition/partitions.h"
+#include "world/counterparts.h"
+
+namespace distkv::coordinator {
+
+class Lanes {
+public:
+    // It returns to the reactor that sent it, which uses its memory again.
+    struct Trip {
+        base::GroupId group;
+        model::Request request;  // Its context points to nothing.
+        base::Result<model::Reply> reply;
+        bool is_proposed = false;  // If not, an error means that nothing has happened.
+        std::uint64_t sender = 0;  // Sender::number().
+        std::size_t part = 0;      // For the sender.
+    };
+
+    // Gets its trips back, unless it has ended. It must not wait.
+    struct Sender : world::PendingCalls::Call {
+        Sender(world::World& world, std::function<void(Trip&)> its_take)
+            : Call(world.pending_calls()), take(std::move(its_take)) {}
+        std::function<void(Trip&)> take;
+    };
+
+    Lanes(world::World& world, partition::Partitions& partitions);
+
+    // Its fields still have the values of an earlier trip.
+    std::unique_ptr<Trip> new_trip();
+    void send(base::ReactorId to, std::unique_ptr<Trip> trip);
+
+    [[nodiscard]] std::uint64_t trips() const { return trips_; }
+    [[nodiscard]] std::uint64_t messages() const { return messages_; }
+
+private:
+    using Trips = std::vector<std::unique_ptr<Trip>>;
+    struct Lane {
+        Trips out;
+        Trips back;
+        std::size_t under_way = 0;  // Sent there, and not back yet.
+    };
+
+    world::Task<void> post_all();
+    void arrive(base::ReactorId from, Trips asked, Trips answered);
+    void serve(base::ReactorId from, std::unique_ptr<Trip> trip);
+    world::Task<void> await_write(base::ReactorId from, std::unique_ptr<Trip> trip,
+                                  partition::PendingWrite pending);
+    void send_back(base::ReactorId to, std::unique_ptr<Trip> trip);
+    void end(std::unique_ptr<Trip> trip);
+
+    world::World& world_;
+    partition::Partitions& partitions_;
+    std::vector<Lane> lanes_;  // By reactor.
+    Trips spare_;
+    std::uint64_t trips_ = 0;
+    std::uint64_t messages_ = 0;
+    world::Signal has_trips_{world_.scheduler()};
+    world::Scope tasks_{world_.scheduler()};
+    world::Counterparts<Lanes> others_{world_, *this};
+};
+
+}  // namespace distkv::coordinator

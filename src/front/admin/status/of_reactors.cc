@@ -1,0 +1,48 @@
+// Joins what the reactors of this node know into its answers to RegionWatch.
+#include "admin/status/held_keys.h"
+#include "admin/status/region_watch.h"
+
+namespace distkv::admin {
+
+using world::Task;
+
+Task<RegionReport> RegionWatch::node_report() {
+    co_return joined(co_await reactors_.ask_all(std::mem_fn(&RegionWatch::own)));
+}
+
+Task<HotList> RegionWatch::node_heat(base::NodeId asker) {
+    auto each =
+        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_heat(asker); });
+    HotList all;
+    for (HotList& one : each) {
+        std::ranges::move(one.partitions, std::back_inserter(all.partitions));
+        std::ranges::move(one.keys, std::back_inserter(all.keys));
+    }
+    co_return all;
+}
+
+Task<TransactionList> RegionWatch::node_transactions(ListTransactions asked, base::NodeId asker) {
+    const auto work = [=](RegionWatch& there) { return there.own_transactions(asked, asker); };
+    co_return joined(co_await reactors_.ask_all(work), asked.limit);
+}
+
+Task<NodeLedger> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
+    auto each =
+        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_ledger(keyspace); });
+    NodeLedger all = std::move(each.front());
+    for (NodeLedger& one : std::span(each).subspan(1)) {
+        all.replicas += one.replicas;
+        std::ranges::move(one.lines, std::back_inserter(all.lines));
+    }
+    co_return all;
+}
+
+// The question arrives behind the changes of the directory.
+Task<void> RegionWatch::await_reactors() {
+    const auto ask_all = [](RegionWatch& first) -> Task<base::Result<bool>> {
+        co_return (co_await first.reactors_.ask_all([](RegionWatch&) { return true; })).front();
+    };
+    static_cast<void>(co_await reactors_.ask(world::kFirstReactor, ask_all));
+}
+
+}  // namespace distkv::admin

@@ -1,0 +1,68 @@
+#include "resp/totals.h"
+
+#include "resp/session.h"
+
+namespace distkv::resp {
+
+namespace {
+
+Totals totals_of_reactor(RespService& service) {
+    using service::Counters;
+    const Statistics& statistics = service.statistics();
+    const auto since_reset = [&](std::uint64_t Counters::* what) {
+        return service.counters().*what - statistics.at_reset.*what;
+    };
+    Totals own{
+        .fields = {{"connected_clients", service.counters().connections_open},
+                   {"total_connections_received", since_reset(&Counters::connections_accepted)},
+                   {"rejected_connections", since_reset(&Counters::connections_refused)},
+                   {"total_commands_processed", since_reset(&Counters::commands)},
+                   {"total_error_replies", since_reset(&Counters::errors)},
+                   {"protocol_errors", since_reset(&Counters::protocol_errors)},
+                   {"total_net_input_bytes", statistics.traffic.bytes_in},
+                   {"total_net_output_bytes", statistics.traffic.bytes_out},
+                   {"keyspace_hits", statistics.traffic.hits},
+                   {"keyspace_misses", statistics.traffic.misses},
+                   {"expired_keys", service.cluster().expired_keys()}},
+        .errors = statistics.errors};
+    std::uint64_t& blocked = own.fields["blocked_clients"];
+    std::uint64_t& subscribed = own.fields["pubsub_clients"];
+    std::uint64_t& tracked = own.fields["tracking_clients"];
+    for (const auto& [id, session] : service.sessions().by_id) {
+        blocked += service.waiters().find(id) == nullptr ? 0 : 1;
+        subscribed += session->client().subscribed.empty() ? 0 : 1;
+        tracked += session->client().tracked ? 1 : 0;
+    }
+    for (std::size_t i = 0; i < statistics.calls.size(); ++i) {
+        if (const auto& [count, took, latencies] = statistics.calls[i]; count > 0 || latencies) {
+            own.calls[i] = {count, took, latencies ? std::optional(*latencies) : std::nullopt};
+        }
+    }
+    return own;
+}
+
+}  // namespace
+
+world::Task<Totals> totals_of_node(RespService& service) {
+    const std::vector<Totals> each = co_await service.reactors().ask_all(&totals_of_reactor);
+    Totals all;
+    for (const Totals& one : each) {
+        for (const auto& [name, count] : one.fields) {
+            all.fields[name] += count;
+        }
+        for (const auto& [code, count] : one.errors) {
+            all.errors[code] += count;
+        }
+        for (const auto& [place, calls] : one.calls) {
+            Totals::Calls& sum = all.calls[place];
+            sum.count += calls.count;
+            sum.took += calls.took;
+            if (calls.latencies) {
+                (sum.latencies ? *sum.latencies : sum.latencies.emplace()).add(*calls.latencies);
+            }
+        }
+    }
+    co_return all;
+}
+
+}  // namespace distkv::resp

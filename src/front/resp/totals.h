@@ -1,0 +1,23 @@
+// What the reactors of a node have counted about their RESP clients, since CONFIG RESETSTAT.
+#pragma once
+
+#include "resp/service.h"
+
+namespace distkv::resp {
+
+struct Totals {
+    struct Calls {
+        std::uint64_t count = 0;
+        time::Duration took{};
+        std::optional<metrics::Histogram> latencies;
+    };
+
+    std::map<base::ByteView, std::uint64_t> fields;  // By their names in INFO.
+    std::map<std::size_t, Calls> calls;              // By their places in all_commands().
+    std::map<std::string, std::uint64_t> errors;
+};
+
+// Leaves out a reactor that does not answer.
+world::Task<Totals> totals_of_node(RespService& service);
+
+}  // namespace distkv::resp

@@ -1,0 +1,98 @@
+#include "node/assembly/together.h"
+
+#include "node/assembly/folders.h"
+
+namespace distkv::node {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLookAtReactorsEvery = 2ms;
+
+// The directory has heard of this start, so it puts no more replicas on the surplus.
+bool has_left_surplus(const Running& running, std::size_t wanted) {
+    const directory::State& state = running.directory.state();
+    const base::NodeId node = running.world.node();
+    const directory::Member* const member = state.find(node);
+    const auto is_on_surplus = [&](const auto& at) {
+        return at.second.node == node && at.second.reactor.value >= wanted;
+    };
+    return member != nullptr && member->info.reactors == wanted && running.directory.is_fresh() &&
+           member->said >= running.clock.floor() &&
+           std::ranges::none_of(state.branches_on(node), [&](base::GroupId group) {
+               return std::ranges::any_of(state.find(group)->replicas, is_on_surplus);
+           });
+}
+
+}  // namespace
+
+Task<bool> Together::await_start() {
+    ready_.add(1);
+    while (world_.is_first_reactor() ? ready_.value() < world_.reactor_count() : !ports_) {
+        if (world_.stopping()) {
+            co_return false;
+        }
+        co_await world_.sleep_for(kLookAtReactorsEvery);
+    }
+    co_return true;
+}
+
+void Together::start_others(Ports ports) {
+    running_.directory.copy().share();
+    others_.tell_all([ports](Together& there) { there.ports_ = ports; });
+}
+
+Task<void> Together::await_last_client(time::MonoTime due) {
+    without_clients_.add(1);
+    while (without_clients_.value() < world_.reactor_count() && world_.mono_now() < due) {
+        co_await world_.sleep_for(kLookAtReactorsEvery);
+    }
+}
+
+Task<base::Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
+    world::Tally checked = world.shared_tally("folders checked");
+    if (world.is_first_reactor() && world.reactor_count() > 1) {
+        CO_TRY(co_await open_folders(world, owner));
+        checked.add(1);
+    }
+    while (!world.is_first_reactor() && checked.value() == 0) {
+        if (world.stopping()) {
+            co_return false;
+        }
+        co_await world.sleep_for(kLookAtReactorsEvery);
+    }
+    co_return true;
+}
+
+void stop_other_reactors(world::World& world) {
+    for (base::ReactorId to; to.value < world.reactor_count(); ++to.value) {
+        if (to != world.reactor()) {
+            world.reactors().answer(to, [](world::World& there) { there.ask_to_stop(); });
+        }
+    }
+}
+
+Task<void> retire_reactors(Running& running, std::size_t wanted) {
+    world::World& world = running.world;
+    world.log().warn("surplus_reactors", {{"wanted", wanted},
+                                          {"running", world.reactor_count()},
+                                          {"why", "their replicas must move to other nodes"}});
+    const auto may_go_on = [wanted](Running& there) {
+        return there.world.reactor().value < wanted || there.host.log().groups().empty();
+    };
+    for (;; co_await world.sleep_for(1s)) {
+        if (!has_left_surplus(running, wanted)) {
+            continue;
+        }
+        const std::vector<bool> agreed = co_await running.reactors.ask_all(may_go_on);
+        if (agreed == std::vector(world.reactor_count(), true) &&
+            co_await give_up_folders(world, wanted)) {
+            world.log().info("surplus_reactors_are_empty", {});
+            co_return;
+        }
+    }
+}
+
+}  // namespace distkv::node
