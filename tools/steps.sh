@@ -74,6 +74,9 @@ STEPS=(
     "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
     "ipv6          | waits | IPv6 and TLS: init, cli, bench, router, recover   | release"
     "compaction    | waits | docs/operate/compaction.md, to the letter         | release"
+    "reactors      | waits | several reactors are one server to their clients  | release"
+    "cores         | waits | docs/operate/cores.md, to the letter              | release"
+    "golden        | waits | the data and backups of tests/golden are read     | release"
     "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
     "deploy        | waits | docs/operate/deploy.md, to the letter             | release"
 )
@@ -90,6 +93,7 @@ DEEP_STEPS=(
     "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "histories     | waits | transactions while real nodes and regions die     | release"
     "large         | waits | large requests succeed on three real nodes        | release npm"
+    "torture_cores | waits | real nodes with three reactors are killed         | release"
     "delivery      | waits | messages take effect once while the home dies     | release"
     "scenarios_all | waits | all scenarios, with five seeds and on distkv dev  | release"
     "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
@@ -154,7 +158,7 @@ step_os_tests() { run_unit_tests -R "$OS_TESTS"; }
 step_dev() { build dev; }
 step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
 step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
-# Only these own threads or are handed between them; the rest is single-threaded by construction.
+# Only these own threads. The rest of the code shares nothing between reactors but messages.
 step_tsan() { build tsan os_test world_test; }
 step_tsan_tests() { run_ctest tsan -R '^(os|world)_test$'; }
 
@@ -453,6 +457,9 @@ step_scenario_bugs() {
 }
 step_auction_12() { timeout 600 tests/system/examples.py twelve; }
 step_queues() { timeout 300 tests/system/queues.py; }
+step_reactors() { timeout 240 tests/system/reactors.py; }
+step_golden() { timeout 120 tests/system/golden.py; }
+step_torture_cores() { DISTKV_NODE_REACTORS=3 step_torture; }
 step_large() { timeout 600 tests/system/large.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
@@ -501,6 +508,7 @@ step_patterns() {
     timeout 300 tests/system/try_page.sh docs/guide/patterns.md
 }
 step_compaction() { timeout 120 tests/system/try_page.sh docs/operate/compaction.md; }
+step_cores() { timeout 120 tests/system/try_page.sh docs/operate/cores.md; }
 step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }
 step_advise() {

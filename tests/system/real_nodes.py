@@ -3,6 +3,7 @@ import ctypes
 import json
 import os
 import pathlib
+import re
 import resource
 import socket
 import subprocess
@@ -141,6 +142,11 @@ class Node:
             f'http = "{host}:{self.http}"\n{for_cluster}'
             f'[disk]\nreserve = "64MiB"\n{more}')
 
+    def set_reactors(self, count):
+        """For the next start."""
+        text = re.sub(r"reactors = \d+\n", "", self.config.read_text())
+        self.config.write_text(text.replace("[node]\n", f"[node]\nreactors = {count}\n"))
+
     def start(self):
         command = [str(PROGRAM), "server", "--config", str(self.config)]
         for tool, file in self.helpers.items():
@@ -174,8 +180,9 @@ class Node:
         """Stops the node, which flushes its store. Returns the census of all its partitions."""
         self.process.terminate()
         must(self.process.wait(PATIENCE) == 0, f"node {self.number} did not stop well: see its log")
-        said = subprocess.check_output([PROGRAM, "store", "stats", self.data / "store", "--json"])
-        groups = [each for each in json.loads(said)["keyspaces"] if "group" in each]
+        said = [subprocess.check_output([PROGRAM, "store", "stats", store, "--json"])
+                for store in self.data.glob("**/store")]
+        groups = [each for one in said for each in json.loads(one)["keyspaces"] if "group" in each]
         return {name: sum(each[name] for each in groups) for name in ("keys", "cells", "versions", "bytes")}
 
 
