@@ -166,6 +166,10 @@ class Table:
             print(json.dumps(row), flush=True)
         return self.options.json
 
+    def add_figure(self, what, value):
+        if not self.keep({"what": what, "figure": round(value, 1)}):
+            print(f"{what:44}{value:7,.1f}", flush=True)
+
     def add_time(self, what, ms, target_ms=0, theirs_ms=0):
         self.missed |= 0 < target_ms < ms
         row = {"what": what, "ms": round(ms), "target_ms": target_ms, "theirs_ms": round(theirs_ms)}

@@ -8,7 +8,6 @@ writes. Then the home is handed over and back, and then it is killed; async has 
 Figures are medians of N runs. Exit code 1 when a target is missed, or a standby loses a write.
 """
 import contextlib
-import json
 import statistics
 import sys
 import threading
@@ -92,13 +91,15 @@ def each_way(table):
         table.missed |= acknowledge != "async" and any(run["lost_writes"] for run in runs)
         row = {name: round(statistics.median(run[name] for run in runs), 1) for name in runs[0]}
         rows[acknowledge] = row
-        print(json.dumps({"what": acknowledge, **row}) if table.options.json else
-              f"{acknowledge:10}" + "".join(f"  {name} {value:7}" for name, value in row.items()),
-              flush=True)
-    ours = rows["semi-sync"]
-    syncs_ms = 2 * rows["async"]["write_ms"]  # An async write waits for one.
-    table.missed |= (ours["write_ms"] > TO_STANDBY_MS + 5 + syncs_ms or ours["rto_ms"] > 6000
-                     or ours["hand_over_ms"] > 1000 + TO_STANDBY_MS)
+        wanted = {} if acknowledge != "semi-sync" else {  # An async write waits for one sync.
+            "write_ms": round(TO_STANDBY_MS + 5 + 2 * rows["async"]["write_ms"]), "rto_ms": 6000,
+            "hand_over_ms": 1000 + TO_STANDBY_MS}
+        for name, value in row.items():
+            what = f"{acknowledge}: {name.removesuffix('_ms').replace('_', ' ')}"
+            if name.endswith("_ms"):
+                table.add_time(what, value, wanted.get(name, 0))
+            else:
+                table.add_figure(what, value)
 
 
 def main():

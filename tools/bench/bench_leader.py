@@ -10,12 +10,12 @@ Also when the clients have gone and the replicas do not all fall asleep, or stil
 """
 import argparse
 import contextlib
-import json
 import statistics
 import sys
 import time
 import urllib.request
 
+from bench_cluster import Table
 from pipelines import Pipeline, judge_pipelines
 from real_nodes import PATIENCE, Redis, distkv, leader_of, start_nodes, wait
 
@@ -58,7 +58,7 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--kills", type=int, default=20, metavar="N")
     parser.add_argument("--no-target", action="store_true", help="for a machine that is busy")
-    parser.add_argument("--json", action="store_true", help="the last line is JSON")
+    parser.add_argument("--json", action="store_true", help="a line for each row")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
         nodes = start_nodes(stack, 3)
@@ -67,10 +67,12 @@ def main():
         if wrong := judge_pipelines(pipelines):
             sys.exit(wrong)
         wait("idle nodes sleep and write nothing", lambda: all(map(is_idle, nodes)))
-    row = {"kills": options.kills, "median_s": round(statistics.median(pauses), 2),
-           "worst_s": round(max(pauses), 2), "target_s": PAUSE_SECONDS_MAX}
-    print(json.dumps(row) if options.json else "  ".join(f"{name} {row[name]}" for name in row))
-    return 0 if options.no_target or max(pauses) <= PAUSE_SECONDS_MAX else 1
+    if options.no_target:
+        return 0
+    table = Table(options)
+    table.add_time("writes pause when their leader is killed, median", 1000 * statistics.median(pauses))
+    table.add_time("the same, at worst", 1000 * max(pauses), round(1000 * PAUSE_SECONDS_MAX))
+    return 1 if table.missed else 0
 
 
 if __name__ == "__main__":

@@ -189,14 +189,8 @@ def how_late(table, keyspace="default"):
         planet.end()
     late.sort()
     p50, p99 = late[len(late) // 2], late[len(late) * 99 // 100]
-    table.missed |= p99 > BEHIND_MS_MAX
-    if table.options.json:
-        print(json.dumps({"what": what, "samples": len(late), "one_way_ms": ONE_WAY_MS,
-                          "more_ms_p50": round(p50, 1), "more_ms_p99": round(p99, 1),
-                          "target_ms_p99": BEHIND_MS_MAX}))
-    else:
-        print(f"{what}: {ONE_WAY_MS} ms + {p50:.1f} ms, at p99 + {p99:.1f} ms (wanted + {BEHIND_MS_MAX}), "
-              f"{len(late)} writes seen")
+    table.add_time(f"{what}: beyond the {ONE_WAY_MS} ms of the way, median", p50)
+    table.add_time(f"{what}: the same at p99", p99, BEHIND_MS_MAX)
 
 
 def main():

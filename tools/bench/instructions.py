@@ -6,7 +6,8 @@ Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another 
 counts. Then they get keys in the same way. MSET, MGET and DEL name each key once, four in a request,
 from four partitions. What an idle node does is subtracted. FOLDER gets callgrind.set,
 callgrind.get and so on, for `callgrind_annotate`. Needs valgrind (Debian's package), and
-three minutes of an idle machine. Run it with PYTHONPATH=tests/system.
+three minutes of an idle machine. Run it with PYTHONPATH=tests/system. DISTKV_NODE_REACTORS sets
+the number of reactors.
 """
 import binascii
 import functools
@@ -87,7 +88,7 @@ def log_in(clients):
 
 
 def counted(node, folder, name, work):
-    """Returns the process's instructions and allocations during `work`, and the seconds taken."""
+    """Returns the process's instructions, allocations and locks during `work`, and the seconds taken."""
     control = ["callgrind_control", str(node.process.pid)]
     subprocess.run([*control, "-i", "on"], check=True, capture_output=True)
     began = time.monotonic()
@@ -100,7 +101,9 @@ def counted(node, folder, name, work):
     dumped = dumped.rename(folder / f"callgrind.{name}")
     text = dumped.read_text()
     allocations = re.findall(r"^cfn=operator new\(.*\ncalls=(\d+)", text, re.MULTILINE)
-    return int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1]), sum(map(int, allocations)), took
+    locks = re.findall(r"^cfn=pthread_mutex_lock.*\ncalls=(\d+)", text, re.MULTILINE)
+    instructions = int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1])
+    return instructions, sum(map(int, allocations)), sum(map(int, locks)), took
 
 
 def main():
@@ -136,11 +139,11 @@ def main():
             if name == "acl-set":
                 log_in(users)
             *used, took = counted(node, folder, name, functools.partial(work, who, keys))
-            instructions, allocations = ((busy - anyway / idle_took * took) / len(keys)
-                                         for busy, anyway in zip(used, idle))
+            instructions, allocations, locks = ((busy - anyway / idle_took * took) / len(keys)
+                                                for busy, anyway in zip(used, idle))
             counts[name] = instructions
-            print(f"{name.upper()}: {instructions:,.0f} instructions and {allocations:.1f} "
-                  f"allocations; {len(keys):,} requests, {took:.0f} s")
+            print(f"{name.upper()}: {instructions:,.0f} instructions, {allocations:.1f} allocations "
+                  f"and {locks:.2f} locks; {len(keys):,} requests, {took:.0f} s")
         for name in "set", "get":
             ratio = counts["acl-" + name] / counts[name]
             print(f"{name.upper()} as a user with rules: {ratio:.3f} (target 1.03)")
