@@ -142,7 +142,7 @@ def joining(one, two, stranger, password):
     two.start(f'{join}token = "{forged}"\n').refuses("belongs to another cluster")
     ask = {"token": "", "incarnation": "ab" * 16, "region": "local", "rack": "", "weight": 1, "software": "1",
            "feature_level": 1, "peer": "a:1", "resp": "", "http": "", "cluster": "", "tls": True,
-           "needs_authority": True}
+           "needs_authority": True, "reactors": 1}
     expect("the node asks for the token too",
            "cluster.token is missing" in one.curl("/v1/cluster/join", password, "--json", json.dumps(ask)))
     two.start(f'{join}token = "{token}"\n').logs(" ready ")
