@@ -163,7 +163,7 @@ def main(stack, folder):
 
     taps.cut = {1, 2}
     time.sleep(3)  # Then the link counts as silent, and calls take detours.
-    client = Redis(standby.resp)
+    client = Redis(standby.resp, patience=60)  # The write takes the node's whole timeout, 30 s.
     client.ask(["SELECT", "people"])
     client.ask(["SET", f"{new}:detour", new])
     expect("other keyspaces take the detour", http(standby.http, f"/v1/kv/goods/{free}", b"1")[0] == 201)
