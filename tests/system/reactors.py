@@ -109,6 +109,7 @@ def check_counts(stack, folder, node):
     stack.callback(other.kill)
     other.wait_until_ready()
     expect("a node with another count serves all keys", has_all_keys(other))
+    wait("the first node has saved its peer", lambda: "seat 2 " in (node.data / "identity").read_text())
     restart(node, 2)
     wait("replicas leave the surplus reactors", lambda: "surplus_reactors_are_empty" in node.log.read_text())
     distkv(f"127.0.0.1:{node.http}", "cluster rebalance")

@@ -167,7 +167,8 @@ class Node:
         due = time.monotonic() + READY_WITHIN
         while not self.is_ready():
             if self.process.poll() is not None:
-                sys.exit(f"node {self.number} ended with {self.process.returncode}: see its log")
+                sys.exit(f"node {self.number} ended with {self.process.returncode}:\n"
+                         + self.log.read_text()[-1000:])
             if time.monotonic() > due:
                 sys.exit(f"node {self.number} is not ready after {READY_WITHIN} s")
             time.sleep(0.1)
