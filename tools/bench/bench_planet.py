@@ -62,7 +62,8 @@ class Dev(Servers):
         self.wait_for(ready.exists)
         self.all = [f"127.0.0.1:{resp + i}" for i in range(1 if "--nodes" in words else 3)]
         self.endpoints = self.all
-        self.ask("keyspace", "set", "default", "journal=0s", "history=0s")  # As on a server.
+        for setting in ("journal=0s", "history=0s"):  # As on a server.
+            self.ask("keyspace", "set", "default", setting)
         if len(self.all) > 1:
             self.ask("keyspace", "set", "default", f"acknowledge={acknowledge}", "--yes")
             self.wait_for(self.is_everywhere)
