@@ -5,6 +5,7 @@
 
 #include "memory_engine/memory_engine.h"
 #include "sim/one_node.h"
+#include "storage/folded_rows.h"
 #include "storage/version_key.h"
 
 namespace distkv::memory_engine {
@@ -61,6 +62,90 @@ TEST(BufferedEngine, WritersOfAKeyNeverHoldUpItsReaders) {
             }
             EXPECT_EQ(seen, i + 1);
             co_await world.sleep_for(100us);
+        }
+    }));
+}
+
+Range rows_of(const char* key) {
+    return storage::everything_below(storage::key_prefix({{1}, {0}, key}));
+}
+
+// Folds the rows a, b and c of the key "large", between an older a and the removal of b.
+void apply_folded(Engine& engine) {
+    const base::Bytes prefix = rows_of("large").from;
+    const storage::EncodedChange change{.key = "large"};
+    const auto unfold = [prefix](base::ByteView names, Batch& into) {
+        for (const char name : names) {
+            into.put(prefix + name, {&name, 1});
+        }
+        return base::Result<void>();
+    };
+    Batch batch;
+    batch.put(prefix + 'a', "old");
+    batch.add_folded(std::make_shared<storage::FoldedRows>(model::SpaceId{1}, std::span(&change, 1),
+                                                           "abc", unfold));
+    batch.remove(prefix + 'b');
+    EXPECT_TRUE(engine.apply(batch));
+}
+
+std::string values_in(Engine& engine, const Range& rows, const storage::Snapshot* at = nullptr) {
+    const auto cursor = engine.cursor(rows, at).value();
+    std::string values;
+    auto place = cursor->seek(rows.from).value();
+    for (; place == Cursor::Place::kAtKey; place = cursor->next().value()) {
+        values += cursor->value();
+    }
+    return place == Cursor::Place::kEnd ? values : "would block";
+}
+
+TEST(BufferedEngine, OnlyReadersOfFoldedRowsWaitAndNotThroughAStall) {
+    for (const std::uint32_t stall_ppm : {0U, 1'000'000U}) {
+        EXPECT_TRUE(sim::run_on_one_node([=](World& world) -> Task<void> {
+            const auto engine = co_await open_buffered(world, {.stall_ppm = stall_ppm});
+            const Range large = rows_of("large");
+            apply_folded(*engine);
+            apply_folded(*engine);  // Into the second buffer.
+            EXPECT_EQ(engine->get(large.from + 'c', nullptr)->presence, Presence::kWouldBlock);
+            EXPECT_EQ(engine->first(large.from, large.until)->presence, Presence::kWouldBlock);
+            EXPECT_EQ(values_in(*engine, {}), "would block");
+            EXPECT_EQ(values_in(*engine, rows_of("other")), "");
+            EXPECT_TRUE(co_await engine->prefetch_ranges(std::vector(1, large), 1000, nullptr));
+            EXPECT_EQ(values_in(*engine, large), "ac");
+        }));
+    }
+}
+
+TEST(BufferedEngine, ASnapshotHasTheFoldedRowsFromBeforeIt) {
+    EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
+        const auto engine = co_await open_buffered(world, {});
+        EXPECT_TRUE(put(*engine, "shares the buffer"));
+        const auto before = engine->snapshot();
+        apply_folded(*engine);
+        const auto after = engine->snapshot();
+        EXPECT_TRUE(put(*engine, rows_of("large").from + 'd'));
+        EXPECT_TRUE(co_await engine->flush());
+        EXPECT_EQ(values_in(*engine, rows_of("large"), before.get()), "");
+        EXPECT_EQ(values_in(*engine, rows_of("large"), after.get()), "ac");
+        EXPECT_EQ(values_in(*engine, rows_of("large")), "acvalue");
+    }));
+}
+
+TEST(BufferedEngine, TheLastChangeOfANameWinsAmongNamesThatDifferLate) {
+    EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
+        const auto engine = co_await open_buffered(world, {});
+        std::map<base::Bytes, base::Bytes> expected;
+        Batch batch;
+        for (int i = 0; i < 3000; ++i) {
+            base::Bytes name = rows_of("large").from;
+            for (auto pieces = world.rng().between(0, 6); pieces > 0; --pieces) {
+                name.append(9, world.rng().between(0, 1) == 0 ? '\0' : '\xff');
+            }
+            batch.put(name, expected[name] = std::to_string(i));
+        }
+        EXPECT_TRUE(engine->apply(batch));
+        EXPECT_TRUE(co_await engine->flush());
+        for (const auto& [name, value] : expected) {
+            EXPECT_EQ(engine->get(name, nullptr)->value, value);
         }
     }));
 }

@@ -35,12 +35,14 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
     return options;
 }
 
-OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options) {
+OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options,
+                         bool folds_few_rows) {
     options.directory.insert(0, world::folder_of(world.reactor()));
     auto below = CO_TRY(co_await memory_engine::MemoryEngine::open(world, std::move(options)));
     const std::size_t bytes = std::size_t{1} << world.rng().between(8, 16);
-    co_return write_buffer::add_write_buffer(world, std::move(below),
-                                             {.write_bytes = bytes, .bytes_max = 8 * bytes});
+    write_buffer::BufferOptions buffer{.write_bytes = bytes, .bytes_max = 8 * bytes};
+    buffer.rows_at_once = folds_few_rows ? 3 : buffer.rows_at_once;
+    co_return write_buffer::add_write_buffer(world, std::move(below), buffer);
 }
 
 }  // namespace distkv::scenario

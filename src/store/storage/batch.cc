@@ -1,5 +1,9 @@
 #include "storage/batch.h"
 
+#include <utility>
+
+#include "base/check.h"
+
 namespace distkv::storage {
 
 namespace {
@@ -21,7 +25,13 @@ void Batch::add(const Change& change) {
     add(change.kind, [&](base::Bytes& into) { into.append(change.key); }, change.value);
 }
 
+void Batch::add_folded(std::shared_ptr<const FoldedRows> rows) {
+    folded_.push_back({size(), std::move(rows)});
+    remove_range({}, {});
+}
+
 std::vector<Batch::Change> Batch::changes() const {
+    CHECK(folded_.empty());
     std::vector<Change> changes;
     changes.reserve(sizes_.size());
     for_each(bytes_, [&changes](const Change& change) { changes.push_back(change); });

@@ -5,11 +5,14 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "base/bytes.h"
 
 namespace distkv::storage {
+
+class FoldedRows;
 
 class Batch {
 public:
@@ -19,6 +22,18 @@ public:
         base::ByteView key;
         base::ByteView value;  // For kRemoveRange: the first key that stays.
     };
+
+    // It stands in the batch as the removal of an empty range.
+    struct Folded {
+        std::size_t place;
+        std::shared_ptr<const FoldedRows> rows;
+    };
+
+    // Changes with more rows than this may come folded. Take it from Engine::rows_at_once().
+    void set_rows_at_once(std::size_t rows) { rows_at_once_ = rows; }
+    [[nodiscard]] std::size_t rows_at_once() const { return rows_at_once_; }
+    void add_folded(std::shared_ptr<const FoldedRows> rows);
+    [[nodiscard]] const std::vector<Folded>& folded() const { return folded_; }
 
     void put(base::ByteView key, base::ByteView value) { add({Kind::kPut, key, value}); }
     void remove(base::ByteView key) { add({Kind::kRemove, key, {}}); }
@@ -51,13 +66,14 @@ public:
         }
     }
 
-    // The views are valid until the batch changes or moves.
+    // The views are valid until the batch changes or moves. Nothing must be folded.
     [[nodiscard]] std::vector<Change> changes() const;
     [[nodiscard]] std::size_t size() const { return sizes_.size(); }
     [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
     [[nodiscard]] bool empty() const { return sizes_.empty(); }
     void clear() {
         sizes_.clear();
+        folded_.clear();
         bytes_.clear();
     }
 
@@ -72,6 +88,8 @@ private:
 
     std::vector<Sizes> sizes_;
     base::Bytes bytes_;  // Key, value, key, value, ...
+    std::vector<Folded> folded_;
+    std::size_t rows_at_once_ = SIZE_MAX;
 };
 
 }  // namespace distkv::storage

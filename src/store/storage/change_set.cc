@@ -4,6 +4,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "storage/folded_rows.h"
 #include "storage/version_key.h"
 
 namespace distkv::storage {
@@ -239,6 +240,24 @@ private:
     Bytes prefix_;
 };
 
+// Counts the rows of a list, up to `most`. One that is malformed counts as short.
+std::size_t count_rows(ByteView list, auto next, std::size_t most) {
+    std::size_t count = 0;
+    for (RowReader rows(list); count < most && rows.has_more() && (rows.*next)();) {
+        ++count;
+    }
+    return count;
+}
+
+Result<void> add_set(model::SpaceId space, ByteView set, Batch& batch) {
+    std::vector<EncodedChange> changes;
+    TRY(split_change_set(set, changes));
+    for (const EncodedChange& change : changes) {
+        TRY(add_to(&batch, space, change));
+    }
+    return {};
+}
+
 }  // namespace
 
 void add_to(Batch& batch, const KeyChange& change) {
@@ -271,6 +290,22 @@ Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& cha
     return {};
 }
 
+bool add_folded(Batch& batch, model::SpaceId space, ByteView set,
+                std::span<const EncodedChange> its_changes) {
+    std::size_t left = batch.rows_at_once();
+    if (set.size() < left) {
+        return false;
+    }
+    for (const EncodedChange& change : its_changes) {
+        left -= count_rows(change.cells, &RowReader::next_cell, left);
+    }
+    if (left == 0) {
+        batch.add_folded(std::make_shared<FoldedRows>(space, its_changes, Bytes(set),
+                                                      std::bind_front(add_set, space)));
+    }
+    return left == 0;
+}
+
 void encode_superseded(const EncodedChange& change, base::Encoder& out) {
     if (base::ToBytes f(out); !change.superseded.empty()) {
         slot_and_key_fields(f, change);
@@ -285,6 +320,18 @@ Result<void> remove_superseded(ByteView names, model::SpaceId space, Batch& batc
         EncodedChange change;
         slot_and_key_fields(f, change);
         f.bytes(change.superseded, limits::kFrameBytesMax);
+        if (const std::size_t most = batch.rows_at_once();
+            change.superseded.size() >= most &&
+            count_rows(change.superseded, &RowReader::next_name, most) == most) {
+            base::Encoder own;
+            encode_superseded(change, own);
+            batch.add_folded(
+                std::make_shared<FoldedRows>(space, std::span(&change, 1), std::move(own).take(),
+                                             [space](ByteView bytes, Batch& into) {
+                                                 return remove_superseded(bytes, space, into);
+                                             }));
+            continue;
+        }
         KeyRows key(&batch, space, change);
         for (RowReader rows(change.superseded); rows.has_more();) {
             TRY(rows.next_name());

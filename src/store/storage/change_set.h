@@ -18,6 +18,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/result.h"
@@ -95,6 +96,10 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
 void add_to(Batch& batch, const KeyChange& change);
 Batch to_batch(const ChangeSet& changes);
 base::Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
+
+// Adds a set folded and unchecked, if it has too many rows for the batch. Else returns false.
+bool add_folded(Batch& batch, model::SpaceId space, base::ByteView set,
+                std::span<const EncodedChange> its_changes);
 
 // Encodes the names of the superseded versions (no bytes if there are none), and removes versions
 // by any number of such encodings.

@@ -129,6 +129,8 @@ public:
                                                             const Snapshot* at) = 0;
 
     virtual base::Result<Sequence> apply(const Batch& batch) = 0;
+    // A batch may bring more rows than this folded (folded_rows.h).
+    [[nodiscard]] virtual std::size_t rows_at_once() const { return SIZE_MAX; }
 
     // Makes durable what was applied before the call.
     virtual world::Task<base::Result<void>> flush() = 0;

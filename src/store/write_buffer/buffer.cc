@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
 #include <utility>
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
+#include "base/check.h"
+#include "storage/folded_rows.h"
 #include "storage/part.h"
 #include "storage/version_key.h"
 
@@ -36,6 +39,43 @@ std::uint64_t head_of(ByteView name) {
     return std::byteswap(head);
 }
 
+struct SortedRow {
+    std::uint64_t head;  // Eight bytes of its name.
+    Buffer::Count row;
+};
+
+// Sorts by name, and then by age. The rows of a collection have long prefixes in common, so a run
+// with one head is sorted again, by the first bytes in which its names differ.
+void sort_rows(std::span<SortedRow> rows, const auto& name, int rounds_left) {
+    constexpr std::size_t kFewRows = 8;
+    // Long ascending runs would make std::sort fall back to a heap.
+    boost::sort::pdqsort_branchless(
+        rows.begin(), rows.end(),
+        [](const SortedRow& a, const SortedRow& b) { return a.head < b.head; });
+    for (auto next = rows.begin(); next != rows.end();) {
+        const auto first = next;
+        next = std::find_if(first, rows.end(),
+                            [&](const SortedRow& row) { return row.head != first->head; });
+        const std::span<SortedRow> run(first, next);
+        if (run.size() <= kFewRows || rounds_left == 0) {
+            boost::sort::pdqsort(first, next, [&](const SortedRow& a, const SortedRow& b) {
+                return std::pair(name(a), a.row) < std::pair(name(b), b.row);
+            });
+            continue;
+        }
+        ByteView shared = name(*first);
+        for (const SortedRow& row : run) {
+            if (const ByteView its = name(row); !its.starts_with(shared)) {
+                shared = {shared.begin(), std::ranges::mismatch(shared, its).in1};
+            }
+        }
+        for (SortedRow& row : run) {
+            row.head = head_of(name(row).substr(shared.size()));
+        }
+        sort_rows(run, name, rounds_left - 1);
+    }
+}
+
 }  // namespace
 
 Buffer::Buffer(std::size_t bytes_expected)
@@ -44,6 +84,10 @@ Buffer::Buffer(std::size_t bytes_expected)
 void Buffer::add(const storage::Batch& batch) {
     rows_.reserve(std::bit_ceil(rows_.size() + batch.size()));
     notes_.reserve(std::bit_ceil(notes_.size() + 3 * batch.size()));
+    for (const auto& [place, rows] : batch.folded()) {
+        folded_.push_back({count() + place, rows});
+        bytes_ += rows->bytes();
+    }
     // The rows of one key come together.
     ByteView key;
     Count* of_space = nullptr;
@@ -161,16 +205,34 @@ const Buffer::Change* Buffer::range_over(ByteView name, Count from, Count until)
     return nullptr;
 }
 
+bool Buffer::is_folded(ByteView from, ByteView until, Count count) const {
+    return std::ranges::any_of(folded_, [&](const storage::Batch::Folded& folded) {
+        return folded.place < count && folded.rows->touches(from, until);
+    });
+}
+
 // ---- writing
+
+base::Result<std::shared_ptr<Buffer>> Buffer::unfolded(Count count) const {
+    storage::Batch batch;
+    auto folded = folded_.begin();
+    for (Count row = 0; row < count; ++row) {
+        if (folded != folded_.end() && folded->place == row) {
+            TRY((folded++)->rows->add_to(batch));
+        } else {
+            batch.add(rows_[row].change);
+        }
+    }
+    auto buffer = std::make_shared<Buffer>(bytes_);
+    buffer->add(batch);
+    return buffer;
+}
 
 // Of a row it reads the change only: the reactor may be putting it in order.
 std::vector<Buffer::Change> Buffer::sorted() const {
-    struct Place {
-        std::uint64_t head;
-        Count row;
-    };
+    CHECK(folded_.empty());
     std::vector<Change> changes;
-    std::vector<Place> places;
+    std::vector<SortedRow> places;
     changes.reserve(count());
     places.reserve(count());
     for (Count row = 0; row < count(); ++row) {
@@ -181,15 +243,9 @@ std::vector<Buffer::Change> Buffer::sorted() const {
             places.push_back({head_of(change.key), row});
         }
     }
-    const auto name = [this](const Place& place) { return rows_[place.row].change.key; };
-    // The rows of a collection come in long runs, which make std::sort fall back to a heap.
-    boost::sort::pdqsort(places.begin(), places.end(), [&](const Place& a, const Place& b) {
-        if (a.head != b.head) {
-            return a.head < b.head;
-        }
-        const int order = name(a).compare(name(b));
-        return order != 0 ? order < 0 : a.row < b.row;
-    });
+    const auto name = [this](const SortedRow& place) { return rows_[place.row].change.key; };
+    constexpr int kRoundsMax = 3;
+    sort_rows(places, name, kRoundsMax);
     for (std::size_t i = 0; i < places.size(); ++i) {
         if (i + 1 == places.size() || places[i].head != places[i + 1].head ||
             name(places[i]) != name(places[i + 1])) {

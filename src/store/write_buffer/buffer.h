@@ -4,7 +4,8 @@
 // its bytes and notes it under the hash of its key, and of its element if it has one. Rows are put
 // in order only when a reader looks for them: those of one element, key or space, or all.
 //
-// It belongs to the reactor. Once nothing is added any more, any thread may call sorted().
+// It belongs to the reactor. Once nothing is added any more, any thread may call sorted() and
+// unfolded().
 #pragma once
 
 #include <cstddef>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/result.h"
 #include "storage/batch.h"
 
 namespace distkv::write_buffer {
@@ -38,7 +40,14 @@ public:
     bool touches(base::ByteView from, base::ByteView until);
     [[nodiscard]] const Names& names() const { return names_; }
 
+    [[nodiscard]] bool has_folded_rows() const { return !folded_.empty(); }
+
     // The rest looks at the first `count` changes only.
+
+    // Whether folded rows may lie in the range. No other lookup sees them.
+    [[nodiscard]] bool is_folded(base::ByteView from, base::ByteView until, Count count) const;
+    // Returns a buffer with the same effect, and nothing folded.
+    [[nodiscard]] base::Result<std::shared_ptr<Buffer>> unfolded(Count count) const;
 
     // The newest put or removal of one of names(). Null: it has none, or a range has removed it.
     [[nodiscard]] const Change* newest(Names::const_iterator name, Count count) const;
@@ -47,7 +56,8 @@ public:
     [[nodiscard]] std::optional<base::ByteView> removed_until(base::ByteView name,
                                                               Count count) const;
 
-    // Changes with the same effect: removed ranges, then one change a name, in order.
+    // Changes with the same effect: removed ranges, then one change a name, in order. Nothing
+    // must be folded.
     [[nodiscard]] std::vector<Change> sorted() const;
 
 private:
@@ -77,7 +87,8 @@ private:
 
     std::pmr::monotonic_buffer_resource memory_;
     std::vector<Row> rows_;
-    std::vector<Count> ranges_;  // The rows that remove a range.
+    std::vector<Count> ranges_;                   // The rows that remove a range.
+    std::vector<storage::Batch::Folded> folded_;  // Their places are in `rows_`.
     std::vector<Note> notes_;
     std::vector<Count> last_notes_;  // By hash.
     Names names_{&memory_};

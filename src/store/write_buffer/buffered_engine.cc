@@ -1,5 +1,6 @@
 #include "write_buffer/buffered_engine.h"
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <optional>
@@ -8,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "world/off_reactor.h"
 #include "world/scope.h"
 #include "world/signal.h"
 #include "write_buffer/layer.h"
@@ -51,7 +53,7 @@ class LateSnapshot : public Snapshot {
 public:
     explicit LateSnapshot(State held) : state(std::move(held)) {}
 
-    State state;
+    mutable State state;  // Reading it may unfold its layers.
 };
 
 // Walks by Engine::first(), which is cheaper than a cursor for the few steps that it is used for.
@@ -96,6 +98,31 @@ private:
     Bytes wanted_;
 };
 
+class Blocked : public Cursor {
+public:
+    Result<Place> seek(ByteView /*key*/) override { return Place::kWouldBlock; }
+    Result<Place> next() override { return Place::kWouldBlock; }
+    [[nodiscard]] ByteView key() const override { return {}; }
+    [[nodiscard]] ByteView value() const override { return {}; }
+};
+
+// Returns whether the range can be read now. Only the layers of a snapshot are unfolded for that.
+Result<bool> is_readable(const Layers& newest, ByteView from, ByteView until, const Snapshot* at) {
+    const auto is_folded = [&](const Layer& layer) {
+        return layer.buffer && layer.buffer->is_folded(from, until, layer.count);
+    };
+    if (at == nullptr) {
+        return std::ranges::none_of(newest, is_folded);
+    }
+    for (Layer& layer : static_cast<const LateSnapshot&>(*at).state.layers) {
+        if (is_folded(layer)) {
+            layer.buffer = TRY(layer.buffer->unfolded(layer.count));
+            layer.count = layer.buffer->count();
+        }
+    }
+    return true;
+}
+
 // Leaves out the layers that do not concern the range. False: none is left.
 bool narrow(Layers& layers, ByteView from, ByteView until) {
     for (Layer& layer : layers) {
@@ -134,6 +161,9 @@ public:
     // ---- reading
 
     Result<Lookup> get(ByteView key, const Snapshot* at) override {
+        if (!TRY(is_readable(newest_layers(), key, Bytes(key) + '\0', at))) {
+            return Lookup{.presence = Presence::kWouldBlock};
+        }
         const State state = state_at(at);
         for (const Layer& layer : {state.layers[1], state.layers[0]}) {
             if (auto found = layer.buffer ? layer.get(key) : std::nullopt) {
@@ -145,6 +175,9 @@ public:
 
     Result<First> first(ByteView from, ByteView until) override {
         Layers layers = newest_layers();
+        if (!TRY(is_readable(layers, from, until, nullptr))) {
+            return First{.presence = Presence::kWouldBlock};
+        }
         if (!narrow(layers, from, until)) {
             return below_->first(from, until);
         }
@@ -160,6 +193,9 @@ public:
     }
 
     Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) override {
+        if (!TRY(is_readable(newest_layers(), range.from, range.until, at))) {
+            return std::make_unique<Blocked>();
+        }
         State state = state_at(at);
         if (!narrow(state.layers, range.from, range.until)) {
             return below_->cursor(std::move(range), state.below.get());
@@ -198,6 +234,8 @@ public:
         seal();
         return applied_;
     }
+
+    [[nodiscard]] std::size_t rows_at_once() const override { return options_.rows_at_once; }
 
     Task<Result<void>> flush() override {
         if (!MUTANT(engine_flush_forgets_the_buffer)) {
@@ -256,11 +294,29 @@ private:
                              : static_cast<const LateSnapshot&>(*at).state;
     }
 
+    // A prefetch of the newest state waits for all folded rows: their thread is also its own.
+    Task<Result<void>> await_folded_rows(State& state) {
+        const auto has_some = [](const Layer& layer) {
+            return layer.buffer && layer.buffer->has_folded_rows();
+        };
+        for (const Sequence wanted = applied_;
+             !state.below && written_ < wanted && std::ranges::any_of(newest_layers(), has_some);) {
+            if (trouble_) {
+                co_return std::unexpected(*trouble_);
+            }
+            co_await tried_.wait();
+            state.layers = newest_layers();
+        }
+        co_return Result<void>();
+    }
+
     Task<Result<void>> bring_keys(std::vector<Bytes> keys, State state) {
+        CO_TRY(co_await await_folded_rows(state));
         co_return co_await below_->prefetch(std::move(keys), state.below.get());
     }
 
     Task<Result<void>> bring_ranges(std::vector<Range> ranges, std::size_t bytes_max, State state) {
+        CO_TRY(co_await await_folded_rows(state));
         CO_TRY(co_await below_->prefetch_ranges(ranges, bytes_max, state.below.get()));
         for (Range& range : ranges) {
             Layers layers = state.layers;
@@ -306,13 +362,30 @@ private:
         }
     }
 
+    Task<Result<Sequence>> try_to_write() {
+        std::shared_ptr<Buffer> rows = writing_;
+        if (rows->has_folded_rows()) {
+            auto unfolding =
+                world::off_reactor(world_, [rows] { return rows->unfolded(rows->count()); });
+            rows = CO_TRY(co_await std::move(unfolding));
+        }
+        auto applying = below_->apply_off_reactor([rows] { return rows->sorted(); });
+        Result<Sequence> below = co_await std::move(applying);
+        if (!below) {  // Readers must not wait for room on the disk.
+            writing_ = std::move(rows);
+            if (filling_ && filling_->has_folded_rows()) {
+                filling_ = CO_TRY(filling_->unfolded(filling_->count()));
+            }
+        }
+        co_return below;
+    }
+
     Task<void> write() {
         for (;;) {
             while (!writing_) {
                 co_await sealed_.wait();
             }
-            auto applying = below_->apply_off_reactor([rows = writing_] { return rows->sorted(); });
-            const Result<Sequence> below = co_await std::move(applying);
+            const Result<Sequence> below = co_await try_to_write();
             const bool is_trouble = !below && below.error().code != Errc::kRetry;
             trouble_ = is_trouble ? std::optional(below.error()) : std::nullopt;
             tried_.wake_all();

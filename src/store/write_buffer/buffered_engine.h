@@ -7,6 +7,9 @@
 // prefix of the batches. Readers see both buffers laid over the engine below. They never wait for a
 // write and never cause one, so writers cannot starve them. A snapshot keeps its buffers alive.
 //
+// Folded rows (storage/folded_rows.h) are the exception. They are made and written at once, off the
+// reactor, and readers of their keys wait for that. A snapshot from before makes them itself.
+//
 // A buffer that was refused is kept and tried again. Meanwhile apply() answers with the same error;
 // after a mere stall it goes on until the other buffer is at its bound, and then answers kRetry.
 #pragma once
@@ -27,6 +30,8 @@ struct BufferOptions {
     // The bound of the buffer that fills while the other is written; its last batch may exceed it.
     // The thread that writes also waits for flushes, so this is what comes in during one.
     std::size_t bytes_max = std::size_t{32} << 20;
+
+    std::size_t rows_at_once = 8192;  // Making them takes about 3 ms.
 };
 
 std::unique_ptr<storage::Engine> add_write_buffer(world::World& world,

@@ -21,6 +21,7 @@ namespace {
 
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
 constexpr std::size_t kTierAppliesBytesMax = std::size_t{256} << 10;
+constexpr std::size_t kTierForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
 constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
 
 }  // namespace
@@ -82,8 +83,7 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     }
     const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
     if (staged.done.empty()) {  // Most batches are one entry.
-        staged.batch.reserve(entry.body.size() *
-                             (entry.body.size() > kTierAppliesBytesMax ? 4 : 1));
+        staged.batch.reserve(std::min(entry.body.size(), kTierAppliesBytesMax));
         staged.done.reserve(bundled.size());
         staged.sets.reserve(bundled.size());
     }
@@ -151,8 +151,12 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
                         .writer = std::move(outcome.client.name),
                         .is_transacted = outcome.commits()};
         TRY(storage::split_change_set(*set.encoded, set.changes));
-        for (const storage::EncodedChange& change : set.changes) {
-            TRY(storage::add_to(&staged.batch, set.space, change));
+        set.is_folded = set.is_transacted &&
+                        storage::add_folded(staged.batch, set.space, *set.encoded, set.changes);
+        if (!set.is_folded) {
+            for (const storage::EncodedChange& change : set.changes) {
+                TRY(storage::add_to(&staged.batch, set.space, change));
+            }
         }
         staged.sets.push_back(std::move(set));
         if (!outcome.steps.empty()) {
@@ -293,10 +297,16 @@ void StoreMachine::note_keys(const Staged& staged) {
         written_ = LastWrites(staged.seen.newest());
     }
     for (const Staged::Set& set : staged.sets) {
-        const bool is_large = set.is_transacted && set.encoded->size() > kTierAppliesBytesMax;
+        const bool is_large =
+            set.is_folded || (set.is_transacted && set.encoded->size() > kTierAppliesBytesMax);
         for (const storage::EncodedChange& change : set.changes) {
-            is_large ? store_.tier().forget(set.space, change)
-                     : store_.tier().apply(set.space, change);
+            if (!is_large) {
+                store_.tier().apply(set.space, change);
+            } else if (set.changes.size() <= kTierForgetsKeysMax) {
+                store_.tier().forget(set.space, change);
+            } else {
+                store_.tier().forget({change.slot, {change.slot.value + 1}});
+            }
             if (by_key) {
                 written_.add(change.key, set.at);
             }
@@ -332,6 +342,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
           "an entry is applied once");
     CHECK(entries.empty() || entries.back().index <= after.at.index);
     Staged staged;
+    staged.batch.set_rows_at_once(store_.engine().rows_at_once());
     staged.counts = now_.counts;
     staged.seen = now_.seen;
     staged.cuts = now_.cuts;

@@ -19,6 +19,7 @@ struct StoreMachine::Staged {
         std::optional<std::uint64_t> epoch;           // Set at a branch, which may take it back.
         base::Bytes writer = {};
         bool is_transacted = false;
+        bool is_folded = false;  // Its cells are not checked.
     };
     std::vector<Set> sets;
     std::vector<std::pair<time::Hlc, model::Event>> messages;

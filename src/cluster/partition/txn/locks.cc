@@ -62,8 +62,12 @@ std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
     if (!removed) {
         return {};
     }
-    for (const base::Bytes& key : removed.mapped().keys) {
-        unlock(attempt, key);
+    if (holders_.empty()) {
+        keys_.clear();  // That spares a large request its lookups.
+    } else {
+        for (const base::Bytes& key : removed.mapped().keys) {
+            unlock(attempt, key);
+        }
     }
     return std::move(removed.mapped().keys);
 }

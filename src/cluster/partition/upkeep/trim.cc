@@ -66,6 +66,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
         until = std::min(until, now_.cuts.firm);
     }
     storage::Batch batch;
+    batch.set_rows_at_once(store_.engine().rows_at_once());
     time::Hlc last;
     const storage::Range written{past_written_from_, storage::past_rows(rows_id(now_.state)).until};
     if (!past_written_from_.empty()) {

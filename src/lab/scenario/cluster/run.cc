@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "node/settings/settings.h"
 #include "scenario/simulated_node.h"
 #include "scenario/spared_disks.h"
 #include "workloads/workload.h"
@@ -248,7 +249,9 @@ private:
         if (run_.branches && options.enrolment.region == run_.regions.front()) {
             options.enrolment.info.rack = fmt::format("rack-{}", node);
         }
-        options.open_engine = [this](World& world) { return open_engine(world, engine_); };
+        options.open_engine = [this](World& world) {
+            return open_engine(world, engine_, run_.seed % 8 == 7);
+        };
         options.host.log.segment_bytes = 1 << 20;
         options.host.log.zeros_ahead = 4096;
         options.host.flush_bytes = 256 << 10;
@@ -257,6 +260,9 @@ private:
         options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
         if (run_.seed % 4 == 3) {
             options.work_at_once = 48;  // Most scripts are then large requests.
+        }
+        if (run_.seed % 8 == 7) {
+            options.trace = node::trace_options(node::Settings());  // As real servers do.
         }
         options.enrolment.info.reactors = reactors;
         options.audit_every = 15s;
