@@ -9,7 +9,6 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "world/deadline.h"
-#include "world/off_reactor.h"
 #include "world/scope.h"
 
 namespace distkv::txn {
@@ -80,9 +79,6 @@ Task<std::optional<Failure>> Attempt::decide() {
     }
     if (failure_) {
         explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error});
-    }
-    if (is_large_) {
-        world::discard(parts_.world, std::pair(std::move(run_), fetched_.release()));
     }
     co_return failure_;
 }

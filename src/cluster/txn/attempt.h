@@ -17,6 +17,7 @@
 #include "txn/member.h"
 #include "txn/parts.h"
 #include "txn/run.h"
+#include "world/scope.h"
 
 namespace distkv::txn {
 
@@ -47,6 +48,8 @@ public:
 
     // Takes steps 1 to 4, until the decision is appended. After that the attempt cannot be aborted.
     world::Task<std::optional<Failure>> decide();
+    // Afterwards: if the request is large, spawns the tasks that free its keys in steps.
+    void free_keys(world::Scope& scope);
     // Waits until the decision is committed, and the standbys have it. Errors are kUnknown.
     world::Task<base::Result<void>> await_decision();
     // The last step before the answers, if the keyspace has commit-wait. Errors are kUnknown.

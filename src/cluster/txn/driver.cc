@@ -231,7 +231,11 @@ Task<void> Driver::run(std::vector<Member*> convoy) {
         for (Member* const member : convoy) {
             settle(*member, std::unexpected(attempt.error()));
         }
-    } else if (const std::optional<Failure> failure = co_await (*attempt)->decide()) {
+        co_return;
+    }
+    const std::optional<Failure> failure = co_await (*attempt)->decide();
+    (*attempt)->free_keys(tasks_);
+    if (failure) {
         after_failure(**attempt, *failure);
     } else {
         tasks_.spawn("answer", answer(*std::move(attempt)));

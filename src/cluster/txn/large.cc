@@ -6,12 +6,12 @@
 // all its keys, and a script finds its keys only as it goes. So a *scout* runs first, with stamps
 // far ahead, only to lock them. A request that only reads has no stamps, and its scout counts.
 #include <algorithm>
+#include <functional>
 
 #include "base/mutant.h"
 #include "partition/write/ticks.h"
 #include "txn/attempt.h"
 #include "world/fiber.h"
-#include "world/off_reactor.h"
 
 namespace distkv::txn {
 
@@ -59,6 +59,22 @@ WantedKeys take_page(WantedKeys& all) {
     return page;
 }
 
+// Another thread would not help: the allocator hands each block back to the reactor, which then
+// takes in all of them at once.
+template <class Keys, class ElementsOf>
+Task<void> free_in_steps(world::World& world, Keys keys, ElementsOf elements_of) {
+    for (std::uint64_t freed = 1; !keys.empty(); ++freed) {
+        if (auto& elements = std::invoke(elements_of, keys.begin()->second); elements.empty()) {
+            keys.erase(keys.begin());
+        } else {
+            elements.erase(elements.begin());
+        }
+        if (freed % kWorkOfStep == 0) {
+            co_await world.pace(world::Share::kHalf);
+        }
+    }
+}
+
 }  // namespace
 
 // All of this runs on the fiber.
@@ -89,6 +105,9 @@ public:
 private:
     // Returns whether the run counts.
     Result<bool> run() {
+        if (attempt_.run_) {
+            TRY(await(free_in_steps(world_, attempt_.run_->release(), &commands::OpenKey::parts)));
+        }
         is_scout_ = std::exchange(needs_scout_, false) || !request_.writes();
         attempt_.floor_ = partition::end_of_tick(std::max(attempt_.floor_, attempt_.start_.now));
         attempt_.prepare_start();
@@ -101,8 +120,7 @@ private:
         }
         ++runs_;
         work_ = peeked_bytes_ = 0;
-        auto run = std::make_unique<Run>(attempt_.fetched_, start);
-        world::discard(world_, std::exchange(attempt_.run_, std::move(run)));
+        attempt_.run_ = std::make_unique<Run>(attempt_.fetched_, start);
         attempt_.replies_.clear();
         attempt_.replies_.push_back(attempt_.run_->add(request_));
         TRY(check_unfailed());
@@ -217,6 +235,15 @@ Task<void> Attempt::evaluate_large() {
         }
     });
     explain(began_, {.kind = model::StepKind::kFetched, .count = owners_.size()});
+}
+
+void Attempt::free_keys(world::Scope& scope) {
+    if (is_large_ && run_) {
+        const auto elements_of = [](auto& key) -> auto& { return key.cells.elements; };
+        scope.spawn("free", free_in_steps(parts_.world, fetched_.release(), elements_of));
+        scope.spawn("free",
+                    free_in_steps(parts_.world, run_->release(), &commands::OpenKey::parts));
+    }
 }
 
 // A fetch of no keys renews the locks. If it fails, a later step finds them lost.

@@ -40,6 +40,9 @@ public:
     // The operations alone. Each draws its random choices from a seed of its own, from this one on.
     base::Result<model::Reply> add(std::span<const model::Op> ops, std::uint64_t seed);
 
+    // Ends the run, and returns its keys for the caller to free.
+    auto release() { return std::exchange(keys_.keys(), {}); }
+
     [[nodiscard]] std::vector<base::Bytes> opened();
     [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
     [[nodiscard]] std::size_t written_bytes() const { return keys_.written_bytes(); }

@@ -56,13 +56,4 @@ Task<T> off_reactor(World& here, Work work) {
         std::move(work));
 }
 
-// Frees a large value on another thread. Its destructor must touch nothing else.
-template <class T>
-void discard(World& here, T value) {
-    here.start_computing([owned = std::optional(std::move(value))]() mutable -> Reactors::Work {
-        owned.reset();
-        return [](World&) {};
-    });
-}
-
 }  // namespace distkv::world
