@@ -203,4 +203,16 @@ HttpRoute login_route(service::Service& service) {
             .answers = {{200, {"Token"}}}};
 }
 
+world::Task<bool> HttpCaller::hangs_up() {
+    constexpr std::size_t kEarlyBytesMax = std::size_t{64} << 10;
+    while (early_.size() < kEarlyBytesMax) {
+        const auto received = co_await stream_.read(kEarlyBytesMax);
+        if (!received || received->empty()) {
+            co_return true;
+        }
+        early_ += *received;
+    }
+    co_return false;
+}
+
 }  // namespace distkv::http

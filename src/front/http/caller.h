@@ -20,7 +20,7 @@ base::ByteView name_of(Permission permission);
 class HttpCaller {
 public:
     // The arguments must outlive the caller.
-    HttpCaller(service::Service& service, const world::Stream& stream)
+    HttpCaller(service::Service& service, world::Stream& stream)
         : service_(service), stream_(stream), peer_(stream.peer()) {}
 
     // Every request passes here before its body is read.
@@ -45,6 +45,11 @@ public:
     // Notes a request that changes the cluster.
     void note_act(const wire::HttpRequest& request);
 
+    // For a request that waits: returns true when the client has gone. Returns false if it has sent
+    // too much meanwhile. take_early() has those bytes.
+    world::Task<bool> hangs_up();
+    base::Bytes take_early() { return std::exchange(early_, {}); }
+
 private:
     world::Task<base::Result<void>> identify(base::ByteView authorization);
     [[nodiscard]] bool is_own_host(const wire::HttpRequest& head) const;
@@ -52,11 +57,12 @@ private:
     HttpReply deny(const commands::Denial& denial);
 
     service::Service& service_;
-    const world::Stream& stream_;
+    world::Stream& stream_;
     const std::string peer_;
     service::Login login_;
     std::string authorization_;  // What `login_` was made of.
     bool has_token_ = false;
+    base::Bytes early_;
 };
 
 // POST /v1/login gives a bearer token.

@@ -90,7 +90,10 @@ Task<void> HttpSession::run() {
             static_cast<void>(caller_.login().hold(0));
         }
         begin_waiting();
-        const auto received = co_await stream_.read(kReadBytes);
+        Result<base::Bytes> received = caller_.take_early();
+        if (received->empty()) {
+            received = co_await stream_.read(kReadBytes);
+        }
         end_waiting();
         idle_ = false;
         if (!received || received->empty()) {

@@ -156,14 +156,19 @@ void set_up_client(resp::Connection& client, const BatchRequest& request,
 }
 
 // A node that stops must not wait for the timeouts of blocking commands.
-Task<void> unblock_at_stop(resp::RespService& service, resp::OuterRequest& outer,
-                           std::uint64_t client) {
-    while (!service.world().stopping()) {
-        co_await service.world().stop_signal().wait();
+Task<void> unblock_at_stop(world::World& world, std::function<void()> unblock) {
+    while (!world.stopping()) {
+        co_await world.stop_signal().wait();
     }
-    outer.blocks_until = service.world().mono_now();
-    if (resp::Waiters::Waiter* const waiter = service.waiters().find(client)) {
-        waiter->release(resp::Waiters::Waiter::Release::kAsTimeout);
+    unblock();
+}
+
+// A client that has gone must not take an element. Most requests end before this begins to look.
+Task<void> unblock_at_hang_up(world::World& world, http::HttpCaller& caller,
+                              std::function<void()> unblock) {
+    co_await world.sleep_for(std::chrono::milliseconds(10));
+    if (co_await caller.hangs_up()) {
+        unblock();
     }
 }
 
@@ -174,10 +179,17 @@ Task<Result<void>> until_empty(world::Scope& scope) {
 
 // Runs the session until it ends, is killed, or is far beyond its budget.
 Task<void> run_session(resp::RespService& service, resp::RespSession& session,
-                       resp::OuterRequest& outer) {
+                       resp::OuterRequest& outer, http::HttpCaller& caller) {
+    const auto unblock = [&] {
+        outer.blocks_until = service.world().mono_now();
+        if (resp::Waiters::Waiter* const waiter = service.waiters().find(session.client().id)) {
+            waiter->release(resp::Waiters::Waiter::Release::kAsTimeout);
+        }
+    };
     world::Scheduler& scheduler = service.world().scheduler();
     world::Scope watching(scheduler);
-    watching.spawn("unblock_at_stop", unblock_at_stop(service, outer, session.client().id));
+    watching.spawn("unblock_at_stop", unblock_at_stop(service.world(), unblock));
+    watching.spawn("unblock_at_hang_up", unblock_at_hang_up(service.world(), caller, unblock));
     world::Scope running(scheduler);
     session.cancel = [&running] { running.cancel(); };
     running.spawn("commands", session.run());
@@ -260,7 +272,7 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     if (run.open != nullptr) {
         client.open = std::move(*run.open);  // Only now: a login fails an open transaction.
     }
-    co_await run_session(service, session, outer);
+    co_await run_session(service, session, outer, *turn.caller);
     if (run.open != nullptr) {
         *run.open = std::move(client.open);
     }
