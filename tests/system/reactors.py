@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import re
+import socket
 import tempfile
 
 from real_nodes import Node, Redis, distkv, expect, free_ports, http, wait
@@ -69,6 +70,29 @@ def check_connections(node, clients):
     wait("the subscriber is forgotten", lambda: say(one, "PUBSUB CHANNELS") == ["*"])
 
 
+def await_blocked(client, count):
+    wait(f"{count} clients are blocked", lambda: f"blocked_clients:{count}\r" in say(client, "INFO clients"))
+
+
+def check_line(node):
+    writer, *waiters = (Redis(node.resp) for _ in range(10))
+    for count, waiter in enumerate(waiters):
+        waiter.send(["BLPOP", "line", "0"])
+        await_blocked(writer, count + 1)
+    jobs = [str(n) for n in range(len(waiters))]
+    left = [say(writer, f"RPUSH line {job}") and say(writer, "LLEN line") for job in jobs]
+    expect("waiters come before the writer's next command", set(left) == {":0"})
+    expect("and in their order", [waiter.read()[2] for waiter in waiters] == jobs)
+    body = '{"command":["BLPOP","line",0]}'
+    with socket.create_connection(("127.0.0.1", node.http)) as caller:
+        caller.sendall(f"POST /v1/commands/default HTTP/1.1\r\nHost: 127.0.0.1:{node.http}\r\n"
+                       f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
+        await_blocked(writer, 1)
+        caller.shutdown(socket.SHUT_WR)
+        caller.settimeout(20)  # Less than the request's own timeout.
+        expect("an HTTP client that hangs up leaves the line", b'"result":null' in caller.recv(10000))
+
+
 def check_shared_state(clients):
     def all_say(line):
         return [say(client, line) for client in clients]
@@ -131,6 +155,7 @@ def main():
         stack.callback(node.kill)
         node.wait_until_ready()
         check_connections(node, [Redis(node.resp) for _ in range(REACTORS)])
+        check_line(node)
         check_shared_state([Redis(node.resp) for _ in range(REACTORS)])
         Redis(node.resp).ask(["MSET", *(word for key in KEYS for word in (key, key))])
         expect("metrics are those of the node", metric(node, "distkv_keys") == [len(KEYS) + 1])

@@ -21,10 +21,10 @@ namespace {
 
 constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
 
-Waiters::Kind kind_of(const Command& command) {
-    return command.group == "stream" ? Waiters::Kind::kStream
-           : command.group == "list" ? Waiters::Kind::kList
-                                     : Waiters::Kind::kSortedSet;
+WaitingLines::Kind kind_of(const Command& command) {
+    return command.group == "stream" ? WaitingLines::Kind::kStream
+           : command.group == "list" ? WaitingLines::Kind::kList
+                                     : WaitingLines::Kind::kSortedSet;
 }
 
 }  // namespace
@@ -51,19 +51,15 @@ Task<void> RespSession::block(Turn& turn) {
         destination.emplace_back(keys.back());
         keys.pop_back();  // In its destination's line it would take another client's turn.
     }
-    Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
-                                                .keyspace = client_.keyspace->id,
-                                                .keys = keys,
-                                                .kind = kind_of(*command_),
-                                                .takes = plan_.writes()});
+    Waiters::Waiter waiter(
+        service_.waiters(),
+        {.client = client_.id,
+         .wanted = {client_.keyspace->id, {keys.begin(), keys.end()}, kind_of(*command_)},
+         .takes = plan_.writes()});
     client_.blocked_in = &turn;
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {
-        service_.tracking().note_reads(client_, plan_.ops);
-        model::Context context = *context_of(turn, plan_.ops);
-        waiter.begin_attempt(context);
-        const auto results = co_await service_.cluster().run_each(context, plan_.ops);
-        const base::Result<model::Done>& done = results.front();
+        const base::Result<model::Done> done = co_await attempt(turn, waiter);
         if (!done) {
             say_failure(turn, done.error(), plan_.writes());
             co_return;
@@ -71,7 +67,7 @@ Task<void> RespSession::block(Turn& turn) {
         learn(client_, op.action, model::slot_of(op.key), *done);
         const auto* const answer = std::get_if<model::MaybeBytes>(&done->reply.answer);
         if (answer != nullptr && *answer && done->reply.did_nothing) {
-            if (consistency::is_scratch(context.level)) {
+            if (consistency::is_scratch(level_of(client_))) {
                 turn.out.error(consistency::needs_replicas("waiting for a key").error().detail);
                 co_return;
             }
@@ -92,7 +88,7 @@ Task<void> RespSession::block(Turn& turn) {
         } else if (answer != nullptr) {
             waiter.served(!model::is_wide(op) && done->reply.version == model::Version());
             if (!destination.empty()) {
-                co_await service_.waiters().offer(context.keyspace, std::move(destination));
+                co_await service_.waiters().offer(client_.keyspace->id, std::move(destination));
             }
         }
         if (answer != nullptr && done->reply.did_nothing &&
@@ -103,6 +99,14 @@ Task<void> RespSession::block(Turn& turn) {
         }
         co_return;
     }
+}
+
+Task<base::Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& waiter) {
+    service_.tracking().note_reads(client_, plan_.ops);
+    model::Context context = *context_of(turn, plan_.ops);
+    CO_TRY(co_await waiter.begin_attempt(context));
+    auto results = co_await service_.cluster().run_each(context, plan_.ops);
+    co_return std::move(results.front());
 }
 
 // Returns true if the command is to be tried again.

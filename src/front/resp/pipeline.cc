@@ -43,10 +43,10 @@ bool publishes(const model::Op& op) {
 
 }  // namespace
 
-void Pipeline::add(Plan& plan) {
+void Pipeline::add(Plan& plan, Statistics::Calls& calls) {
     CHECK(takes(plan) && said_ == 0);
     ops_.push_back(std::move(plan.ops.front()));
-    waiting_.push_back({model::slot_of(ops_.back().key), plan.say, answered_.size()});
+    waiting_.push_back({model::slot_of(ops_.back().key), plan.say, &calls, answered_.size()});
     has_wide_ = has_wide_ || model::is_wide(ops_.back());
     bytes_ += model::bytes_of(ops_.back());
     values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
@@ -142,11 +142,13 @@ std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
         return std::nullopt;
     }
     const Result<Done> done = std::move(done_[said_]);  // Frees it after this call.
+    const std::size_t errors = out.errors();
     if (done) {
         waiting_[said_].say({.of = {&done->reply, 1}, .at = done->at}, out);
     } else {
         out.error(error_text(done.error(), model::writes(ops_[said_].action)));
     }
+    waiting_[said_].calls->failed += out.errors() > errors ? 1 : 0;
     const std::size_t from = waiting_[said_].answered_from;
     ++said_;
     const bool is_last = said_ == waiting_.size();

@@ -26,7 +26,7 @@ public:
     static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
 
     // Moves the plan's operation into the pipeline. The pipeline must not be full.
-    void add(Plan& plan);
+    void add(Plan& plan, Statistics::Calls& calls);
     // Whether the pipeline has an operation that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
@@ -53,6 +53,7 @@ private:
     struct Waiting {
         model::SlotId slot;
         commands::SayAnswers say;
+        Statistics::Calls* calls;   // Of its command.
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
     };
 

@@ -71,7 +71,10 @@ public:
     }
     world::Task<void> await_reactors();
 
-    void count_errors(const wire::RespWriter& out) {
+    void count_errors(const wire::RespWriter& out, const Command* command = nullptr) {
+        if (command != nullptr && out.errors() > 0) {
+            ++statistics_.calls_of(*command).failed;
+        }
         for (const base::Bytes& code : out.error_codes()) {
             ++counters().errors;
             counters().sold_out += code == "SOLDOUT" ? 1 : 0;

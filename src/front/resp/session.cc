@@ -126,6 +126,8 @@ bool RespSession::take_in(base::ByteView received) {
         return false;
     }
     stopwatch_.received(service_.world());
+    service_.statistics().traffic.sample(service_.world().pass_began(),
+                                         service_.counters().commands);
     service_.statistics().traffic.bytes_in += received.size();
     decoder_.feed(received);
     replies_.reserve(std::min(sent_last_, kReadBytes));
@@ -205,8 +207,7 @@ Task<bool> RespSession::answer_all() {
         const std::size_t before = replies_.size();
         ++service_.counters().commands;
         if (!command) {
-            client_.fail_transaction(command.error().detail);
-            out.error(command.error().detail);
+            reject(words, command.error(), out);
         } else if (Turn turn{service_, client_, **command, words, out};
                    begin(turn) == Begun::kMustWait) {
             if (can_join_pipeline()) {
@@ -215,7 +216,7 @@ Task<bool> RespSession::answer_all() {
             }
             co_await wait_for(turn);
         }
-        service_.count_errors(out);
+        service_.count_errors(out, command.value_or(nullptr));
         if (replies_.size() >= kRepliesBytesMax && command && !blocks(**command)) {
             limit_reply(replies_, before, **command);
         }
@@ -233,6 +234,14 @@ Task<bool> RespSession::answer_all() {
     }
     take_pushes();  // In one write with the replies, so a cache acts on both at once.
     co_return true;
+}
+
+void RespSession::reject(RespArguments words, const base::Error& why, RespWriter& out) {
+    if (const Command* const command = command_table().row_for(words)) {
+        ++service_.statistics().calls_of(*command).rejected;
+    }
+    client_.fail_transaction(why.detail);
+    out.error(why.detail);
 }
 
 RespSession::Begun RespSession::begin(Turn& turn) {
@@ -325,7 +334,7 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     } else if (out.bytes() >= kRepliesBytesMax) {
         limit_reply(pipeline_.answered(), before, command);
     }
-    service_.count_errors(out);
+    service_.count_errors(out, &command);
     return true;
 }
 
@@ -348,7 +357,7 @@ bool RespSession::may_precede_offer(const Command& command) const {
 
 void RespSession::add_to_pipeline() {
     service_.waiters().note_awaited(client_.keyspace->id, plan_.ops, awaited_);
-    pipeline_.add(plan_);
+    pipeline_.add(plan_, service_.statistics().calls_of(*watch_.last()));
 }
 
 // Returns false if the connection is broken.

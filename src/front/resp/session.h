@@ -48,6 +48,7 @@ private:
     [[nodiscard]] bool would_reorder_messages() const;
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
     void add_to_pipeline();
+    void reject(wire::RespArguments words, const base::Error& why, wire::RespWriter& out);
     world::Task<bool> answer_pipeline();
     world::Task<void> wait_for(Turn& turn);
     world::Task<bool> answer_all();
@@ -71,6 +72,7 @@ private:
     // blocking.cc
     world::Task<bool> sit_out_pause(const Command& command);
     world::Task<void> block(Turn& turn);
+    world::Task<base::Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
     world::Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
     world::Task<void> watch_client(Waiters::Waiter& waiter);
 

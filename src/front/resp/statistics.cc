@@ -1,6 +1,7 @@
 #include "resp/statistics.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/format.h"
 #include "resp/command_table.h"
@@ -50,6 +51,20 @@ void Spikes::note(Sample sample) {
     }
 }
 
+void Traffic::sample(time::MonoTime now, std::uint64_t commands) {
+    if (now >= newer.at + 1s) {
+        older = std::exchange(newer, {now, commands, bytes_in, bytes_out});
+        if (now >= older.at + 2s) {  // Nothing was counted in the last second.
+            older = newer;
+            older.at -= 1s;
+        }
+    }
+}
+
+Statistics::Calls& Statistics::calls_of(const Command& command) {
+    return calls[static_cast<std::size_t>(&command - all_commands().data())];
+}
+
 Statistics::Statistics(world::World& world)
     : calls(all_commands().size()),
       slow_ids(world.shared_tally("slow commands")),
@@ -83,8 +98,7 @@ void CommandWatch::begin(const Command& command, wire::RespArguments words) {
     }
     last_ = &command;
     may_block_ = may_block_ || (command.flags & flag::kBlocking) != 0;
-    batch_.push_back(
-        &statistics_.calls[static_cast<std::size_t>(&command - all_commands().data())]);
+    batch_.push_back(&statistics_.calls_of(command));
     ++batch_.back()->count;
 }
 

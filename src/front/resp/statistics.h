@@ -60,17 +60,32 @@ struct Traffic {
     std::uint64_t bytes_out = 0;
     std::uint64_t hits = 0;  // These two count reads of single keys, outside transactions.
     std::uint64_t misses = 0;
+
+    // The rates of INFO count from the older sample, which is one or two seconds old.
+    struct Sample {
+        time::MonoTime at{};
+        std::uint64_t commands = 0;
+        std::uint64_t bytes_in = 0;
+        std::uint64_t bytes_out = 0;
+    };
+    Sample older;
+    Sample newer;
+
+    void sample(time::MonoTime now, std::uint64_t commands);  // Call it before each count.
 };
 
 struct Statistics {
     struct Calls {
         std::uint64_t count = 0;
+        std::uint64_t rejected = 0;  // Not run, and not in `count`.
+        std::uint64_t failed = 0;
         time::Duration took{};
         std::unique_ptr<metrics::Histogram> latencies;  // Null until a call has been timed.
     };
     explicit Statistics(world::World& world);
 
     void count_error(base::ByteView code);
+    Calls& calls_of(const Command& command);
 
     std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;

@@ -12,6 +12,12 @@ Totals totals_of_reactor(RespService& service) {
     const auto since_reset = [&](std::uint64_t Counters::* what) {
         return service.counters().*what - statistics.at_reset.*what;
     };
+    const time::MonoTime now = service.world().pass_began();
+    service.statistics().traffic.sample(now, service.counters().commands);
+    const Traffic::Sample& before = statistics.traffic.older;
+    const auto per_second = [&](std::uint64_t count) {
+        return count * 1000 / std::max<std::uint64_t>(1, time::to_micros(now - before.at) / 1000);
+    };
     Totals own{
         .fields = {{"connected_clients", service.counters().connections_open},
                    {"total_connections_received", since_reset(&Counters::connections_accepted)},
@@ -21,6 +27,12 @@ Totals totals_of_reactor(RespService& service) {
                    {"protocol_errors", since_reset(&Counters::protocol_errors)},
                    {"total_net_input_bytes", statistics.traffic.bytes_in},
                    {"total_net_output_bytes", statistics.traffic.bytes_out},
+                   {"instantaneous_ops_per_sec",
+                    per_second(service.counters().commands - before.commands)},
+                   {"instantaneous_input_kbps",
+                    per_second(statistics.traffic.bytes_in - before.bytes_in)},
+                   {"instantaneous_output_kbps",
+                    per_second(statistics.traffic.bytes_out - before.bytes_out)},
                    {"keyspace_hits", statistics.traffic.hits},
                    {"keyspace_misses", statistics.traffic.misses},
                    {"expired_keys", service.cluster().expired_keys()}},
@@ -34,8 +46,10 @@ Totals totals_of_reactor(RespService& service) {
         tracked += session->client().tracked ? 1 : 0;
     }
     for (std::size_t i = 0; i < statistics.calls.size(); ++i) {
-        if (const auto& [count, took, latencies] = statistics.calls[i]; count > 0 || latencies) {
-            own.calls[i] = {count, took, latencies ? std::optional(*latencies) : std::nullopt};
+        if (const auto& [count, rejected, failed, took, latencies] = statistics.calls[i];
+            count + rejected > 0 || latencies) {
+            own.calls[i] = {count, rejected, failed, took,
+                            latencies ? std::optional(*latencies) : std::nullopt};
         }
     }
     return own;
@@ -56,6 +70,8 @@ world::Task<Totals> totals_of_node(RespService& service) {
         for (const auto& [place, calls] : one.calls) {
             Totals::Calls& sum = all.calls[place];
             sum.count += calls.count;
+            sum.rejected += calls.rejected;
+            sum.failed += calls.failed;
             sum.took += calls.took;
             if (calls.latencies) {
                 (sum.latencies ? *sum.latencies : sum.latencies.emplace()).add(*calls.latencies);

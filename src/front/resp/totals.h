@@ -8,11 +8,13 @@ namespace distkv::resp {
 struct Totals {
     struct Calls {
         std::uint64_t count = 0;
+        std::uint64_t rejected = 0;
+        std::uint64_t failed = 0;
         time::Duration took{};
         std::optional<metrics::Histogram> latencies;
     };
 
-    std::map<base::ByteView, std::uint64_t> fields;  // By their names in INFO.
+    std::map<base::ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
     std::map<std::size_t, Calls> calls;              // By their places in all_commands().
     std::map<std::string, std::uint64_t> errors;
 };

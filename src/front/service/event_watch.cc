@@ -90,12 +90,16 @@ time::Hlc EventWatch::heard(Source source, SlotId slot) const {
     return runs ? found->second.heard : time::Hlc{};
 }
 
-void EventWatch::catch_up(model::Context& context, SlotId slot) const {
+time::Hlc EventWatch::last_heard(KeyspaceId keyspace, SlotId slot) const {
     time::Hlc newest;
-    for (const Source source : sources_of(context.keyspace)) {
+    for (const Source source : sources_of(keyspace)) {
         newest = std::max(newest, heard(source, slot));
     }
-    consistency::catch_up(context, newest);
+    return newest;
+}
+
+void EventWatch::catch_up(model::Context& context, SlotId slot) const {
+    consistency::catch_up(context, last_heard(context.keyspace, slot));
 }
 
 time::Duration EventWatch::age(KeyspaceId keyspace) {

@@ -40,6 +40,7 @@ public:
     world::Task<base::Result<void>> begun(std::vector<model::KeyspaceId> keyspaces,
                                           time::Budget budget);
 
+    [[nodiscard]] time::Hlc last_heard(model::KeyspaceId keyspace, model::SlotId slot) const;
     // Makes a read of that slot show every change that was heard so far.
     void catch_up(model::Context& context, model::SlotId slot) const;
 

@@ -2,108 +2,31 @@
 
 #include <utility>
 
-#include "base/mutant.h"
 #include "commands/table.h"
-#include "model/slot.h"
-#include "world/deadline.h"
+#include "consistency/need.h"
 
 namespace distkv::resp {
 
 using base::ByteView;
+using base::Result;
 using model::KeyspaceId;
+using world::Task;
 
 namespace {
 
-// A long line, or a partition without a leader, delays the answer to a write no longer than this.
-constexpr time::Duration kOfferedFor = std::chrono::seconds(1);
+constexpr base::ReactorId kKeeperOfLines{0};
 
 }  // namespace
 
-class Waiters::Offer {
-public:
-    explicit Offer(Waiters& all)
-        : all_(all), number_(++all.last_offer_), returned_(all.world_.scheduler()) {
-        all_.offers_.emplace(number_, this);
-    }
-    ~Offer() { all_.offers_.erase(number_); }
-    Offer(const Offer&) = delete;
-    Offer& operator=(const Offer&) = delete;
-
-    [[nodiscard]] std::uint64_t number() const { return number_; }
-    void add_holder() { ++holders_; }
-    void remove_holder() {
-        if (--holders_ == 0) {
-            returned_.wake_all();
-        }
-    }
-    world::Task<base::Result<void>> wait() {
-        while (holders_ > 0) {
-            co_await returned_.wait();
-        }
-        co_return base::Result<void>();
-    }
-
-private:
-    Waiters& all_;
-    std::uint64_t number_;
-    std::size_t holders_ = 0;
-    world::Signal returned_;
-};
-
 Waiters::Waiter* Waiters::find(std::uint64_t client) const {
-    const auto found = blocked_.find(client);
-    return found == blocked_.end() ? nullptr : found->second;
+    const auto found = waiters_.find(client);
+    return found != waiters_.end() && found->second->is_blocked_ ? found->second : nullptr;
 }
-
-bool Waiters::wants(KeyspaceId keyspace) const {
-    const auto found = lines_.find(keyspace);
-    return found != lines_.end() && !found->second.empty();
-}
-
-std::span<const Waiters::Line> Waiters::lines_of(KeyspaceId keyspace, ByteView key) const {
-    const auto lines = lines_.find(keyspace);
-    if (lines == lines_.end()) {
-        return {};
-    }
-    const auto found = lines->second.find(key);
-    return found == lines->second.end() ? std::span<const Line>() : found->second;
-}
-
-void Waiters::wake_next(const Line& line) {
-    for (Waiter* const waiter : line) {
-        if (!waiter->is_woken_) {
-            waiter->wake();
-            if (!waiter->shares()) {
-                return;
-            }
-        }
-    }
-}
-
-void Waiters::hear(KeyspaceId keyspace, const model::Event& event) {
-    std::ranges::for_each(lines_of(keyspace, event.name), wake_next);
-}
-
-void Waiters::miss(KeyspaceId keyspace, model::SlotRange slots) {
-    for (const auto& [key, lines] : lines_[keyspace]) {
-        if (const model::SlotId slot = model::slot_of(key);
-            slots.from <= slot && slot < slots.until) {
-            for (const Line& line : lines) {
-                std::ranges::for_each(line, &Waiter::wake);
-            }
-        }
-    }
-}
-
-// ---- Offers
 
 void Waiters::find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
                            std::vector<base::Bytes>& keys) const {
     const auto note = [&](ByteView key) {
-        if (std::ranges::any_of(lines_of(keyspace, key), [](const Line& line) {
-                return std::ranges::any_of(
-                    line, [](const Waiter* each) { return each->first_offer_.has_value(); });
-            })) {
+        if (awaited_.contains({keyspace, base::Bytes(key)})) {
             keys.emplace_back(key);
         }
     };
@@ -118,139 +41,120 @@ void Waiters::find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
     }
 }
 
-world::Task<void> Waiters::offer(KeyspaceId keyspace, std::vector<base::Bytes> keys) {
-    if (takers_ == 0) {
+Task<void> Waiters::offer(KeyspaceId keyspace, std::vector<base::Bytes> keys) {
+    if (awaited_.empty()) {
         co_return;
     }
-    Offer offer(*this);
-    for (const base::Bytes& key : keys) {
-        for (const Line& line : lines_of(keyspace, key)) {
-            hand_on(line, offer.number());
-        }
-    }
-    static_cast<void>(co_await world::with_deadline(world_.scheduler(),
-                                                    world_.mono_now() + kOfferedFor, offer.wait()));
-}
-
-// Clients that came later do not get the offer, or a busy queue would hold its writer for ever.
-void Waiters::hand_on(const Line& line, std::uint64_t offer) {
-    const auto open = offers_.find(offer);
-    if (open == offers_.end()) {
-        return;
-    }
-    for (Waiter* const waiter : line) {
-        if (waiter->first_offer_.value_or(UINT64_MAX) <= offer &&
-            !waiter->offers_tried_.contains(offer) && waiter->offers_next_.insert(offer).second) {
-            open->second->add_holder();
-            // Not wake(): the event of the same write would then wake the next one beside it.
-            waiter->woken_.wake_all();
-            if (!waiter->shares()) {
-                return;
-            }
-        }
-    }
-}
-
-void Waiters::give_back(std::set<std::uint64_t>& offers) {
-    for (const std::uint64_t offer : std::exchange(offers, {})) {
-        if (const auto open = offers_.find(offer); open != offers_.end()) {
-            open->second->remove_holder();
-        }
-    }
+    auto offering =
+        reactors_.ask(kKeeperOfLines, [keyspace, keys = std::move(keys)](Waiters& keeper) {
+            return keeper.lines_.offer(keyspace, keys);
+        });
+    static_cast<void>(co_await world::with_deadline(
+        world_.scheduler(), world_.mono_now() + WaitingLines::kOfferedFor, std::move(offering)));
 }
 
 // ---- One waiter
 
-Waiters::Waiter::Waiter(Waiters& all, const Options& options)
-    : all_(all),
-      client_(options.client),
-      keyspace_(options.keyspace),
-      kind_(options.kind),
-      takes_(options.takes),
-      woken_(all.world_.scheduler()) {
-    for (const ByteView key : options.keys) {
-        slots_.insert(model::slot_of(key));
-        const auto lines = all_.lines_[keyspace_].try_emplace(base::Bytes(key)).first;
-        Line& line = lines->second[std::to_underlying(kind_)];
-        if (line.empty() || line.back() != this) {
-            places_.emplace_back(lines, line.insert(line.end(), this));
+Waiters::Waiter::Waiter(Waiters& all, Options options)
+    : all_(all), options_(std::move(options)), called_(all.world_.scheduler()) {
+    const std::uint64_t client = options_.client;
+    CHECK(all_.waiters_.emplace(client, this).second);
+    const auto take_call = [client](std::uint64_t attempt, Waiters& here) {
+        if (const auto found = here.waiters_.find(client); found != here.waiters_.end()) {
+            found->second->called_after_ = attempt;
+            found->second->called_.wake_all();
         }
-    }
+    };
+    const base::ReactorId own = all_.world_.reactor();
+    all_.reactors_.tell(kKeeperOfLines, [=, wanted = options_.wanted](Waiters& keeper) {
+        keeper.places_.try_emplace(
+            client, keeper.lines_, wanted, [=, &keeper](std::uint64_t attempt) {
+                keeper.reactors_.tell(own, std::bind_front(take_call, attempt));
+            });
+    });
 }
 
 Waiters::Waiter::~Waiter() {
-    leave();
-    all_.give_back(offers_tried_);
-    all_.give_back(offers_next_);
+    all_.waiters_.erase(options_.client);
+    set_awaits(false);
+    all_.reactors_.tell(kKeeperOfLines, [client = options_.client](Waiters& keeper) {
+        keeper.places_.erase(client);
+    });
 }
 
-void Waiters::Waiter::leave() {
-    all_.blocked_.erase(client_);
-    all_.takers_ -= std::exchange(first_offer_, std::nullopt) ? 1 : 0;
-    offers_tried_.merge(offers_next_);
-    for (const auto& [lines, place] : std::exchange(places_, {})) {
-        Line& line = lines->second[std::to_underlying(kind_)];
-        line.erase(place);
-        if (std::ranges::all_of(lines->second, [](const Line& each) { return each.empty(); })) {
-            all_.lines_[keyspace_].erase(lines);
-        } else if (!shares() && !MUTANT(resp_keeps_the_turn)) {
-            if (is_woken_ || has_turn_) {
-                wake_next(line);
-            }
-            for (const std::uint64_t offer : offers_tried_) {
-                all_.hand_on(line, offer);
+void Waiters::Waiter::tell_place(auto work) {
+    all_.reactors_.tell(kKeeperOfLines, [client = options_.client, work](Waiters& keeper) {
+        if (const auto found = keeper.places_.find(client); found != keeper.places_.end()) {
+            work(found->second);
+        }
+    });
+}
+
+void Waiters::Waiter::set_awaits(bool awaits) {
+    if (std::exchange(awaits_, awaits) == awaits) {
+        return;
+    }
+    all_.reactors_.tell_all([awaits, wanted = options_.wanted](Waiters& there) {
+        for (const base::Bytes& key : wanted.keys) {
+            if (awaits) {
+                there.awaited_.emplace(wanted.keyspace, key);
+            } else {
+                there.awaited_.extract({wanted.keyspace, key});  // Only one of them.
             }
         }
-    }
+    });
 }
 
-void Waiters::Waiter::begin_attempt(model::Context& context) {
-    all_.blocked_.erase(client_);
-    has_turn_ = std::exchange(is_woken_, false);
-    offers_tried_.merge(offers_next_);
-    for (const model::SlotId slot : slots_) {
-        all_.watch_.catch_up(context, slot);
+// The attempt waits for the answer. A change that the line has heard before is then not missed.
+Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
+    is_blocked_ = false;
+    attempt_ = ++all_.last_attempt_;
+    const auto begin = [client = options_.client, attempt = attempt_](Waiters& keeper) {
+        const auto found = keeper.places_.find(client);
+        return found == keeper.places_.end() ? std::nullopt
+                                             : std::optional(found->second.begin_attempt(attempt));
+    };
+    std::optional<time::Hlc> heard;
+    if (all_.world_.reactor() == kKeeperOfLines) {
+        heard = begin(all_);
+    } else {
+        const auto answer =
+            co_await world::with_deadline(all_.world_.scheduler(), context.budget.deadline(),
+                                          all_.reactors_.ask(kKeeperOfLines, begin));
+        heard = answer.value_or(std::nullopt);
     }
+    if (!heard) {
+        co_return base::fail(base::Errc::kRetry, "the first reactor of this node does not answer");
+    }
+    consistency::catch_up(context, *heard);
+    co_return Result<void>();
 }
 
 void Waiters::Waiter::found_nothing() {
-    has_turn_ = false;
-    all_.give_back(offers_tried_);
-    all_.blocked_.emplace(client_, this);
-    for (const model::SlotId slot : slots_) {
-        all_.watch_.listen(keyspace_, slot);
-    }
+    is_blocked_ = true;
+    tell_place([](WaitingLines::Place& place) { place.found_nothing(); });
 }
 
-// With several keys it keeps its turn: it may have taken from a key that did not wake it.
 void Waiters::Waiter::served(bool took_the_last) {
-    has_turn_ = has_turn_ && places_.size() > 1;
-    if (took_the_last) {
-        all_.give_back(offers_tried_);
-    }
-    leave();
+    set_awaits(false);
+    tell_place([took_the_last](WaitingLines::Place& place) { place.served(took_the_last); });
 }
 
 // Offers begin here: a client that does not read its earlier replies must not hold writers back.
-world::Task<base::Result<void>> Waiters::Waiter::wait() {
-    if (takes_ && !first_offer_) {
-        first_offer_ = all_.last_offer_ + 1;
-        ++all_.takers_;
+Task<Result<void>> Waiters::Waiter::wait() {
+    if (options_.takes && !awaits_) {
+        tell_place([](WaitingLines::Place& place) { place.take_offers(); });
+        set_awaits(true);
     }
-    while (!is_woken_ && offers_next_.empty() && released_ == Release::kNo) {
-        co_await woken_.wait();
+    while (called_after_ != attempt_ && released_ == Release::kNo) {
+        co_await called_.wait();
     }
-    co_return base::Result<void>();
-}
-
-void Waiters::Waiter::wake() {
-    is_woken_ = true;
-    woken_.wake_all();
+    co_return Result<void>();
 }
 
 void Waiters::Waiter::release(Release how) {
     released_ = how;
-    woken_.wake_all();
+    called_.wake_all();
 }
 
 }  // namespace distkv::resp

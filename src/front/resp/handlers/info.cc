@@ -115,16 +115,20 @@ std::string persistence(const Facts& facts) {
 
 std::string stats(const Facts& facts) {
     RespService& service = facts.turn.service;
+    const auto kbps = [&](ByteView name) {
+        return line(name, decimal(facts.totals.fields.at(name) * 100 / 1024, 100));
+    };
     const auto subscribed = [&](ByteView name, Subscriptions::Kind kind) {
         return keyspace_of(facts.turn)
                    ? line(name,
                           service.channels().subscribers(*facts.turn.client.keyspace, kind).size())
                    : "";
     };
-    return totals(facts,
-                  {"total_connections_received", "rejected_connections", "total_commands_processed",
-                   "total_error_replies", "protocol_errors", "total_net_input_bytes",
-                   "total_net_output_bytes", "keyspace_hits", "keyspace_misses"}) +
+    return totals(facts, {"total_connections_received", "rejected_connections",
+                          "total_commands_processed", "total_error_replies", "protocol_errors",
+                          "total_net_input_bytes", "total_net_output_bytes", "keyspace_hits",
+                          "keyspace_misses", "instantaneous_ops_per_sec"}) +
+           kbps("instantaneous_input_kbps") + kbps("instantaneous_output_kbps") +
            subscribed("pubsub_channels", Subscriptions::kChannel) +
            subscribed("pubsub_patterns", Subscriptions::kPattern) +
            subscribed("pubsubshard_channels", Subscriptions::kShard) +
@@ -149,12 +153,14 @@ std::string cpu(const Facts& facts) {
 std::string commandstats(const Facts& facts) {
     std::string text;
     for (const auto& [i, calls] : facts.totals.calls) {
-        const auto& [count, took, latencies] = calls;
+        const auto& [count, rejected, failed, took, latencies] = calls;
         const auto micros = static_cast<std::uint64_t>(took / 1us);
-        if (count > 0) {
-            text += line("cmdstat_" + std::string(all_commands()[i].name),
-                         fmt::format("calls={},usec={},usec_per_call={}", count, micros,
-                                     decimal(micros * 100 / count, 100)));
+        if (count + rejected > 0) {
+            text += line(
+                "cmdstat_" + std::string(all_commands()[i].name),
+                fmt::format("calls={},usec={},usec_per_call={},rejected_calls={},failed_calls={}",
+                            count, micros, decimal(count == 0 ? 0 : micros * 100 / count, 100),
+                            rejected, failed));
         }
     }
     return text;

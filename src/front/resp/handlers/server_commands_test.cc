@@ -77,6 +77,24 @@ TEST(ServerCommands, InfoCountsCommandsAndErrorsUntilItIsReset) {
     });
 }
 
+TEST(ServerCommands, InfoCountsFailedCallsAndHasTheRatesOfTheLastSeconds) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        co_await client.send("SET a x\r\nINCR a\r\nINCR b\r\nINCR\r\nINCR\r\n");
+        for (int i = 0; i < 5; ++i) {
+            static_cast<void>(co_await client.reply());
+        }
+        co_await expect_in(client, "INFO commandstats", "rejected_calls=2,failed_calls=1\r");
+        const time::MonoTime began = stage.world.mono_now();
+        for (int i = 1; i <= 35; ++i) {
+            co_await speak(client, {{"PING", "PONG"}});
+            co_await stage.world.sleep_until(began + i * 100ms);
+        }
+        co_await expect_in(client, "INFO stats", "instantaneous_ops_per_sec:10\r");
+        co_await stage.world.sleep_for(5s);
+        co_await expect_in(client, "INFO stats", "instantaneous_ops_per_sec:1\r");
+    });
+}
+
 TEST(ServerCommands, TheSlowLogHasWhatTookLong) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SET quick 1", "OK"}, {"SLOWLOG LEN", "0"}});

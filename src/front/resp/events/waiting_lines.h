@@ -1,0 +1,105 @@
+// The order in which the blocked clients of this node are served (waiters.h).
+//
+// A key has a line of waiters for each type. A change of the key wakes the longest waiter of each
+// line that is not awake yet. If that one takes something, the key changes again and the next one
+// wakes. If it leaves otherwise, it passes its turn on. Readers of streams take nothing away from
+// each other, so all of them wake.
+//
+// A client of this node that adds to such a key also makes an *offer*, before it is answered. The
+// offer goes down the line until a waiter finds nothing. So the waiters come before all that the
+// client does next, as in Redis. An offer carries no element: a waiter takes only by its own
+// request, so an offer that is given up or repeated loses and duplicates nothing.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <list>
+#include <map>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "service/event_watch.h"
+
+namespace distkv::resp {
+
+class WaitingLines final : service::EventWatch::Listener {
+public:
+    class Place;
+    enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
+    struct Wanted {
+        model::KeyspaceId keyspace;
+        std::vector<base::Bytes> keys;
+        Kind kind = Kind::kList;
+    };
+
+    // A long line, or a partition without a leader, delays the answer to a write no longer.
+    static constexpr time::Duration kOfferedFor = std::chrono::seconds(1);
+
+    WaitingLines(world::World& world, service::Cluster& cluster)
+        : world_(world), watch_(world, cluster, model::Topic::kChanges, *this) {}
+
+    // Returns false if the waiters have not all had their turn within kOfferedFor.
+    world::Task<base::Result<bool>> offer(model::KeyspaceId keyspace,
+                                          std::vector<base::Bytes> keys);
+
+private:
+    class Offer;
+    using Line = std::list<Place*>;
+    using Lines = std::map<base::Bytes, std::array<Line, 3>, std::less<>>;  // One for each Kind.
+
+    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
+    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
+    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
+    [[nodiscard]] std::span<const Line> lines_of(model::KeyspaceId keyspace,
+                                                 base::ByteView key) const;
+    static void wake_next(const Line& line);
+    void hand_on(const Line& line, std::uint64_t offer);
+    void give_back(std::set<std::uint64_t>& offers);
+
+    world::World& world_;
+    std::map<model::KeyspaceId, Lines> lines_;
+    std::uint64_t last_offer_ = 0;
+    std::map<std::uint64_t, Offer*> offers_;  // Those whose clients still wait.
+    service::EventWatch watch_;
+};
+
+// A waiter is in line from before its first attempt, so that it misses no change.
+class WaitingLines::Place {
+public:
+    // Tells the waiter that it is to try again, after the attempt of that number.
+    using Call = std::function<void(std::uint64_t attempt)>;
+
+    Place(WaitingLines& all, const Wanted& wanted, Call call);
+    ~Place();
+    Place(const Place&) = delete;
+    Place& operator=(const Place&) = delete;
+
+    // Returns the stamp of the last change that has been heard. The attempt must see it.
+    time::Hlc begin_attempt(std::uint64_t number);
+    void found_nothing();
+    void take_offers() { first_offer_ = all_.last_offer_ + 1; }
+    // Leaves the lines. Unless it `took_the_last` element, its offers stay open until its end.
+    void served(bool took_the_last);
+
+private:
+    friend class WaitingLines;
+    [[nodiscard]] bool shares() const { return kind_ == Kind::kStream; }
+    void wake();
+    void leave();
+
+    WaitingLines& all_;
+    Call call_;
+    model::KeyspaceId keyspace_;
+    std::set<model::SlotId> slots_;
+    Kind kind_;
+    std::uint64_t attempt_ = 0;
+    std::vector<std::pair<Lines::iterator, Line::iterator>> places_;
+    bool is_woken_ = false;
+    bool has_turn_ = false;  // It was woken, and its attempt has not succeeded yet.
+    std::optional<std::uint64_t> first_offer_;  // It gets those made since it began to wait.
+    std::set<std::uint64_t> offers_next_;       // They need an attempt that has not begun yet.
+    std::set<std::uint64_t> offers_tried_;      // The attempt under way answers them.
+};
+
+}  // namespace distkv::resp
