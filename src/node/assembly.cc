@@ -232,6 +232,9 @@ private:
     }
 
     std::string why_unhealthy() {
+        if (running_.probes.is_removed()) {
+            return "this node has been removed from its cluster; stop it";
+        }
         const std::string trouble = admin::disk_trouble(running_.probes);
         return trouble.empty() ? waits_for() : trouble;
     }

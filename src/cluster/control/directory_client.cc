@@ -210,7 +210,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
 Result<Reply> DirectoryClient::serve_probe(NodeId from, const Probe& probe) {
     const directory::Member* member = state().find(from);
     if (member != nullptr && member->is_removed()) {
-        return base::fail(Errc::kInvalid, "node " + to_string(from) + " has been removed");
+        return base::fail(Errc::kInvalid, removal_of(from));
     }
     probed_(from, probe);
     Reply reply;

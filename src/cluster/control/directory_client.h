@@ -72,4 +72,9 @@ private:
     world::Counterparts<DirectoryClient> reactors_{world_, *this};
 };
 
+// What a node answers to the probes of one that is no member any more.
+inline std::string removal_of(base::NodeId node) {
+    return "node " + to_string(node) + " has been removed";
+}
+
 }  // namespace distkv::control

@@ -243,6 +243,10 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
         }
     } else if (answered.error().code == base::Errc::kInvalid) {
         world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
+        if (answered.error().detail.contains(removal_of(world_.node())) &&
+            !std::exchange(is_removed_, true)) {
+            world_.log().error("removed_from_the_cluster", {{"told_by", node}});
+        }
     }
     asked_.erase(node);
 }

@@ -58,6 +58,9 @@ public:
     // Silence alone does not count: it may be this node that is cut off.
     [[nodiscard]] bool can_write(const directory::Branch& branch) const;
 
+    // Whether another node has said that this one is no member any more.
+    [[nodiscard]] bool is_removed() const { return is_removed_; }
+
     // Whether the node was heard lately. Another node whose disk hangs counts as down.
     [[nodiscard]] bool is_up(base::NodeId node) const;
     [[nodiscard]] base::NodeId here() const { return world_.node(); }
@@ -137,6 +140,7 @@ private:
     std::map<base::GroupId, Rate> led_here_;        // On this reactor.
     std::map<base::GroupId, std::uint64_t> leads_;  // On any, as in Heard.
     std::map<base::ReactorId, Report> reports_;
+    bool is_removed_ = false;
     Conditions conditions_here_;  // Of this reactor.
     std::map<base::NodeId, Heard> heard_;
     std::map<base::NodeId, time::MonoTime> answered_;
