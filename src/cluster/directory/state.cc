@@ -86,6 +86,12 @@ std::optional<GroupId> State::branch_of(KeyspaceId keyspace, model::SlotId slot,
         return std::nullopt;
     }
     const BySlot& groups = region == RegionId{} ? by_slot_.at(keyspace) : branches->second;
+    // Partitions are usually of one size. A search mispredicts half of its branches.
+    if (const std::size_t likely = slot.value * groups.size() / model::kSlots;
+        likely + 1 < groups.size() && groups[likely].first <= slot &&
+        slot < groups[likely + 1].first) {
+        return groups[likely].second;
+    }
     const auto next = std::ranges::upper_bound(groups, slot, {}, &BySlot::value_type::first);
     CHECK(next != groups.begin(), "partitions leave no gaps between their slots");
     return std::prev(next)->second;

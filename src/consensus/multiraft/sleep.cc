@@ -348,7 +348,7 @@ void Sleep::add(Group& group) {
 }
 
 void Sleep::keep_awake(Group& group) const {
-    group.sleep.active_at = host_.world.mono_now();
+    group.sleep.active_at = host_.world.pass_began();
 }
 
 Group& Sleep::group_of(Sleeper sleeper) const {
