@@ -140,7 +140,7 @@ Task<void> Notary::remove_old_files() {
     const auto names = co_await world_.disk().list(folder);
     for (const std::string& name : names.value_or(std::vector<std::string>())) {
         if (!needed.contains(folder + '/' + name.substr(0, name.find('.')))) {
-            static_cast<void>(co_await world_.disk().remove(folder + '/' + name));
+            static_cast<void>(co_await world_.disk().remove(fmt::format("{}/{}", folder, name)));
         }
     }
 }
