@@ -84,6 +84,16 @@ def beside_all(table, peers):
                           peers=rates)
 
 
+class PagedIn(Benchmarked):
+    """Some kernels drop idle pages within a minute. The first server would then read the disk."""
+
+    def load(self, *words):
+        for table in self.servers.folder.rglob("*.sst"):
+            with contextlib.suppress(FileNotFoundError):  # A compaction has removed it.
+                table.read_bytes()
+        return super().load(*words)
+
+
 def cold_reads(table, program):
     """1 GB of values, through 96 MiB of caches. The kernel's page cache holds all files."""
     if table.options.only not in "cold GET":
@@ -97,7 +107,7 @@ def cold_reads(table, program):
                 client.ask(["MSET", *(word for number in range(first, first + 1000)
                                       for word in (f"key:{number:012}", rng.randbytes(500).hex()))])
         for depth, target in ((1, 1.1), (16, 1.0)):
-            table.compare(f"cold GET, pipeline {depth}, Kvrocks", target, *map(Benchmarked, both),
+            table.compare(f"cold GET, pipeline {depth}, Kvrocks", target, *map(PagedIn, both),
                           "-r", 1_000_000, "-P", depth, "GET", "key:" + NUMBER)
     finally:
         for one in both:

@@ -113,7 +113,7 @@ class Replicated(Redis):
 def beside_redis(table):
     ours, theirs = Dev("--wan", "none"), Replicated()
     try:
-        table.compare("95 % reads at session level, 3 regions, Redis", 0.5, ours, theirs, *MIX)
+        table.compare("95 % reads at session level, 3 regions, Redis", 0.8, ours, theirs, *MIX)
     finally:
         ours.end()
         theirs.end()
