@@ -49,5 +49,6 @@ find_package(fmt REQUIRED)
 enable_testing()
 add_custom_target(all_tests)  # Where they are not part of "all".
 include(cmake/DistkvFlags.cmake)
+include(cmake/DistkvProfile.cmake)
 include(cmake/DistkvModule.cmake)
 distkv_add_modules(${PROJECT_SOURCE_DIR}/src/layers.txt)

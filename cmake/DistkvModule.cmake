@@ -148,6 +148,7 @@ function(distkv_compiled target kind sources libraries extern)
   add_library(${target} ${kind} ${sources})
   target_link_libraries(${target} PUBLIC distkv_flags ${libraries} ${extern})
   set_target_properties(${target} PROPERTIES LINKER_LANGUAGE CXX)  # Also if it has only objects.
+  target_compile_options(${target} PRIVATE ${DISTKV_PROFILE_FLAGS})
   distkv_precompiled(${target} std)
   list(FILTER sources EXCLUDE REGEX "TARGET_OBJECTS")
   if(sources)
