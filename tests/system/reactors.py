@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A node with several reactors is one server to its clients (decision 57). Exit code 1 on failure."""
 import contextlib
+import itertools
 import pathlib
 import re
 import socket
@@ -75,14 +76,23 @@ def await_blocked(client, count):
 
 
 def check_line(node):
-    writer, *waiters = (Redis(node.resp) for _ in range(10))
-    for count, waiter in enumerate(waiters):
-        waiter.send(["BLPOP", "line", "0"])
-        await_blocked(writer, count + 1)
-    jobs = [str(n) for n in range(len(waiters))]
-    left = [say(writer, f"RPUSH line {job}") and say(writer, "LLEN line") for job in jobs]
-    expect("waiters come before the writer's next command", set(left) == {":0"})
-    expect("and in their order", [waiter.read()[2] for waiter in waiters] == jobs)
+    writer, *waiters = (Redis(node.resp) for _ in range(REACTORS + 1))
+    # Waiters that wake together race, and all wake when the node begins to listen to their partition.
+    waiters[0].send("XREAD BLOCK 0 STREAMS {line} $".split())
+    await_blocked(writer, 1)
+    say(writer, "XADD {line} * it listens")
+    waiters[0].read()
+    say(writer, "DEL {line}")
+    left, served = set(), set()
+    for number, pair in enumerate(itertools.permutations(waiters, 2)):
+        key = f"{{line}}{number}"
+        for count, waiter in enumerate(pair):
+            waiter.send(["BLPOP", key, "0"])
+            await_blocked(writer, count + 1)
+        left |= {say(writer, f"RPUSH {key} {job}") and say(writer, f"LLEN {key}") for job in "ab"}
+        served.add("".join(waiter.read()[2] for waiter in pair))
+    expect("waiters come before the writer's next command", left == {":0"})
+    expect("and in their order, whatever their reactors", served == {"ab"})
     body = '{"command":["BLPOP","line",0]}'
     with socket.create_connection(("127.0.0.1", node.http)) as caller:
         caller.sendall(f"POST /v1/commands/default HTTP/1.1\r\nHost: 127.0.0.1:{node.http}\r\n"

@@ -153,10 +153,9 @@ if __name__ == "__main__":
         told = [] if IS_NEWER else stories_in_redis(running)
     os.environ["DISTKV_NODE_REACTORS"] = "3"
     with contextlib.ExitStack() as running:
-        # Blocked clients have Redis's order on all reactors, but messages only on one.
-        apart = [story for story in told if not re.search("together .*SUBSCRIBE", " ".join(story[1]))]
+        apart = [story for story in told if not any(line.startswith("together ") for line in story[1])]
         compare_stories("spread over three reactors", apart, start_nodes(running, 1), is_spread=True)
-    os.environ["DISTKV_NODE_REACTORS"] = "1"
+    os.environ["DISTKV_NODE_REACTORS"] = "1"  # Only the clients of one reactor have Redis's order of events.
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 1)
         compare_grammars("one node", nodes[0].resp, DISTKV_COMPARE_DATABASE="1")

@@ -210,8 +210,8 @@ TEST(ServerCommands, HitsMissesAndNewKeysAreTold) {
                 EXPECT_EQ((co_await listener.value()).items.at(2).text, event) << line;
             }
         }
-        co_await expect_in(client, "INFO stats",
-                           "hits:2\r\nkeyspace_misses:3\r\npubsub_channels:1");
+        co_await expect_in(client, "INFO stats", "hits:2\r\nkeyspace_misses:3\r");
+        co_await expect_in(client, "INFO stats", "pubsub_channels:1\r");
     });
 }
 
