@@ -1,7 +1,7 @@
 // The clients of this reactor that are blocked on keys (commands/blocking.h).
 //
 // The first reactor keeps the lines of the whole node (waiting_lines.h), so that its clients are
-// served in one order. A waiter tells its place there what it does, and is called when its turn
+// woken in one order. A waiter tells its place there what it does, and is called when its turn
 // comes. Every reactor knows the keys that are awaited, so other writes cost no message.
 #pragma once
 

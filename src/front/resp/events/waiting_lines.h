@@ -1,4 +1,4 @@
-// The order in which the blocked clients of this node are served (waiters.h).
+// The order in which the blocked clients of this node are woken (waiters.h).
 //
 // A key has a line of waiters for each type. A change of the key wakes the longest waiter of each
 // line that is not awake yet. If that one takes something, the key changes again and the next one
