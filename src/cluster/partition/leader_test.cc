@@ -452,5 +452,23 @@ TEST(PartitionsMutants, AKeyThatAWriteFoundGoneComesBack) {
 }
 #endif
 
+// Nothing else would wake the reaper for that key.
+TEST(Partitions, TheReaperFindsAKeyThatWasPendingWhenItLooked) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const Set for_long{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 1'000'000}};
+        co_await serve_op(leader, {.key = "stays", .action = for_long}, 1);
+        std::vector<Result<Reply>> replies;
+        world::Scope scope(leader.world.scheduler());
+        leader.held_up = true;
+        scope.spawn("ask", ask(leader, request_of({kSetForASecond}, 2), replies));
+        scope.spawn("reap", leader.partitions.upkeep.reap());
+        co_await leader.world.sleep_for(1500ms);
+        leader.held_up = false;
+        co_await leader.world.sleep_for(10s);
+        EXPECT_TRUE(replies.at(0).has_value());
+        EXPECT_EQ(leader.store.find(kGroup)->now().counts.keys, 1);
+    });
+}
+
 }  // namespace
 }  // namespace distkv::partition

@@ -54,13 +54,22 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
                    : std::min(replicas_.expiry_time(*leading),
                               leading->active.news.closed_by_all(state));
     };
-    if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
+    if (!state.is_decided() || !state.is_home() ||
         leading->reaping.next_expiry_ms_ > millis_of(reaped_until()) ||
         began < leading->reaping.again_) {
         co_return Result<void>();
     }
-    leading->reaping.next_expiry_ms_ =
-        UINT64_MAX;  // From now on, each write with an expiry lowers it.
+    // From now on, each write with an expiry lowers this. The walk must see all earlier writes.
+    leading->reaping.next_expiry_ms_ = UINT64_MAX;
+    if (const std::uint64_t last = leading->proposals.last_index();
+        last > store_.find(id)->now().mark.at.index) {
+        static_cast<void>(co_await host_.outcome(id, {last, term}));
+        static_cast<void>(CO_TRY(replicas_.lead_now(id)));
+        began = world_.mono_now();
+    }
+    if (store_.find(id)->now().counts.expiring == 0) {
+        co_return Result<void>();
+    }
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
