@@ -98,6 +98,18 @@ std::string waits_for(const Running& running) {
     return "";
 }
 
+// Says why this node turns clients away, however well the cluster is; empty if it does not.
+std::string why_closed(const Running& running) {
+    if (running.probes.is_removed()) {
+        return "this node has been removed from its cluster; stop it";
+    }
+    const time::Duration left = running.service.pause().left();
+    return left == 0s
+               ? ""
+               : fmt::format("this node pauses its Redis clients for {}, or until CLIENT UNPAUSE",
+                             time::to_text(left));
+}
+
 // Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
 std::string warning(const Running& running, const admin::TlsFacts& tls) {
     if (const std::string expiry = tls.warning(running.world.wall_now()); !expiry.empty()) {
@@ -232,8 +244,8 @@ private:
     }
 
     std::string why_unhealthy() {
-        if (running_.probes.is_removed()) {
-            return "this node has been removed from its cluster; stop it";
+        if (std::string why = why_closed(running_); !why.empty()) {
+            return why;
         }
         const std::string trouble = admin::disk_trouble(running_.probes);
         return trouble.empty() ? waits_for() : trouble;
@@ -245,10 +257,17 @@ private:
         all.push_back(commands_route(running.service));
         std::ranges::move(transactions_.routes(), std::back_inserter(all));
         std::ranges::move(coordination_routes(running.service), std::back_inserter(all));
-        const admin::Parts parts{
-            running.world,         running.clock,       running.directory, running.probes,
-            running.failovers,     running.coordinator, running.service,   watch,
-            orphan_parts(running), options.tls};
+        const admin::Parts parts{running.world,
+                                 running.clock,
+                                 running.directory,
+                                 running.probes,
+                                 running.failovers,
+                                 running.coordinator,
+                                 running.service,
+                                 watch,
+                                 orphan_parts(running),
+                                 options.tls,
+                                 [&running] { return why_closed(running); }};
         std::ranges::move(admin::routes(parts), std::back_inserter(all));
         std::ranges::move(audit::routes(parts, notary_), std::back_inserter(all));
         std::ranges::move(join_routes({running.world, running.directory, running.service,

@@ -21,6 +21,12 @@ namespace {
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
     ClusterInfo info = cluster_info(parts.state(), parts.probes);
+    if (const std::string why = parts.why_closed(); !why.empty()) {
+        // To a removed node all others seem silent.
+        const bool has_more = !info.healthy && !parts.probes.is_removed();
+        info.verdict = "Not healthy: " + why + "." + (has_more ? " " + info.verdict : "");
+        info.healthy = false;
+    }
     for (KeyspaceHealth& each : info.keyspaces) {
         each.backup_age_s = backup_age_s(parts, each.keyspace);
     }

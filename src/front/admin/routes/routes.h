@@ -24,6 +24,8 @@ struct Parts {
     RegionWatch& watch;
     orphans::Parts orphans;
     TlsFacts tls = {};
+    // Says why this node turns clients away; empty if it does not.
+    std::function<std::string()> why_closed;
 
     [[nodiscard]] const directory::State& state() const { return directory.state(); }
 };

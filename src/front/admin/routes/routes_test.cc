@@ -140,6 +140,19 @@ TEST(ClusterRoutes, DatabasesAreKeyspacesToo) {
     });
 }
 
+TEST(ClusterRoutes, APausedNodeIsNotHealthy) {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
+        co_await ask_all(world, {{"POST", "/v1/commands/default",
+                                  R"({"command":["CLIENT","PAUSE",5000,"WRITE"]})", 200, "OK"},
+                                 {"GET", "/health", "", 503, "CLIENT UNPAUSE"},
+                                 {"GET", "/v1/cluster", "", 200,
+                                  R"("healthy":false,"verdict":"Not healthy: this node pauses)"}});
+        co_await world.sleep_for(5s);
+        co_await ask_all(world, {{"GET", "/health", "", 200, "ready"},
+                                 {"GET", "/v1/cluster", "", 200, R"("healthy":true)"}});
+    });
+}
+
 TEST(ClusterRoutes, WhatCannotBeMovedOrRemovedStays) {
     node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kMoves = "/v1/cluster/moves";
