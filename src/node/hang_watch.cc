@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "resp/session.h"
 
 namespace distkv::node {
 
@@ -71,8 +72,15 @@ struct PermissionWatch {
 
 world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
     PermissionWatch permission{running};
+    bool was_removed = false;
     for (bool hung = false;; co_await running.world.sleep_for(kWatchDiskEvery)) {
         permission.look();
+        // A connection looks its keyspace up only once, so only a new one hears of the removal.
+        if (running.probes.is_removed() && !std::exchange(was_removed, true)) {
+            for (const auto& [id, session] : running.service.sessions().by_id) {
+                session->client().hang_up();
+            }
+        }
         const time::Duration waited =
             std::max(running.clock.writing_for(), running.host.log().writing_for());
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);

@@ -8,6 +8,7 @@
 // It also notices a home that waits for its permission. All nodes may be up meanwhile, so only its
 // leader can tell the status that clients cannot write. And it notices that this node cannot reach
 // the directory's leader: Raft's messages take no detour, so other replicas must lead then.
+// When the node has been removed from its cluster, it closes the RESP connections.
 #pragma once
 
 #include "node/assembly.h"

@@ -280,6 +280,9 @@ Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
 }
 
 Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
+    if (probes_.is_removed()) {
+        return base::fail(Errc::kRetry, "this node has been removed from its cluster; use another");
+    }
     const directory::State& directory = copy_.state();
     if (!directory.exists()) {
         return base::fail(Errc::kRetry, "this node does not know its cluster yet");

@@ -395,6 +395,7 @@ struct Probes::Bulletin {
     std::set<NodeId> refused;
     PeerClocks::Verdict clocks;
     std::vector<Seat> seats;
+    bool is_removed;
     std::map<world::Address, multiraft::Link> links = {};
 };
 
@@ -409,7 +410,8 @@ void Probes::publish() {
                   full_,
                   light_.refused(),
                   clocks_.verdict(),
-                  addresses_.seats()};
+                  addresses_.seats(),
+                  is_removed_};
     for (const NodeId node : addresses_.others()) {
         next.links[world::control_address(node)] = host_.link_to(world::control_address(node));
     }
@@ -423,6 +425,7 @@ void Probes::take(const Bulletin& bulletin) {
     leads_ = bulletin.leads;
     conditions_ = bulletin.conditions;
     full_ = bulletin.full;
+    is_removed_ = bulletin.is_removed;
     light_.set_refused(bulletin.refused);
     clocks_.follow(bulletin.clocks);
     addresses_.learn(bulletin.seats);
