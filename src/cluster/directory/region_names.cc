@@ -9,7 +9,9 @@ namespace distkv::directory {
 
 std::string region_name(std::string_view text) {
     const std::string name = is_name(text) ? std::string(text) : geo::spelled(text);
-    return text.size() <= kNameBytesMax && is_name(name) ? name : "";
+    // `standby=nearest` names no region, and HTTP clients remove dots from a path.
+    const bool is_reserved = name == "nearest" || name == "." || name == "..";
+    return text.size() <= kNameBytesMax && is_name(name) && !is_reserved ? name : "";
 }
 
 base::Result<RegionId> find_region(const State& state, std::string_view text) {

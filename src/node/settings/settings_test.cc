@@ -134,6 +134,7 @@ TEST(Settings, TheErrorForAWrongValueSaysWhatToUse) {
          "region like \"10.1.0.0/16 us-east\" instead of \"b 10.1.0.0/16\""},
         {"[client]\nnetworks = '10.0.0.0/8 a'", "; use a list like [\"10.1.0.0/16 us-east\", "},
         {"region = 'US/EAST'", "f:3: node.region cannot be \"US/EAST\"; use a name like"},
+        {"region = 'Nearest'", "but not \"nearest\""},
         {"region = ''", "f:3: node.region cannot be \"\"; use a name like"},
         {"rack = '\u00fc'", "; use up to 64 printable ASCII characters"},
         {"weight = 10001", "f:3: node.weight cannot be 10001; use a whole number from 0 to 10000"},

@@ -206,7 +206,7 @@ std::string RegionName::take(const Value& value, Settings& into) const {
     const auto* text = std::get_if<std::string>(&value);
     const std::string name = text == nullptr ? "" : directory::region_name(*text);
     if (name.empty()) {
-        return std::string(kName);
+        return std::string(kName) + R"(, but not "nearest")";
     }
     into.*at = name;
     return "";

@@ -1,7 +1,6 @@
 // Answers the operations of api/regions.h, except the health checks.
 #include <algorithm>
 
-#include "admin/keyspaces/settings.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
@@ -48,14 +47,11 @@ Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& c
 Result<Commands> add_region(const Parts& parts, const AddRegion& request) {
     const std::string name = directory::region_name(request.name);
     if (name.empty()) {
-        return fail(Errc::kInvalid,
-                    "name: must be 1 to 64 letters, digits and '_-.', like eu-west");
+        return fail(
+            Errc::kInvalid,
+            "name: must be 1 to 64 letters, digits and '_-.', like eu-west; 'nearest' is reserved");
     }
     const auto known = directory::find_region(parts.state(), name);
-    if (!known && (name == kNearest || name == "." || name == "..")) {
-        return fail(Errc::kInvalid,
-                    fmt::format("name: '{}' is reserved; use a name like eu-west", name));
-    }
     directory::Region region =
         known ? parts.state().cluster().regions.at(*known) : directory::Region{.name = name};
     if (request.place) {
