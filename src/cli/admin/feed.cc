@@ -55,7 +55,8 @@ world::Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptio
         wire::append_path_segment(question.target, options.keyspace);
         wire::append_query_parameter(question.target, "from", from);
         wire::append_query_parameter(question.target, "match", options.match);
-        question.target += fmt::format("&wait_ms={}&limit={}", service::kFeedWaitMsMax,
+        // The node must answer well before this program gives up.
+        question.target += fmt::format("&wait_ms={}&limit={}", service::kFeedWaitMsMax / 5,
                                        std::min<std::uint64_t>(left, service::kFeedCountMax));
         const auto said = co_await client.send(std::move(question));
         if (said && said->status == kUnavailable) {
