@@ -1,7 +1,6 @@
 #include "admin/status/region_watch.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "admin/status/held_keys.h"
 #include "directory/next_change.h"
@@ -47,6 +46,16 @@ std::set<directory::KeyspaceId> exposed_keyspaces(const directory::State& state,
         }
     }
     return keyspaces;
+}
+
+std::set<NodeId> present_members(const directory::State& state) {
+    std::set<NodeId> nodes;
+    for (const auto& [node, member] : state.contents().members) {
+        if (!member.is_removed()) {
+            nodes.insert(node);
+        }
+    }
+    return nodes;
 }
 
 std::string way_of(peer::Service service) {
@@ -252,8 +261,7 @@ Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
 }
 
 Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
-    const auto nodes = std::views::keys(parts_.copy.state().contents().members);
-    return ask({nodes.begin(), nodes.end()}, question,
+    return ask(present_members(parts_.copy.state()), question,
                std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
 }
 
@@ -283,8 +291,7 @@ TransactionList RegionWatch::own_transactions(const ListTransactions& asked, Nod
 
 Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
                                                         time::Budget budget) {
-    const auto members = std::views::keys(parts_.copy.state().contents().members);
-    const std::set<NodeId> nodes(members.begin(), members.end());
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
     std::map<NodeId, base::Bytes> answers =
         co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
@@ -329,8 +336,7 @@ HotList RegionWatch::own_heat(NodeId asker) const {
 }
 
 Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
-    const auto members = std::views::keys(parts_.copy.state().contents().members);
-    const std::set<NodeId> nodes(members.begin(), members.end());
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
     std::map<NodeId, base::Bytes> answers = co_await answers_of(
         nodes, kHeatQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     const HotList here = co_await node_heat(parts_.world.node());
@@ -362,8 +368,7 @@ std::vector<RoundTrip> RegionWatch::own_links() const {
 }
 
 Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
-    const auto members = std::views::keys(parts_.copy.state().contents().members);
-    const std::set<NodeId> nodes(members.begin(), members.end());
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
     const std::map<NodeId, base::Bytes> answers = co_await answers_of(
         nodes, kLinksQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     std::vector<RoundTrip> links = own_links();
@@ -377,8 +382,7 @@ Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
 
 Task<void> RegionWatch::await_directory_everywhere(time::Budget budget) {
     co_await await_reactors();
-    const auto members = std::views::keys(parts_.copy.state().contents().members);
-    const std::set<NodeId> nodes(members.begin(), members.end());
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
     static_cast<void>(co_await answers_of(
         nodes, kRevisionQuestion + std::to_string(parts_.copy.state().revision()),
         std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now()) / 2)));
@@ -409,12 +413,7 @@ NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {
 
 Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
                                         time::Budget budget) {
-    std::set<NodeId> nodes;
-    for (const auto& [node, member] : parts_.copy.state().contents().members) {
-        if (!member.is_removed()) {
-            nodes.insert(node);
-        }
-    }
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
     std::map<NodeId, base::Bytes> answers =
         co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
