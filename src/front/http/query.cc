@@ -5,6 +5,7 @@
 #include <cmath>
 #include <string>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "model/past.h"
 #include "time/moment_text.h"
@@ -90,10 +91,8 @@ Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target,
     if (!said) {
         return std::nullopt;
     }
-    std::uint64_t number = 0;
-    const char* const end = said->data() + said->size();
-    const auto [stopped, error] = std::from_chars(said->data(), end, number);
-    if (error != std::errc() || stopped != end || number < range.min || number > range.max) {
+    const auto number = base::to_number<std::uint64_t>(*said);
+    if (!number || *number < range.min || *number > range.max) {
         return wrong(fmt::format("{} must be a number from {} to {}", name, range.min, range.max));
     }
     return number;

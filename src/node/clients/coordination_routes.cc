@@ -1,10 +1,10 @@
 #include "node/clients/coordination_routes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "commands/words.h"
 #include "http/guards.h"
@@ -93,13 +93,9 @@ Result<void> add_value(const std::string& name, const Json& value, std::vector<B
         return add_events(value, words);
     }
     Result<Bytes> word = word_in(value, name);
-    if (coordination_schema(name).line().starts_with(R"({"type":"integer")")) {
-        const Bytes text = word.value_or("");
-        std::int64_t number = 0;
-        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-        if (error != std::errc() || end != text.data() + text.size()) {
-            return base::fail(Errc::kInvalid, name + " must be an integer");
-        }
+    if (coordination_schema(name).line().starts_with(R"({"type":"integer")") &&
+        !base::to_number<std::int64_t>(word.value_or(""))) {
+        return base::fail(Errc::kInvalid, name + " must be an integer");
     }
     words.push_back(TRY(std::move(word)));
     return {};

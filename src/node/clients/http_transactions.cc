@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "http/caller.h"
 #include "http/problem.h"
@@ -101,12 +102,9 @@ std::string HttpTransactions::place() const {
 
 // The world's random numbers can be predicted. Their digest under the cluster's key cannot.
 std::string HttpTransactions::new_id() {
-    std::string id = place();
-    const std::string drawn = fmt::format("txn {}{}", id, service_.world().rng().next());
-    for (const char byte : service_.cluster().signer().digest(access::Purpose::kInternal, drawn)) {
-        id += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-    }
-    return id;
+    const std::string drawn = fmt::format("txn {}{}", place(), service_.world().rng().next());
+    return place() +
+           base::hex(service_.cluster().signer().digest(access::Purpose::kInternal, drawn));
 }
 
 Result<void> HttpTransactions::check_room(const service::Login& login) const {

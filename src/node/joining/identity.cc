@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <cstdio>
 
 #include "base/crc32c.h"
+#include "base/digits.h"
 #include "base/format.h"
 #include "base/mutant.h"
 #include "directory/words.h"
@@ -34,9 +33,7 @@ static_assert(directory::kEndpointBytesMax + 100 < 512);
 constexpr std::array<std::string_view, 2> kIgnoredFiles{"identity.new", "lost+found/"};
 
 std::string checksum_line(base::ByteView lines) {
-    std::array<char, kChecksumLineBytes + 1> line{};
-    std::snprintf(line.data(), line.size(), "checksum %08x\n", base::crc32c(lines));
-    return line.data();
+    return fmt::format("checksum {:08x}\n", base::crc32c(lines));
 }
 
 // Whether the identity can be written so that it can be read back.
@@ -62,10 +59,8 @@ std::string_view take_until(std::string_view& text, char end) {
     return taken;
 }
 
-std::uint64_t number_of(std::string_view word, int base = 10) {
-    std::uint64_t number = 0;
-    static_cast<void>(std::from_chars(word.data(), word.data() + word.size(), number, base));
-    return number;
+std::uint64_t number_of(std::string_view word, int radix = 10) {
+    return base::to_number<std::uint64_t>(word, radix).value_or(0);
 }
 
 void read_line(std::string_view line, Identity& identity) {
@@ -160,13 +155,9 @@ Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
 }  // namespace
 
 std::string encode(const Identity& identity) {
-    std::string text = std::string(kTitle) + std::to_string(kFormat) + "\nincarnation ";
-    for (const std::uint8_t byte : identity.incarnation.bytes) {
-        std::array<char, 3> digits{};
-        std::snprintf(digits.data(), digits.size(), "%02x", byte);
-        text += digits.data();
-    }
-    text += "\n";
+    const auto& drawn = identity.incarnation.bytes;
+    std::string text = fmt::format("{}{}\nincarnation {}\n", kTitle, kFormat,
+                                   base::hex(base::Bytes(drawn.begin(), drawn.end())));
     if (identity.member) {
         const Membership& member = *identity.member;
         text += fmt::format("cluster {} {}\n", member.cluster, member.cluster_name);

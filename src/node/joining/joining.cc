@@ -5,6 +5,7 @@
 
 #include "admin/api/cluster.h"
 #include "admin/routes/routes.h"
+#include "base/digits.h"
 #include "base/format.h"
 #include "directory/region_names.h"
 #include "node/joining/meeting.h"
@@ -27,12 +28,7 @@ constexpr time::Duration kTellAgainAfter = 30s;
 constexpr std::size_t kInvitingNodesMax = 5;
 
 std::string hex(const directory::Incarnation& incarnation) {
-    std::string text;
-    for (const std::uint8_t byte : incarnation.bytes) {
-        text += "0123456789abcdef"[byte / 16];
-        text += "0123456789abcdef"[byte % 16];
-    }
-    return text;
+    return base::hex(base::Bytes(incarnation.bytes.begin(), incarnation.bytes.end()));
 }
 
 Result<directory::Incarnation> incarnation_in(std::string_view text) {

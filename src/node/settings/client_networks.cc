@@ -3,11 +3,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <span>
 #include <utility>
 
+#include "base/digits.h"
 #include "base/log.h"
 #include "directory/region_names.h"
 #include "world/endpoint.h"
@@ -65,9 +65,8 @@ Result<ClientNetwork> parse_network(std::string_view text) {
     const std::size_t bits_max = first.contains(':') ? 128 : 32;
     std::size_t bits = bits_max;
     if (first.size() < network.size()) {
-        const char* const behind = network.data() + network.size();
-        const auto [end, error] = std::from_chars(first.data() + first.size() + 1, behind, bits);
-        bits = error == std::errc() && end == behind ? bits : bits_max + 1;
+        bits =
+            base::to_number<std::size_t>(network.substr(first.size() + 1)).value_or(bits_max + 1);
     }
     if (!address || bits > bits_max || region.empty()) {
         return instead(R"(a network and a region like "10.1.0.0/16 us-east")");

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
 #include <utility>
 
 #include "base/check.h"
+#include "base/digits.h"
 #include "base/format.h"
 #include "base/suggestion.h"
 #include "node/settings/table.h"
@@ -64,10 +64,8 @@ std::string variable_of(std::string_view name) {
 // Returns every value that an environment variable may mean: it has no quotes to show its type.
 std::vector<Value> readings_of(const std::string& text) {
     std::vector<Value> readings{text};
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error == std::errc() && end == text.data() + text.size()) {
-        readings.emplace_back(number);
+    if (const auto number = base::to_number<std::int64_t>(text)) {
+        readings.emplace_back(*number);
     }
     if (text == "true" || text == "false") {
         readings.emplace_back(text == "true");

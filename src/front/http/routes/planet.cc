@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "commands/plan.h"
+#include "commands/words.h"
 #include "consistency/need.h"
 #include "http/context.h"
 #include "http/guards.h"
@@ -31,11 +32,7 @@ constexpr std::size_t kWriteBytesMax = std::size_t{1} << 20;
 
 // "US-EAST": how regions are called in answers.
 Json shown(const std::string& region) {
-    std::string name = region;
-    std::ranges::transform(name, name.begin(), [](char c) {
-        return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    });
-    return name.empty() ? Json() : Json(std::move(name));
+    return region.empty() ? Json() : Json(commands::upper_case(region));
 }
 Json shown(const std::vector<std::string>& regions) {
     Json::Array names;
