@@ -342,7 +342,7 @@ world::Task<void> write_reactor_metrics(const Running& node, MetricsText& text) 
     text.one("distkv_outcomes_unknown_total", Kind::kCounter, "Writes with an unknown outcome.",
              asked.unknown);
     text.one("distkv_light_refusals_total", Kind::kCounter,
-             "Attempts at writes that were refused for that reason.",
+             "Writes refused because their sender's messages come faster than light.",
              node.probes.light().refusals());
     const std::string reactor = to_string(node.world.reactor());
     text.family("distkv_reactor_replicas", Kind::kGauge, "Replicas on each reactor.");

@@ -31,7 +31,7 @@ public:
     [[nodiscard]] service::Login& login() { return login_; }
     [[nodiscard]] bool has_token() const { return has_token_; }
 
-    // Judges the request as that Redis command, which must be one of commands::table() or "scan".
+    // Judges the request as that Redis command, one of commands::table() or of `kOfNodes`.
     // Without words it asks only whether the user has anything to do with the keyspace.
     std::optional<HttpReply> check_command(base::ByteView keyspace, wire::RespArguments words);
     // For Permission::kKeyspaceAdmin. nullopt stands for all keyspaces. The same grant must allow

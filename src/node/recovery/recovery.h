@@ -51,7 +51,7 @@ struct SurvivorState {
 base::Bytes encode(const SurvivorState& survivor);
 base::Result<SurvivorState> decode_survivor_state(base::ByteView bytes);
 
-// `remnants` come from all nodes that answer; the first one names the cluster. Returns the recovery
+// `survivors` are all nodes that answer; the first one names the cluster. Returns the recovery
 // that only some of them have finished, else a new one with that id. An error says why a recovery
 // must not happen.
 base::Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id,

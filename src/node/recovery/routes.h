@@ -1,5 +1,4 @@
-// A node's side of `distkv cluster recover`. The bodies are those of recovery.h, without the hash
-// of the cluster's secret: each node keeps its own.
+// A node's side of `distkv cluster recover`. The bodies are those of recovery.h.
 #pragma once
 
 #include "node/assembly.h"

@@ -1,5 +1,5 @@
 // Every setting: its name, its allowed values, its field in Settings, and when a new value takes
-// effect. Only for the files settings*.cc.
+// effect. Only for this folder.
 #pragma once
 
 #include <cstdint>
