@@ -103,7 +103,7 @@ Task<void> RespSession::block(Turn& turn) {
 
 Task<base::Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& waiter) {
     service_.tracking().note_reads(client_, plan_.ops);
-    model::Context context = *context_of(turn, plan_.ops);
+    model::Context context = CO_TRY(context_of(turn, plan_.ops));  // A view may have gone.
     CO_TRY(co_await waiter.begin_attempt(context));
     auto results = co_await service_.cluster().run_each(context, plan_.ops);
     co_return std::move(results.front());
