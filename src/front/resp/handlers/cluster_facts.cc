@@ -20,12 +20,7 @@ namespace {
 
 // Redis's node ids have 40 digits.
 std::string node_name(base::NodeId id) {
-    std::string digits(40, '0');
-    std::uint64_t left = id.value;
-    for (std::size_t at = digits.size(); left > 0; left /= 16) {
-        digits[--at] = "0123456789abcdef"[left % 16];
-    }
-    return digits;
+    return fmt::format("{:040x}", id.value);
 }
 
 // Returns nullopt if it has replied with an error.

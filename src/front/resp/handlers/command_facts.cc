@@ -48,12 +48,8 @@ std::string commands_page() {
         if (std::holds_alternative<Container>(command.how)) {
             continue;
         }
-        std::string name(command.name);
-        std::ranges::transform(name, name.begin(), [](char each) {
-            return each == '|'
-                       ? ' '
-                       : static_cast<char>(each >= 'a' && each <= 'z' ? each - 'a' + 'A' : each);
-        });
+        std::string name = commands::upper_case(command.name);
+        std::ranges::replace(name, '|', ' ');
         const std::string words = command.arity < 0 ? std::to_string(-command.arity) + " or more"
                                                     : std::to_string(command.arity);
         const ByteView keys = command.keys.find != nullptr              ? "many"
