@@ -6,6 +6,7 @@
 #include "base/format.h"
 #include "directory/branch.h"
 #include "directory/global.h"
+#include "directory/places/pins.h"
 #include "directory/spread.h"
 #include "directory/state.h"
 #include "directory/weight.h"
@@ -171,7 +172,7 @@ base::Result<Answer> State::run(const PauseRegion& command) {
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
         return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
-                                                to_string(command.region)));
+                                                list_of(*this, {command.region})));
     }
     if (keyspace.has_active() && keyspace.paused.size() + 1 == keyspace.regions.size()) {
         return fail(Errc::kInvalid, "no other region of '" + keyspace.name + "' would take writes");

@@ -115,7 +115,7 @@ TEST(DirectoryBranches, CanBeMadeTogetherWithTheirKeyspace) {
 
 TEST(DirectoryBranches, CanBeSentNothingForAWhile) {
     State state = two_regions();
-    refused(state, PauseRegion{kDefault, kAway, true}, kInvalid, "not in region 2");
+    refused(state, PauseRegion{kDefault, kAway, true}, kInvalid, "not in region away");
     done(state, SetRegions{kDefault, 1, {kHome, kAway}});
     done(state, OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}});
     const auto is_paused = [&state](RegionId region) {

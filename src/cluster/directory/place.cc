@@ -5,6 +5,7 @@
 #include "directory/global.h"
 #include "directory/state.h"
 #include "directory/weight.h"
+#include "model/slot.h"
 
 namespace distkv::directory {
 
@@ -13,8 +14,12 @@ using base::fail;
 
 namespace {
 
-std::string name_of_branch(GroupId group) {
-    return "partition " + to_string(group);
+// As operators know it: the id of its group means nothing to them.
+std::string name_of_branch(const State& state, const Branch& branch) {
+    const Keyspace& keyspace = *state.find(branch.keyspace);
+    return fmt::format("partition {} of '{}'",
+                       model::partition_of(branch.slots.from, keyspace.partitions).value,
+                       keyspace.name);
 }
 
 // Whether the command repeats the last decision.
@@ -49,12 +54,13 @@ bool is_repair(const Place& command, const Branch& branch, std::uint64_t factor)
            (found->second.role == Role::kNone || found->second.role == Role::kLearner);
 }
 
-base::Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor) {
+base::Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor,
+                                 const std::string& name) {
     const std::size_t before = wanted_voters(branch);
     const std::size_t after =
         before + (command.add == kNoNode ? 0 : 1) - (command.remove == raft::kNobody ? 0 : 1);
-    const std::string has = fmt::format("{} would have {} voters, its replication factor is {}",
-                                        name_of_branch(command.group), after, factor);
+    const std::string has =
+        fmt::format("{} would have {} voters, its replication factor is {}", name, after, factor);
     if (after < before && after < factor) {
         return fail(Errc::kInvalid, has + ": add one together with the removal");
     }
@@ -66,7 +72,7 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
             Errc::kRetry,
             fmt::format(
                 "{} has {} replicas that are being added or removed: wait until some are done",
-                name_of_branch(command.group), kReplicasMax));
+                name, kReplicasMax));
     }
     return {};
 }
@@ -76,16 +82,16 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
 base::Result<Branch*> State::active_branch(GroupId group) {
     const auto found = contents_.branches.find(group);
     if (found == contents_.branches.end()) {
-        return fail(Errc::kNotFound, "there is no " + name_of_branch(group));
+        return fail(Errc::kNotFound, "there is no partition " + to_string(group));
     }
     if (is_dropping(found->second)) {
-        return fail(Errc::kInvalid, name_of_branch(group) + " is being dropped");
+        return fail(Errc::kInvalid, name_of_branch(*this, found->second) + " is being dropped");
     }
     return &found->second;
 }
 
 base::Result<void> State::check_place(const Place& command, const Branch& branch) const {
-    const std::string name = name_of_branch(command.group);
+    const std::string name = name_of_branch(*this, branch);
     const std::uint64_t factor = replicas_wanted(branch);
     if (branch.change != command.expected_change) {
         return fail(Errc::kInvalid, fmt::format("{} is at change {}, not {}: plan again", name,
@@ -139,7 +145,7 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
                                     to_string(command.remove), name));
         }
     }
-    return check_numbers(command, branch, factor);
+    return check_numbers(command, branch, factor, name);
 }
 
 base::Result<Answer> State::run(const Place& command) {
@@ -167,7 +173,7 @@ base::Result<Answer> State::run(const PreferLeader& command) {
         (found == branch.replicas.end() || !found->second.is_wanted())) {
         return fail(Errc::kInvalid,
                     fmt::format("replica {} of {} does not exist, so it cannot lead",
-                                command.replica, name_of_branch(command.group)));
+                                command.replica, name_of_branch(*this, branch)));
     }
     const bool changed = std::exchange(branch.preferred_leader, command.replica) != command.replica;
     return Answer{.changed = changed};

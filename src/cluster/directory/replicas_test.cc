@@ -116,7 +116,8 @@ TEST(DirectoryReplicas, PlaceRefusesWhatCannotBe) {
     t.refuses(Place{kGroup, 1, NodeId{3}, t.three}, Errc::kInvalid, "choose another one");
     t.refuses(Place{kGroup, 1, NodeId{9}, t.three}, Errc::kInvalid, "not active");
     t.refuses(Place{kGroup, 1, NodeId{4}, ReplicaId{1}}, Errc::kInvalid, "does not exist");
-    t.refuses(Place{kGroup, 1, NodeId{4}, none}, Errc::kInvalid, "would have 4 voters");
+    t.refuses(Place{kGroup, 1, NodeId{4}, none}, Errc::kInvalid,
+              "partition 0 of 'x' would have 4 voters");
     t.refuses(Place{kGroup, 1, kNoNode, t.three}, Errc::kInvalid, "would have 2 voters");
     t.must(Drain{NodeId{4}});
     t.refuses(Place{kGroup, 1, NodeId{4}, t.three}, Errc::kInvalid, "not active");
