@@ -102,6 +102,13 @@ std::map<ReplicaId, Role> roles_of(const raft::Membership& membership) {
     return roles;
 }
 
+bool has_roles(const Branch& branch, const std::map<ReplicaId, Role>& roles) {
+    return std::ranges::all_of(branch.replicas, [&roles](const auto& at) {
+        const auto found = roles.find(at.first);
+        return at.second.role == (found == roles.end() ? Role::kNone : found->second);
+    });
+}
+
 raft::Membership founding_membership(const Branch& branch) {
     raft::Membership membership;
     for (const ReplicaId id : branch.initial) {

@@ -42,6 +42,8 @@ namespace distkv::directory {
 
 // Converts a membership to the roles of a report.
 [[nodiscard]] std::map<ReplicaId, Role> roles_of(const raft::Membership& membership);
+// Whether such a report would change no role.
+[[nodiscard]] bool has_roles(const Branch& branch, const std::map<ReplicaId, Role>& roles);
 
 // Returns a group's first membership. It depends on nothing that changes, so all founders agree.
 [[nodiscard]] raft::Membership founding_membership(const Branch& branch);

@@ -246,6 +246,7 @@ struct Replica {
     base::ReactorId reactor = {};  // It never changes.
 
     [[nodiscard]] bool is_wanted() const { return wanted == Wanted::kVoter; }
+    [[nodiscard]] bool votes() const { return role != Role::kNone && role != Role::kLearner; }
     bool operator==(const Replica&) const = default;
 };
 

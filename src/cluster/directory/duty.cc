@@ -27,7 +27,7 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Branch& branch, Repl
         return std::nullopt;
     }
     // Other replicas become voters only after they have caught up, so a voter must have existed.
-    if (founds || (replica.role != Role::kNone && replica.role != Role::kLearner)) {
+    if (founds || replica.votes()) {
         return Task::kKeep;
     }
     const bool waits = std::ranges::any_of(branch.replicas, [&](const auto& at) {

@@ -33,9 +33,8 @@ bool are_voters_reported(const Goal& goal, const raft::Membership& now) {
     if (goal.reported == nullptr) {
         return true;
     }
-    const auto voters = std::ranges::count_if(goal.reported->replicas, [](const auto& at) {
-        return at.second.role != Role::kNone && at.second.role != Role::kLearner;
-    });
+    const auto voters = std::ranges::count_if(goal.reported->replicas,
+                                              [](const auto& at) { return at.second.votes(); });
     const auto heard = std::ranges::count_if(now.voters, [&](const raft::Member& member) {
         return goal.reported->replicas.contains(member.id);
     });

@@ -14,13 +14,6 @@ using base::fail;
 
 namespace {
 
-bool same_roles(const ReportMembers& command, const Branch& branch) {
-    return std::ranges::all_of(branch.replicas, [&](const auto& at) {
-        const auto reported = command.roles.find(at.first);
-        return at.second.role == (reported == command.roles.end() ? Role::kNone : reported->second);
-    });
-}
-
 bool is_older(const ReportMembers& command, const Branch& branch) {
     if (command.index == branch.reported_index) {
         return command.change <= branch.reported_change;
@@ -69,7 +62,7 @@ base::Result<void> State::check_report(const ReportMembers& command, const Branc
                             name, id));
         }
     }
-    if (command.index == branch.reported_index && !same_roles(command, branch)) {
+    if (command.index == branch.reported_index && !has_roles(branch, command.roles)) {
         return fail(Errc::kInvalid,
                     fmt::format("{} says of index {} something other than an earlier report", name,
                                 command.index));

@@ -34,10 +34,8 @@ constexpr time::Duration kSilentFor = 10s;
 
 // Counts the present or the wanted voters, whichever are more: a majority must hold for both.
 std::size_t voters_of(const directory::Branch& branch) {
-    const auto voting = std::ranges::count_if(branch.replicas, [](const auto& at) {
-        return at.second.role != directory::Role::kNone &&
-               at.second.role != directory::Role::kLearner;
-    });
+    const auto voting =
+        std::ranges::count_if(branch.replicas, [](const auto& at) { return at.second.votes(); });
     return std::max(directory::wanted_voters(branch), static_cast<std::size_t>(voting));
 }
 

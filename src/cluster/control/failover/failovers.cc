@@ -92,7 +92,7 @@ time::Duration Failovers::silence_of(const directory::Branch& branch) const {
     for (const auto& [id, replica] : branch.replicas) {
         const time::Duration silence = parts_.probes.silence_of(replica.node);
         longest = std::max(longest, silence);
-        if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
+        if (replica.votes()) {
             voters.push_back(silence);
         }
     }

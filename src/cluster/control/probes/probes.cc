@@ -282,7 +282,7 @@ bool Probes::can_write(const directory::Branch& branch) const {
     int able_lead = 0;
     bool has_trouble = false;
     for (const auto& [id, replica] : branch.replicas) {
-        if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
+        if (replica.votes()) {
             const bool is_troubled = reports(replica.node, Condition::kDiskLow) ||
                                      reports(replica.node, Condition::kDiskHangs);
             has_trouble = has_trouble || is_troubled;

@@ -250,16 +250,9 @@ Task<Result<void>> Reconciler::report(GroupId group, std::uint64_t term) {
     if (branch == nullptr || led(group, term) == nullptr) {
         co_return Result<void>();
     }
-    const auto knows = [](const directory::Branch& its, const auto& roles) {
-        return std::ranges::all_of(its.replicas, [&roles](const auto& at) {
-            const auto found = roles.find(at.first);
-            return at.second.role ==
-                   (found == roles.end() ? directory::Role::kNone : found->second);
-        });
-    };
     const std::uint64_t change = branch->change;
     if (branch->reported_change >= change &&
-        knows(*branch, directory::roles_of(host_.find(group)->core.membership()))) {
+        directory::has_roles(*branch, directory::roles_of(host_.find(group)->core.membership()))) {
         co_return Result<void>();
     }
     static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
@@ -273,7 +266,7 @@ Task<Result<void>> Reconciler::report(GroupId group, std::uint64_t term) {
                                     .change = change,
                                     .roles = directory::roles_of(here->core.membership())};
     // An earlier leader that had cut its log may have reported a later index for this membership.
-    if (knows(*branch, report.roles)) {
+    if (directory::has_roles(*branch, report.roles)) {
         report.index = std::max(report.index, branch->reported_index);
     }
     static_cast<void>(CO_TRY(co_await submit(std::move(report))));
