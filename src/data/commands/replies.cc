@@ -28,4 +28,18 @@ base::Result<void> say_bulks(wire::RespWriter& out, std::span<const base::Bytes>
     return {};
 }
 
+base::Result<base::ByteView> bytes_in(const model::OpReply& reply) {
+    if (const auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(*refusal);
+    }
+    const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
+    return bytes != nullptr && *bytes ? base::ByteView(**bytes) : base::ByteView();
+}
+
+base::Result<base::ByteView> bulk_in(const model::OpReply& reply) {
+    base::ByteView bytes = TRY(bytes_in(reply));
+    bytes.remove_prefix(bytes.find('\n') + 1);
+    return bytes.substr(0, bytes.size() - 2);
+}
+
 }  // namespace distkv::commands

@@ -4,6 +4,7 @@
 
 #include "base/fields.h"
 #include "base/format.h"
+#include "commands/replies.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"
 #include "crdt/types/sibling_values.h"
@@ -101,13 +102,7 @@ model::Op read_cells(base::ByteView key) {
 }
 
 Result<TracedCells> cells_in(const model::OpReply& reply) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    const auto* const bulk = std::get_if<model::MaybeBytes>(&reply.answer);
-    base::ByteView bytes = bulk != nullptr && *bulk ? **bulk : base::ByteView();
-    bytes.remove_prefix(bytes.find('\n') + 1);
-    return base::from_bytes<TracedCells>(bytes.substr(0, bytes.size() - 2), "the cells of a key");
+    return base::from_bytes<TracedCells>(TRY(bulk_in(reply)), "the cells of a key");
 }
 
 std::span<const Command> cell_commands() {

@@ -10,6 +10,7 @@
 #include "commands/families.h"
 #include "commands/key_view.h"
 #include "commands/keys/whole_value.h"
+#include "commands/replies.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
 #include "crdt/elements.h"
@@ -304,13 +305,7 @@ model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t co
 }
 
 Result<ConflictPage> conflicts_in(const model::OpReply& reply) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    const auto* const bulk = std::get_if<model::MaybeBytes>(&reply.answer);
-    ByteView bytes = bulk != nullptr && *bulk ? **bulk : ByteView();
-    bytes.remove_prefix(bytes.find('\n') + 1);
-    return base::from_bytes<ConflictPage>(bytes.substr(0, bytes.size() - 2), "a page of conflicts");
+    return base::from_bytes<ConflictPage>(TRY(bulk_in(reply)), "a page of conflicts");
 }
 
 model::Op restore_conflict(ByteView key, ByteView id, bool is_forced) {

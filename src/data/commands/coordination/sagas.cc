@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/families.h"
+#include "commands/replies.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
@@ -292,14 +293,11 @@ Op saga_move::abandon(ByteView id) {
 }
 
 Result<SagaAnswer> saga_answer_in(const model::OpReply& reply) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
-    if (bytes == nullptr || !*bytes || (*bytes)->empty()) {
+    const ByteView bytes = TRY(bytes_in(reply));
+    if (bytes.empty()) {
         return base::fail(base::Errc::kNotFound, "there is no such saga");
     }
-    return base::from_bytes<SagaAnswer>(**bytes, "a saga");
+    return base::from_bytes<SagaAnswer>(bytes, "a saga");
 }
 
 bool is_failed_step(const base::Error& error) {

@@ -12,6 +12,7 @@
 #include "commands/families.h"
 #include "commands/key_view.h"
 #include "commands/keys/whole_value.h"
+#include "commands/replies.h"
 #include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"
@@ -188,10 +189,8 @@ model::Op read_piece(ByteView key, ByteView from) {
 }
 
 Result<Piece> piece_in(const model::OpReply& reply, ByteView key) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    Piece piece = TRY(base::from_bytes<Piece>(std::get<model::MaybeBytes>(reply.answer).value()));
+    const ByteView bytes = TRY(bytes_in(reply));
+    Piece piece = TRY(base::from_bytes<Piece>(bytes));
     if (piece.change) {
         piece.change->key = key;
         piece.change->slot = model::slot_of(key);
@@ -218,9 +217,7 @@ Result<void> rehearse(const Change& change, bool is_active) {
     keys.begin(first.hlc, first);
     const Fill fill{.run = 1, .until = 1, .steps = {{1, write_piece(change)}}};
     const model::OpReply reply = TRY(keys.run(TRY(fill_partition("any", fill))));
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
+    static_cast<void>(TRY(bytes_in(reply)));
     static_cast<void>(TRY(keys.finish()));
     return {};
 }

@@ -12,6 +12,7 @@
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
+#include "commands/replies.h"
 #include "commands/words.h"
 #include "lua/reducer.h"
 #include "model/hidden.h"
@@ -169,13 +170,6 @@ constexpr Command kViewCommands[] = {
      "Reads the cursor of a view, and entries of an index.", run_read_view},
 };
 // clang-format on
-
-Result<Bytes> bytes_in(const model::OpReply& reply) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    return std::get<MaybeBytes>(reply.answer).value_or("");
-}
 
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/families.h"
+#include "commands/replies.h"
 #include "commands/streams/event_stream.h"
 
 namespace distkv::commands {
@@ -345,10 +346,7 @@ model::Op fold_slice(ByteView key, const lua::Script& reducer, const Fold& fold)
 }
 
 Result<Fold> fold_in(const model::OpReply& reply) {
-    if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
-        return std::unexpected(*error);
-    }
-    return base::from_bytes<Fold>(std::get<model::MaybeBytes>(reply.answer).value());
+    return base::from_bytes<Fold>(TRY(bytes_in(reply)));
 }
 
 model::Op save_state(ByteView key, const lua::Script& reducer, const Fold& fold) {
