@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "commands/keys/whole_value.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -81,19 +82,8 @@ Result<void> add_members(Invocation& call, const Adding& how, std::span<const It
 
 Result<void> store_members(Invocation& call, ByteView key, std::span<const Item> members,
                            ByteView event) {
-    const bool existed = TRY(call.keys.type_of(key)) != crdt::Type::kNone;
-    static_cast<void>(TRY(call.keys.act(key, model::Remove{})));
-    Collection set = TRY(kSortedSet.open(call, key));
-    for (const Item& member : members) {
-        static_cast<void>(TRY(set.put_score(member.element, member.score)));
-    }
-    if (!members.empty()) {
-        call.keys.notify('z', event, key);
-    } else if (existed) {
-        call.keys.notify('g', "del", key);
-    }
-    call.out.integer(std::ssize(members));
-    return {};
+    const WholeValue result{.type = kSortedSet.type, .items = {members.begin(), members.end()}};
+    return store_result(call, key, result, 'z', event);
 }
 
 void say_members(wire::RespWriter& out, std::span<const Item> members, Scores scores) {
