@@ -1,10 +1,10 @@
 #include "commands/labels.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "commands/collections/collection.h"
 #include "commands/key_view.h"
+#include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
@@ -103,8 +103,7 @@ base::Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::E
 
 void Workspace::note_event(ByteView event, ByteView key) {
     Bytes& all = events_.value()[Bytes(key)];
-    if (!std::ranges::any_of(std::views::split(all, ' '),
-                             [event](auto word) { return ByteView(word) == event; })) {
+    if (!is_among(event, all)) {
         all.append(all.empty() ? "" : " ").append(event);
     }
 }

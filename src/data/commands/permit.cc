@@ -19,10 +19,6 @@ using Reason = Denial::Reason;
 
 namespace {
 
-bool is_among(ByteView name, ByteView names) {
-    return std::ranges::count(access::split(names, ' '), name) > 0;
-}
-
 // A command that writes needs to write its keys, and one that reads needs to read them, except:
 struct KeyUses {
     KeyUse first;

@@ -1,6 +1,7 @@
 #include "commands/words.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "wire/resp/resp_line.h"
 
@@ -18,6 +19,11 @@ char lower(char letter) {
 
 bool says(ByteView word, ByteView name) {
     return std::ranges::equal(word, name, [](char a, char b) { return lower(a) == lower(b); });
+}
+
+bool is_among(ByteView name, ByteView names) {
+    return std::ranges::any_of(std::views::split(names, ' '),
+                               [name](auto one) { return ByteView(one) == name; });
 }
 
 std::string upper_case(ByteView word) {

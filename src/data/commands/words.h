@@ -25,6 +25,8 @@ inline std::unexpected<base::Error> refuse(base::ByteView text) {
 
 // Compares, ignoring case. `word` is as the client wrote it; `name` must be in capitals.
 bool says(base::ByteView word, base::ByteView name);
+// `names` has blanks between them. Case counts.
+bool is_among(base::ByteView name, base::ByteView names);
 std::string lower_case(base::ByteView word);
 std::string upper_case(base::ByteView word);
 

@@ -1,6 +1,4 @@
 // Which commands an active keyspace has, and by which rule each one merges.
-#include <ranges>
-
 #include "commands/active/merge.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -26,11 +24,6 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
     {"lset zadd geoadd conflicts|restore @string @bitmap @hash", "last writer"},
     {"@hyperloglog", "unites"},
     {"bitop @generic @set @sorted-set @geo", "DEL, then writes"}};
-
-bool is_among(ByteView name, ByteView names) {
-    return std::ranges::any_of(std::views::split(names, ' '),
-                               [name](auto one) { return ByteView(one) == name; });
-}
 
 // A late entry of a stream lands before those that were read, so a cursor would skip it. A new
 // lifetime rewrites its field, so it would undo a concurrent HSET or HDEL.
