@@ -82,9 +82,6 @@ void Board::take_keyspace(const Keyspace& keyspace) {
         row.name = {.keyspace = keyspace.id, .partition = partition->id};
         row.space = static_cast<std::uint32_t>(spaces_.size() - 1);
         row.hash = partition_hash(keyspace.id.value, partition->id.value);
-        if (partition->load) {
-            row.bytes = partition->load->bytes;
-        }
         take_partition(*partition);
     }
 }
@@ -182,11 +179,6 @@ void Board::drop(RowIndex row, NodeIndex node) {
 void Board::move(RowIndex row, NodeIndex from, NodeIndex to) {
     drop(row, from);
     add(row, to);
-}
-
-void Board::move_for_load(RowIndex row, NodeIndex from, NodeIndex to) {
-    move(row, from, to);
-    rows_[row].moved_for_load = true;
 }
 
 std::uint32_t Board::in_rack(const Row& row, std::uint32_t rack) const {

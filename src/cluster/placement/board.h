@@ -40,13 +40,11 @@ struct Row {
     PartitionName name;
     std::uint32_t space = 0;
     std::uint64_t hash = 0;
-    std::optional<std::uint64_t> bytes;  // Per replica, if known.
-    std::vector<NodeIndex> holders;      // The active nodes that hold it now.
-    std::vector<NodeIndex> start;        // The active nodes that held it at the start.
-    std::vector<NodeIndex> leaving;      // Nodes that cannot take a replica of it yet.
-    std::vector<NodeId> gone;            // Holders that no longer exist.
-    std::vector<NodeId> draining;        // Holders that are draining.
-    bool moved_for_load = false;
+    std::vector<NodeIndex> holders;  // The active nodes that hold it now.
+    std::vector<NodeIndex> start;    // The active nodes that held it at the start.
+    std::vector<NodeIndex> leaving;  // Nodes that cannot take a replica of it yet.
+    std::vector<NodeId> gone;        // Holders that no longer exist.
+    std::vector<NodeId> draining;    // Holders that are draining.
 
     [[nodiscard]] bool held_by(NodeIndex n) const;
     [[nodiscard]] bool held_at_start_by(NodeIndex n) const;
@@ -89,7 +87,6 @@ public:
     void add(RowIndex row, NodeIndex node);
     void drop(RowIndex row, NodeIndex node);
     void move(RowIndex row, NodeIndex from, NodeIndex to);
-    void move_for_load(RowIndex row, NodeIndex from, NodeIndex to);
 
     [[nodiscard]] std::uint32_t in_rack(const Row& row, std::uint32_t rack) const;
     // Whether a replica may go there, as far as nodes and racks are concerned.

@@ -41,7 +41,6 @@ struct Member {
 
 // The load that a partition puts on its nodes.
 struct Load {
-    std::uint64_t bytes = 0;  // On each replica.
     std::uint64_t requests_per_s = 0;
 };
 

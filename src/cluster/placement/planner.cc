@@ -35,9 +35,6 @@ Why why_between_active(const Board& board, const Row& row, NodeIndex to) {
     if (before.holders.size() >= board.spaces()[row.space].replicas && !board.spread(before)) {
         return Why::kRack;
     }
-    if (row.moved_for_load) {
-        return Why::kLoad;
-    }
     return is_new(board, to) ? Why::kJoined : Why::kBalance;
 }
 
@@ -144,8 +141,6 @@ std::string reason_of(const Move& move) {
             return node(move.to) + " joined";
         case Why::kBalance:
             return "balance";
-        case Why::kLoad:
-            return "load";
         case Why::kTooMany:
             return "too many replicas";
     }
@@ -169,7 +164,6 @@ std::vector<Move> plan(const Cluster& cluster) {
     fill(board);
     spread_over_racks(board);
     balance(board);
-    even_out_bytes(board);
     return moves_of(board);
 }
 

@@ -8,7 +8,6 @@
 //   3. No rack holds more replicas of a partition than it must (share.h).
 //   4. Each node has its share, rounded up or down, of each keyspace and of all together. (Where
 //      racks and nodes leave no way to that, as near as single moves come.)
-//   5. No node has far more bytes than its share, where bytes are known.
 //
 // A plan moves nothing that need not move. A joining node gets its share from nodes that have too
 // much, a leaving node loses its replicas, and no other replica moves. (With uneven racks, weights
@@ -18,7 +17,7 @@
 // A node that still has a leaving replica of a partition gets a new one only if no other node is
 // left. Such a move must wait until the old replica has gone.
 //
-// How to use it: plan again whenever something has changed (a member, a report of loads), make the
+// How to use it: plan again whenever something has changed (a member, a keyspace), make the
 // first few moves, forget the rest. The moves of one partition must be made in their order; those
 // of different partitions are independent. Each adds before it removes, so there are never fewer
 // replicas than there were, or than wanted.
@@ -41,8 +40,7 @@ enum class Why : std::uint8_t {
     kDrains = 3,
     kJoined = 4,  // The receiving node is new, and has little yet.
     kBalance = 5,
-    kLoad = 6,     // Too many bytes.
-    kTooMany = 7,  // Only removes a replica.
+    kTooMany = 6,  // Only removes a replica.
 };
 
 struct Move {

@@ -92,10 +92,8 @@ bool has_active(const Cluster& cluster) {
 TEST(PlannerChanges, AnyChangeIsRepairedAndThenNothingIsLeftToDo) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        Cluster cluster = planned_cluster(rng, {.racks_max = 5,
-                                                .weights = rng.below(2) == 0,
-                                                .partitions_max_log2 = 6,
-                                                .loads = rng.below(2) == 0});
+        Cluster cluster = planned_cluster(
+            rng, {.racks_max = 5, .weights = rng.below(2) == 0, .partitions_max_log2 = 6});
         for (int step = 0; step < 20; ++step) {
             change(cluster, rng);
             const std::vector<Move> moves = plan(cluster);

@@ -136,32 +136,5 @@ TEST(PlannerProperty, NobodyHasMoreThanItsBound) {
     }
 }
 
-// Bytes are evened out by exchanges, so all other properties still hold.
-TEST(PlannerProperty, BytesChangeNoCounts) {
-    std::uint64_t exchanged = 0;
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
-        base::Rng rng(seed);
-        Cluster cluster = random_cluster(rng, {.racks_max = 5, .even_racks = true, .loads = true});
-        Cluster without = cluster;
-        for (Keyspace& keyspace : without.keyspaces) {
-            for (Partition& partition : keyspace.partitions) {
-                partition.load.reset();
-            }
-        }
-        const std::vector<Move> moves = apply_plan(cluster);
-        exchanged += moves != apply_plan(without) ? 1U : 0U;
-        ASSERT_EQ(faults(cluster), "") << seed;
-        ASSERT_EQ(imbalance(cluster), "") << seed;
-        ASSERT_EQ(counts_of(cluster.keyspaces), counts_of(without.keyspaces)) << seed;
-        for (std::size_t i = 0; i < cluster.keyspaces.size(); ++i) {
-            ASSERT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[i]),
-                      pairs_in_one_rack(without, without.keyspaces[i]))
-                << seed;
-        }
-        ASSERT_TRUE(plan(cluster).empty()) << seed;
-    }
-    EXPECT_GT(exchanged, kCases / 3);
-}
-
 }  // namespace
 }  // namespace distkv::placement::test

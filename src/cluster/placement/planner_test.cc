@@ -198,53 +198,6 @@ TEST(Planner, ANewKeyspaceMovesNoOther) {
     EXPECT_EQ(placement_text(cluster.keyspaces[0]), before);
 }
 
-std::map<NodeId, std::uint64_t> bytes_of(const Cluster& cluster) {
-    std::map<NodeId, std::uint64_t> bytes;
-    for (const Keyspace& keyspace : cluster.keyspaces) {
-        for (const Partition& partition : keyspace.partitions) {
-            for (const NodeId node : partition.replicas) {
-                bytes[node] += partition.load ? partition.load->bytes : 0;
-            }
-        }
-    }
-    return bytes;
-}
-
-TEST(Planner, BytesAreEvenedOutByExchanges) {
-    constexpr std::uint64_t kGiB = std::uint64_t{1} << 30U;
-    Cluster cluster = planned(6, empty_keyspace(1, 64, 3), 3);
-    // All partitions on node 1 are large.
-    for (Partition& partition : cluster.keyspaces[0].partitions) {
-        const bool on_first =
-            std::ranges::find(partition.replicas, NodeId{1}) != partition.replicas.end();
-        partition.load = {.bytes = on_first ? 20 * kGiB : kGiB};
-    }
-    auto counts = counts_of(cluster.keyspaces);
-    const std::vector<Move> moves = apply_plan(cluster);
-    ASSERT_FALSE(moves.empty());
-    for (const Move& move : moves) {
-        EXPECT_EQ(reason_of(move), "load");
-    }
-    EXPECT_EQ(counts_of(cluster.keyspaces), counts);
-    EXPECT_EQ(faults(cluster), "");
-    EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
-    std::uint64_t all = 0;
-    for (const auto& [node, bytes] : bytes_of(cluster)) {
-        all += bytes;
-    }
-    for (const auto& [node, bytes] : bytes_of(cluster)) {
-        EXPECT_LE(bytes, all / 6 * 126 / 100) << node.value;
-    }
-    EXPECT_TRUE(plan(cluster).empty());
-    // An excess of 25% is no reason to move anything. Nor is an imbalance of small sizes.
-    for (Partition& partition : cluster.keyspaces[0].partitions) {
-        const bool on_first =
-            std::ranges::find(partition.replicas, NodeId{1}) != partition.replicas.end();
-        partition.load = {.bytes = on_first ? 1'000'000U : 1U};
-    }
-    EXPECT_TRUE(plan(cluster).empty());
-}
-
 // This would take minutes if anything were quadratic in the number of partitions.
 TEST(Planner, ManyPartitionsOnManyNodes) {
     Cluster cluster = planned(100, empty_keyspace(1, 4096, 3), 10);

@@ -24,7 +24,6 @@ struct Shape {
     std::uint64_t keyspaces_max = 4;
     std::uint64_t partitions_max_log2 = 8;
     std::uint64_t replicas_max = 5;
-    bool loads = false;
 };
 
 inline Keyspace empty_keyspace(std::uint64_t id, std::uint64_t partitions, std::uint64_t replicas) {
@@ -42,16 +41,6 @@ inline Cluster cluster_of(std::uint64_t nodes, std::uint64_t racks = 1) {
             {.id = {i}, .rack = racks == 1 ? "" : "rack " + std::to_string(i % racks)});
     }
     return cluster;
-}
-
-// A few partitions are far larger than the others, and one in ten reports no load.
-inline void load_at_random(Keyspace& keyspace, base::Rng& rng) {
-    for (Partition& partition : keyspace.partitions) {
-        if (rng.below(10) > 0) {
-            partition.load = {.bytes = rng.below(std::uint64_t{1} << (28 + rng.below(8))),
-                              .requests_per_s = rng.below(std::uint64_t{1} << rng.below(16))};
-        }
-    }
 }
 
 inline Cluster random_cluster(base::Rng& rng, const Shape& shape) {
@@ -75,9 +64,6 @@ inline Cluster random_cluster(base::Rng& rng, const Shape& shape) {
         cluster.keyspaces.push_back(
             empty_keyspace(i + 1, std::uint64_t{1} << rng.below(shape.partitions_max_log2 + 1),
                            1 + rng.below(shape.replicas_max)));
-        if (shape.loads) {
-            load_at_random(cluster.keyspaces.back(), rng);
-        }
     }
     return cluster;
 }

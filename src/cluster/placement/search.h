@@ -17,7 +17,4 @@ void spread_over_racks(Board& board);
 // less than theirs, rounded down: first in each keyspace, then over all of them.
 void balance(Board& board);
 
-// Exchanges large partitions of nodes that have too many bytes for small ones of others.
-void even_out_bytes(Board& board);
-
 }  // namespace distkv::placement

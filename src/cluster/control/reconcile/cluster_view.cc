@@ -62,7 +62,7 @@ void ClusterView::add_keyspaces(const Probes& probes) {
                 part.leader = leader;
             }
             if (const auto rate = probes.requests_per_s(group)) {
-                part.load = placement::Load{.bytes = 0, .requests_per_s = *rate};
+                part.load = placement::Load{.requests_per_s = *rate};
             }
             seen.partitions.push_back(std::move(part));
         }
