@@ -51,6 +51,13 @@ public:
         return row_for(words) != nullptr;
     }
 
+    // Its keys can be found only if it has the right number of words.
+    [[nodiscard]] bool allows(RespArguments words) override {
+        const Command& row = *row_for(words);
+        return permit_.is_unlimited() ||
+               (row.takes(words.size()) && !permit_.check(table(), row, words));
+    }
+
     Result<void> spend(std::uint64_t work) override { return keys_.spend(work); }
 
 private:

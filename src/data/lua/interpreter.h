@@ -59,6 +59,8 @@ public:
     virtual base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
                                    base::Bytes& reply) = 0;
     [[nodiscard]] virtual bool knows(wire::RespArguments words) const = 0;
+    // Whether the script's user may run that command, which must be known.
+    [[nodiscard]] virtual bool allows(wire::RespArguments /*words*/) { return true; }
 
     // Hears of the script's own work, in units of about a microsecond. An error ends the script.
     virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }

@@ -68,7 +68,6 @@ int call_command(lua_State* lua) {
     return kRaises && run.scratch.starts_with('-') ? lua_error(lua) : 1;
 }
 
-// There are no users yet, so every command that exists is allowed.
 int check_command(lua_State* lua) {
     Run& run = state_of(lua).run;
     if (const ByteView wrong = take_words(lua, run); !wrong.empty()) {
@@ -77,7 +76,7 @@ int check_command(lua_State* lua) {
     if (!run.commands->knows(run.words)) {
         return raise_error(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
     }
-    lua_pushboolean(lua, 1);
+    lua_pushboolean(lua, run.commands->allows(run.words) ? 1 : 0);
     return 1;
 }
 

@@ -189,6 +189,8 @@ TEST(Rights, ScriptsTransactionsPrefixesAndSortObeyThem) {
                       {"EVAL \"return redis.call('publish', 'other', 1)\" 0", "NOPERM"},
                       {"EVAL \"return redis.call('sort', 'app:list', 'get', '*')\" 0", "NOPERM"},
                       {"EVAL \"return 1\" 1 secret", "NOPERM"},
+                      {"EVAL \"return tostring(redis.acl_check_cmd('get', 'ro:a'))\" 0", "true"},
+                      {"EVAL \"return tostring(redis.acl_check_cmd('get', 'b'))\" 0", "false"},
                       {"WITH eventual GET secret", "NOPERM"},
                       {"ASOF -1s GET secret", "NOPERM"},
                       {"EXPLAIN GET secret", "NOPERM"},
