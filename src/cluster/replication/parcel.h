@@ -9,7 +9,8 @@
 //         varint group that follows, group that is followed, epoch
 //         varint position before the first entry, position of the last
 //         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
-//                asks for permission; + 4 if it says how its reign began
+//                asks for permission; + 4 if it says how its reign began; + 8 if a varint follows:
+//                the bound by versions
 //         8 bytes stamp: no later entry will be stamped at or below this
 //         8 bytes stamp: all other standbys have the writes up to this
 //         varint how far below the first stamp no further row will appear

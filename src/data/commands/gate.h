@@ -1,6 +1,6 @@
 // The gate. Every command passes admit() before it is queued, planned or run, whether it comes
-// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script. Its two
-// callers, resp/rights.h and scripts.cc, then ask the user's Permit (permit.h).
+// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script. For a client,
+// resp/rights.h and scripts.cc then ask the user's Permit (permit.h).
 #pragma once
 
 #include <cstdint>

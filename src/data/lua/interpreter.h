@@ -1,5 +1,5 @@
-// Runs the scripts of clients: Lua 5.1 with the libraries that Redis offers. This is the only
-// header of the module that others include. docs/decisions/0028-scripts.md has the reasons.
+// Runs the scripts of clients: Lua 5.1 with the libraries that Redis offers.
+// docs/decisions/0028-scripts.md has the reasons.
 //
 // A run leaves nothing behind but its compiled code, so a script can be run again from the start.
 #pragma once

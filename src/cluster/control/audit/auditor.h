@@ -5,7 +5,7 @@
 // one filled from the others. If no majority agrees, the auditor only logs an error. The replica
 // may be damaged, but it still votes, and without its vote the group might be unable to commit.
 //
-// A question (Service::kAudits): byte version, 2; varint group; varint index. The answer is a sum
+// A question (Service::kAudits): byte version, 1; varint group; varint index. The answer is a sum
 // (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
