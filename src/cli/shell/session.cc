@@ -109,8 +109,8 @@ Task<Result<void>> ShellSession::connect() {
 
 std::unexpected<base::Error> ShellSession::lose(const std::string& why) {
     link_.reset();
-    has_lost_transaction_ = has_lost_transaction_ || is_in_multi_ || is_watching_;
-    is_in_multi_ = is_watching_ = false;
+    has_lost_transaction_ = has_lost_transaction_ || is_in_multi_ || is_watching_ || has_begun_;
+    is_in_multi_ = is_watching_ = has_begun_ = false;
     return fail(Errc::kUnknown, why);
 }
 
@@ -131,12 +131,14 @@ Task<void> ShellSession::catch_up() {
 }
 
 Result<void> ShellSession::refuse_rest_of_transaction(std::string_view name) {
-    has_lost_transaction_ = name != "exec" && name != "discard";
-    if (name == "discard") {
+    const bool commits = name == "exec" || name == "commit";
+    const bool discards = name == "discard" || name == "rollback";
+    has_lost_transaction_ = !commits && !discards;
+    if (discards) {
         print({.kind = RespValue::Kind::kSimple, .text = "OK"});
         return {};
     }
-    return fail(Errc::kRetry, name == "exec"
+    return fail(Errc::kRetry, commits
                                   ? "the transaction was lost, and none of it was executed"
                                   : "not sent, since its transaction was lost; DISCARD ends that");
 }
@@ -161,7 +163,8 @@ Task<Result<void>> ShellSession::run(CommandWords words) {
 }
 
 Task<Result<void>> ShellSession::execute(CommandWords words) {
-    const auto longer = certifies_ && !is_in_multi_ ? with_certificate(words) : std::nullopt;
+    const auto longer =
+        certifies_ && !is_in_multi_ && !has_begun_ ? with_certificate(words) : std::nullopt;
     const time::MonoTime began = world_.mono_now();
     const RespValue whole = CO_TRY(co_await exchange(longer ? *longer : words, words));
     const bool is_pair = longer && whole.items.size() == 2;
@@ -214,6 +217,7 @@ Task<Result<RespValue>> ShellSession::exchange(const CommandWords& sent,
                              (is_interrupted && is_closed && is_blocking(typed));
     const bool ends = name == "exec" || name == "discard";
     is_watching_ = !ends && (is_watching_ || is_in_multi_ || name == "watch" || name == "multi");
+    has_begun_ = has_begun_after(typed);
     is_in_multi_ = false;
     const auto lost =
         lose((is_interrupted ? std::string("interrupted")
@@ -272,8 +276,17 @@ Task<Result<void>> ShellSession::stop_listening(std::string command) {
     co_return lose("interrupted");
 }
 
+// A BEGIN that fails opens a transaction too, and a COMMIT that fails ends it.
+bool ShellSession::has_begun_after(const CommandWords& words) const {
+    const std::string_view name = command_name(words);
+    const bool ends =
+        words.size() == 1 && (name == "commit" || name == "rollback" || name == "reset");
+    return has_begun_ ? !ends : name == "begin" && !is_in_multi_;
+}
+
 void ShellSession::note_effect(const CommandWords& words, const RespValue& reply) {
     const std::string_view name = command_name(words);
+    has_begun_ = link_ && has_begun_after(words);
     if (name == "exec" && is_in_multi_ &&
         (words.size() == 1 || !commands::says(words[0], "EXEC"))) {
         is_in_multi_ = is_watching_ = false;

@@ -42,6 +42,7 @@ private:
                                                         const CommandWords& typed);
     world::Task<base::Result<void>> listen(CommandWords words);
     world::Task<base::Result<void>> stop_listening(std::string command);
+    [[nodiscard]] bool has_begun_after(const CommandWords& words) const;
     void note_effect(const CommandWords& words, const wire::RespValue& reply);
     std::unexpected<base::Error> lose(const std::string& why);
 
@@ -59,8 +60,9 @@ private:
     bool certifies_ = false;
     bool is_in_multi_ = false;
     bool is_watching_ = false;
+    bool has_begun_ = false;
     bool is_tracking_ = false;
-    bool has_lost_transaction_ = false;  // Until EXEC or DISCARD.
+    bool has_lost_transaction_ = false;  // Until EXEC, DISCARD, COMMIT or ROLLBACK.
 };
 
 }  // namespace distkv::cli
