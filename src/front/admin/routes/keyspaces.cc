@@ -103,20 +103,6 @@ Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces requ
     co_return list;
 }
 
-Task<std::uint64_t> journal_bytes_in(partition::Store& store, KeyspaceId id) {
-    std::vector<storage::Range> ranges;
-    for (const auto& [group, machine] : store.machines()) {
-        if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
-            ranges.push_back(storage::journal_rows(machine->rows_id(state)));
-        }
-    }
-    std::uint64_t bytes = 0;
-    for (const storage::Range& range : ranges) {
-        bytes += (co_await store.engine().disk_bytes(range)).value_or(0);
-    }
-    co_return bytes;
-}
-
 Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const KeyspaceRequest& request,
                                                 Call& call) {
     constexpr time::Duration kCountTimeout = std::chrono::seconds(1);
@@ -126,7 +112,7 @@ Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const Keyspa
         .keyspace = id,
         .budget = time::Budget::starting(now, std::min(kCountTimeout, call.turn.budget.left(now)))};
     const auto keys = co_await parts.coordinator.count_keys(context);
-    const std::uint64_t journal = co_await journal_bytes_in(parts.orphans.store, id);
+    const std::uint64_t journal = co_await parts.watch.journal_bytes(id);
     const RegionReports reports = co_await reports_for_rpo(parts.watch, call.turn.budget);
     if (parts.state().find(id) == nullptr) {
         co_return fail(Errc::kNotFound, "the keyspace has been dropped");

@@ -1,4 +1,6 @@
 // Joins what the reactors of this node know into its answers to RegionWatch.
+#include <numeric>
+
 #include "admin/status/held_keys.h"
 #include "admin/status/region_watch.h"
 
@@ -35,6 +37,26 @@ Task<NodeLedger> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
         std::ranges::move(one.lines, std::back_inserter(all.lines));
     }
     co_return all;
+}
+
+Task<base::Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id) {
+    std::vector<storage::Range> ranges;
+    for (const auto& [group, machine] : parts_.store.machines()) {
+        if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
+            ranges.push_back(storage::journal_rows(machine->rows_id(state)));
+        }
+    }
+    std::uint64_t bytes = 0;
+    for (const storage::Range& range : ranges) {
+        bytes += (co_await parts_.store.engine().disk_bytes(range)).value_or(0);
+    }
+    co_return bytes;
+}
+
+Task<std::uint64_t> RegionWatch::journal_bytes(model::KeyspaceId id) {
+    const auto work = [id](RegionWatch& there) { return there.own_journal_bytes(id); };
+    const std::vector<std::uint64_t> each = co_await reactors_.ask_all(work);
+    co_return std::reduce(each.begin(), each.end());
 }
 
 // The question arrives behind the changes of the directory.

@@ -61,6 +61,9 @@ public:
     // Returns the percentiles from each node that answers within a second to each other node.
     world::Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
 
+    // Returns roughly the disk space of a keyspace's journal on this node.
+    world::Task<std::uint64_t> journal_bytes(model::KeyspaceId id);
+
     // Waits some seconds at most until all nodes that are up have this node's directory.
     world::Task<void> await_directory_everywhere(time::Budget budget);
 
@@ -88,6 +91,7 @@ private:
                                                             std::size_t& bytes_left);
     [[nodiscard]] RegionReport own() const;
     world::Task<base::Result<RegionReport>> own_exposed(RegionReports reports);
+    world::Task<base::Result<std::uint64_t>> own_journal_bytes(model::KeyspaceId id);
 
     // The functions named "own" above are about this reactor. These join those of all.
     world::Task<RegionReport> node_report();
