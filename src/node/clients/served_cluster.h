@@ -28,6 +28,8 @@ public:
           probes_(probes),
           databases_(databases) {}
 
+    [[nodiscard]] const Databases& databases() const { return databases_; }
+
     // Applies to clients that connect from now on.
     void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
     [[nodiscard]] Recorder& recorder() { return recorder_; }

@@ -43,6 +43,7 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Bra
 // no majority.
 Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
                                 std::uint64_t replicated_to, model::RegionId writer) {
+    keyspace = databases_.known(keyspace).value_or(keyspace);
     auto group =
         copy_.state().branch_of(copy_.state().holder_of(keyspace, key), model::slot_of(key));
     if (!group) {

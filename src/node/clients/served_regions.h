@@ -7,6 +7,7 @@
 
 #include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
+#include "node/clients/databases.h"
 #include "service/regions.h"
 
 namespace distkv::node {
@@ -14,8 +15,13 @@ namespace distkv::node {
 class ServedRegions : public service::Regions {
 public:
     ServedRegions(world::World& world, coordinator::Coordinator& coordinator,
-                  const control::DirectoryCopy& copy, const control::Probes& probes)
-        : world_(world), coordinator_(coordinator), copy_(copy), probes_(probes) {}
+                  const control::DirectoryCopy& copy, const control::Probes& probes,
+                  const Databases& databases)
+        : world_(world),
+          coordinator_(coordinator),
+          copy_(copy),
+          probes_(probes),
+          databases_(databases) {}
 
     std::string here() override { return region_of(world_.node()); }
     service::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
@@ -32,6 +38,7 @@ private:
     coordinator::Coordinator& coordinator_;
     const control::DirectoryCopy& copy_;
     const control::Probes& probes_;
+    const Databases& databases_;
 };
 
 }  // namespace distkv::node
