@@ -10,6 +10,7 @@
 #include "cli/text/table.h"
 #include "wal/segments.h"
 #include "wire/json.h"
+#include "world/reactors.h"
 
 namespace distkv::cli {
 
@@ -149,7 +150,13 @@ Json inspection_json(const Inspection& found) {
 
 using OnRecord = std::function<void(const wal::Scanner::Found&)>;
 
-Result<Inspection> look(const LogQuestion& question, const OnRecord& on_record) {
+Result<Inspection> look(const LogQuestion& question, const Output& output,
+                        const OnRecord& on_record) {
+    const fs::path second = fs::path(question.directory) / world::folder_of({1});
+    if (std::error_code ignored; fs::exists(second, ignored)) {
+        output.err << "This is only the first reactor's log; name " << printable(second.string())
+                   << " for the next.\n";
+    }
     const auto segments = TRY(read_segments(question.directory));
     return wal::inspect(segments, on_record);
 }
@@ -167,7 +174,7 @@ Json record_json(const wal::Scanner::Found& found) {
 }  // namespace
 
 Exit run_log_verify(const LogQuestion& question, const Output& output) {
-    const auto found = look(question, [](const auto& /*record*/) {});
+    const auto found = look(question, output, [](const auto& /*record*/) {});
     if (!found) {
         return complain(output, Exit::kBadUsage, found.error().detail);
     }
@@ -182,7 +189,7 @@ Exit run_log_verify(const LogQuestion& question, const Output& output) {
 
 // A line a record, in the order of the log; bodies are the users' data, and stay out.
 Exit run_log_dump(const LogQuestion& question, const Output& output) {
-    const auto found = look(question, [&](const wal::Scanner::Found& each) {
+    const auto found = look(question, output, [&](const wal::Scanner::Found& each) {
         if (question.group && *question.group != each.record.group.value) {
             return;
         }
