@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <ostream>
 
-#include "cli/read_file.h"
 #include "cli/server/private_file.h"
+#include "cli/server/secrets.h"
 #include "directory/words.h"
 #include "os/tls/certificates.h"
 
@@ -38,11 +38,6 @@ Result<void> write_new(const Files& files, const os::Credentials& made) {
     return written;
 }
 
-Result<os::Credentials> authority_in(const Files& files) {
-    return os::Credentials{.certificate = TRY(read_config_file(files.certificate)),
-                           .key = TRY(read_config_file(files.key))};
-}
-
 Result<Files> certify(const Cert& options, bool is_for_user) {
     if (!directory::is_name(options.name) || options.name.front() == '.' ||
         options.name == kAuthority) {
@@ -52,7 +47,7 @@ Result<Files> certify(const Cert& options, bool is_for_user) {
                                               " (up to 64 of a-z 0-9 _ - .)");
     }
     const Files authority = files_of(options, kAuthority);
-    const auto signer = authority_in(authority);
+    const auto signer = read_authority(authority.certificate, authority.key);
     if (!signer) {
         return base::fail(Errc::kInvalid, signer.error().detail + "; `distkv cert create --out " +
                                               options.out + "` creates an authority");

@@ -47,11 +47,6 @@ Result<void> write_if_changed(const std::string& file, const std::string& text) 
                                                        : replace_private(file, text);
 }
 
-Result<os::Credentials> read_authority(const std::string& certificate, const std::string& key) {
-    return os::Credentials{.certificate = TRY(read_config_file(certificate)),
-                           .key = TRY(read_config_file(key))};
-}
-
 Result<os::Credentials> own_certificate(const Settings& settings, const os::Credentials& authority,
                                         base::NodeId node) {
     std::set<std::string> hosts{"localhost", "127.0.0.1", "::1"};
@@ -88,6 +83,11 @@ Result<os::Credentials> authority_of_member(const Settings& settings,
 
 os::Credentials make_cluster_authority() {
     return os::make_authority({.name = "DistKV nodes", .days = kAuthorityDays});
+}
+
+Result<os::Credentials> read_authority(const std::string& certificate, const std::string& key) {
+    return os::Credentials{.certificate = TRY(read_config_file(certificate)),
+                           .key = TRY(read_config_file(key))};
 }
 
 std::string secret_from_authority_key(const std::string& key) {

@@ -22,6 +22,8 @@
 namespace distkv::cli {
 
 os::Credentials make_cluster_authority();
+base::Result<os::Credentials> read_authority(const std::string& certificate,
+                                             const std::string& key);
 
 // Returns the secret that a founder has if its settings give it this key.
 std::string secret_from_authority_key(const std::string& key);

@@ -64,8 +64,4 @@ void run_in_parallel(const ParallelRuns& runs) {
     }
 }
 
-std::size_t cores() {
-    return std::max(1U, std::thread::hardware_concurrency());
-}
-
 }  // namespace distkv::cli

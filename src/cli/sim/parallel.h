@@ -20,6 +20,4 @@ struct ParallelRuns {
 
 void run_in_parallel(const ParallelRuns& runs);
 
-std::size_t cores();
-
 }  // namespace distkv::cli

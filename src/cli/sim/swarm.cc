@@ -11,6 +11,7 @@
 #include "cli/sim/report.h"
 #include "cli/text/progress.h"
 #include "cli/text/stopwatch.h"
+#include "os/node.h"
 
 namespace distkv::cli {
 namespace {
@@ -54,7 +55,7 @@ sim::SwarmReport run_seeds(const SwarmOptions& options, const Scenario& scenario
     sim::SwarmReport swarm;
     run_in_parallel({
         .count = static_cast<std::size_t>(options.seeds),
-        .jobs = std::min(options.jobs, cores()),
+        .jobs = std::min(options.jobs, os::usable_cores()),
         .run =
             [&](std::size_t index) {
                 sim::Lines lines;
