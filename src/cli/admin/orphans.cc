@@ -139,8 +139,9 @@ void add_orphans_verbs(AdminVerbs& verbs) {
     verbs.add("resolve", "Apply orphans, or discard them", resolve, orphans_resolve)
         .option({"id", "ID"}, resolve.id, "One orphan")
         .option({"--keyspace", "NAME"}, resolve.keyspace, "All open ones of this keyspace")
-        .option({"--rule", "RULE"}, resolve.rule,
-                "newest, first-write, sum, minimum, union or discard (default: the keyspace's)")
+        .option(
+            {"--rule", "RULE"}, resolve.rule,
+            "newest, first-write, sum, minimum, union, saga or discard (default: the keyspace's)")
         .check([&resolve](const std::string&) {
             return resolve.id.has_value() != resolve.keyspace.has_value()
                        ? Result<void>()

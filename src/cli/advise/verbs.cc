@@ -452,7 +452,8 @@ void add_verbs(AdminVerbs& verbs) {
         .help(
             "'Strong by default': the default level sends many reads to a far home. A partition "
             "shows from about 80 requests a second at one node. 'Wanting C, A and P': a strong "
-            "keyspace gives up consistency to stay available. The exit code is 1 after a finding.",
+            "keyspace gives up consistency to stay available. 'Mixed levels in one flow': a write "
+            "follows a weaker read. The exit code is 1 after a finding.",
             {"", "--seconds 10 --strong ledger"});
 }
 

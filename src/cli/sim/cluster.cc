@@ -106,7 +106,7 @@ Scenario cluster_scenario(const SimCluster& options) {
         },
         .options = options_of(options),
         .areas = std::move(areas),
-        // Nodes have one reactor here, which talks to no other; disks go as a whole, with their
+        // Only some seeds give a node several reactors; disks go as a whole, with their
         // node, because damage in the middle of a cluster that shrinks may cost a majority.
         .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};
 }

@@ -43,7 +43,7 @@ struct Scenario {
 
     std::string options;  // For the command that runs one seed again.
     std::vector<world::MarkArea> areas;
-    std::vector<sim::Fault> never;  // Faults that this scenario cannot have.
+    std::vector<sim::Fault> never;  // Faults that this scenario need not show.
 };
 
 Exit run_swarm(const SwarmOptions& options, const Scenario& scenario, const Output& output);
