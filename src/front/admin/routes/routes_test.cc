@@ -133,6 +133,8 @@ TEST(ClusterRoutes, DatabasesAreKeyspacesToo) {
              {"POST", kKeyspaces, R"({"name":"db3"})", 200, "true"},
              {"PUT", "/v1/kv/db4/a", "1", 201, ""},
              {"GET", "/v1/kv/db4/a", "", 200, "1"},
+             {"POST", "/write?keyspace=db4", R"({"key":"a","value":"1"})", 200,
+              R"("primary_region":")"},
              {"GET", "/v1/cluster", "", 200, R"("name":"db4","state":"active","partitions":1,)"},
              {"GET", "/v1/kv/1/a", "", 404, "there is no keyspace '1'"},
              {"POST", kKeyspaces, R"({"name":"7"})", 400, "a bare number is what Redis clients"},
