@@ -90,7 +90,9 @@ Result<Hlc> parse_past(std::string_view text, WallTime now) {
         constexpr std::int64_t kFirstMillis = 100'000'000'000;  // In seconds: the year 5138.
         constexpr std::int64_t kLastMillis = 100 * kFirstMillis;
         if (number < kLastMillis) {
-            return whole(WallTime(number < kFirstMillis ? number * 1s : number * 1ms));
+            const std::int64_t millis = number < kFirstMillis ? number * 1000 : number;
+            // WallTime ends in the year 2262, long after the last stamp.
+            return whole(WallTime(std::min<std::int64_t>(millis, Duration::max() / 1ms) * 1ms));
         }
     }
     const auto moment = parse_wall(text);

@@ -21,6 +21,8 @@ TEST(MomentText, ReadsWhatPeopleSay) {
         {"2025-12-20T10:15:24.5Z", whole(kNow + 500ms)},
         {"1766225724", whole(kNow)},
         {"1766225724500", whole(kNow + 500ms)},
+        {"9999999999", kHlcMax},
+        {"9999999999999", kHlcMax},
         {"0", whole(WallTime(0s))},
         {"2025-12-20T10:15:24.000001Z+7", Hlc{Hlc::at(kNow + 1us).word + 7}},
     };
