@@ -273,9 +273,9 @@ RespArguments RespRequestDecoder::hand_out() {
 // Frees the memory of a request with many arguments. This must wait for the next find(), because
 // the caller holds views until then.
 void RespRequestDecoder::give_back_room() {
-    views_ = {};
+    views_ = std::vector<base::ByteView>();  // Assigning {} would keep the capacity.
     if (bulks_missing_ == 0) {
-        places_ = {};
+        places_ = std::vector<Place>();
     }
 }
 
