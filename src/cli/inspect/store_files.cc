@@ -80,9 +80,6 @@ void print_census(const storage::Inspection& inspection, const Output& output) {
         output.out << '\n';
         table.print(output.out, output.out_colours);
     }
-    for (const auto& [group, index] : inspection.applied()) {
-        output.out << "group " << group << " applied up to " << index << '\n';
-    }
     for (const auto& [group, collected] : inspection.collected()) {
         output.out << "group " << group << " keeps the past from " << to_string(collected) << '\n';
     }

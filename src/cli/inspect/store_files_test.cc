@@ -8,7 +8,6 @@
 #include "cli/verb_test.h"
 #include "os/node.h"
 #include "rocks_engine/rocks_engine.h"
-#include "storage/applied_mark.h"
 #include "storage/change_set.h"
 #include "storage/version_key.h"
 
@@ -35,7 +34,6 @@ protected:
                                            .value = base::Bytes(100, 'v')}};
                 storage::add_to(batch, {{{1}, {7}, "key" + std::to_string(i)}, {effect}, {}, {}});
             }
-            batch.put(storage::applied_key({5}), storage::encode_mark({1000}));
             if (foreign_row_) {
                 batch.put("a row of another program", "x");
             }
@@ -84,7 +82,6 @@ TEST_F(StoreFiles, AWholeStoreIsDescribed) {
     const Ran stats = run_words({"store", "stats", path_.string()});
     EXPECT_EQ(stats.code, Exit::kFine);
     EXPECT_NE(stats.out.find(".sst"), std::string::npos) << stats.out;
-    EXPECT_TRUE(stats.out.contains("group 5 applied up to 1000")) << stats.out;
     const Ran json = run_words({"store", "stats", "--json", path_.string()});
     EXPECT_TRUE(json.out.contains(R"("keyspace":1,"keys":1000,"cells":1000,"versions":1000)"))
         << json.out;

@@ -36,7 +36,6 @@
     X(log_takes_damage_for_tail, "the shared log cuts at the first damaged block")                 \
     X(history_ignores_real_time, "the linearizability checker forgets who returned before whom")   \
     X(engine_skips_sync, "a flush of the memory engine answers without a sync")                    \
-    X(engine_mark_outside_batch, "the applied index is written in a batch of its own")             \
     X(engine_loses_range, "a range delete misses the last key of its range")                       \
     X(engine_filters_too_much, "the first row of many keys is looked for by the filter of one")    \
     X(engine_flush_forgets_the_buffer, "a flush leaves out the rows that wait to be written")      \

@@ -205,7 +205,6 @@ bool is_caught(std::string_view bug, bool late = false) {
 
 TEST(MemoryEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_skips_sync"));
-    EXPECT_TRUE(is_caught("engine_mark_outside_batch"));
     EXPECT_TRUE(is_caught("engine_loses_range"));
 }
 
@@ -215,8 +214,6 @@ TEST(BufferedEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_reads_past_the_buffer", true));
 }
 
-// The engine's own suite must catch a mark outside its batch. These tests would survive that bug,
-// because applying effects again changes nothing.
 TEST(VersionsInMemory, CatchAPlantedBug) {
     const base::PlantedBug planted("crdt_last_arrival_wins");
     std::uint64_t seed = 0;

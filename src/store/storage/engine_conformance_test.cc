@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "storage/applied_mark.h"
+#include "base/digits.h"
 
 namespace distkv::storage::conformance {
 
@@ -137,16 +137,16 @@ private:
         ++ledger_.life;
         count("opened");
         const Lookup found = co_await get(*engine_, kMark, nullptr);
-        const auto mark = found.presence == Presence::kFound ? decode_mark(found.value)
-                                                             : Result<AppliedIndex>(AppliedIndex{});
-        if (!mark || mark->value < ledger_.floor || mark->value > ledger_.lives.size()) {
-            ledger_.problem("the mark says " + (mark ? to_string(*mark) : to_string(mark.error())) +
-                            ", acknowledged were " + std::to_string(ledger_.floor));
+        const Bytes said = found.presence == Presence::kFound ? found.value : "0";
+        const auto mark = base::to_number<std::uint64_t>(said);
+        if (!mark || *mark < ledger_.floor || *mark > ledger_.lives.size()) {
+            ledger_.problem("the mark says " + said + ", acknowledged were " +
+                            std::to_string(ledger_.floor));
             co_return;
         }
-        count(mark->value < ledger_.lives.size() ? "batches lost" : "nothing lost");
-        ledger_.lives.resize(mark->value);
-        entries_ = ledger_.entries_after(mark->value);
+        count(*mark < ledger_.lives.size() ? "batches lost" : "nothing lost");
+        ledger_.lives.resize(*mark);
+        entries_ = ledger_.entries_after(*mark);
         sequences_.clear();
         co_await compare(*engine_, {}, entries_, nullptr, "after opening");
     }
@@ -157,9 +157,10 @@ private:
         ledger_.lives.push_back(ledger_.life);
         ledger_.tell(ledger_);
         const std::uint64_t index = ledger_.lives.size();
-        const Batch batch = ledger_.batch(index);
+        Batch batch = ledger_.batch(index);
+        batch.put(kMark, std::to_string(index));
         for (int tries = 0;; ++tries) {
-            const auto applied = apply_marked(*engine_, batch, kMark, {index});
+            const auto applied = engine_->apply(batch);
             if (applied) {
                 if (!sequences_.empty() && applied->value <= sequences_.rbegin()->first) {
                     ledger_.problem("a later batch has no greater sequence");
@@ -179,7 +180,6 @@ private:
             }
         }
         apply_to(entries_, batch);
-        entries_[kMark] = encode_mark({index});
         count("applied");
     }
 

@@ -1,7 +1,7 @@
 // The conformance suite that every engine must pass. It compares random operations with a model,
 // which is a sorted map.
 //
-// A run is a series of lives. Each life opens the store and finds the mark (applied_mark.h). The
+// A run is a series of lives. Each life opens the store and finds the mark (a batch's index). The
 // store must hold exactly the batches up to that mark. The life then runs random operations until
 // it ends or is killed. Each reopening counts as a new life.
 //

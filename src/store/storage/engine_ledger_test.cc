@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "storage/applied_mark.h"
 #include "storage/engine_conformance_test.h"
 #include "storage/version_key.h"
 
@@ -93,7 +92,7 @@ Entries Ledger::entries_after(std::uint64_t index) const {
     Entries entries;
     for (std::uint64_t i = 1; i <= index; ++i) {
         apply_to(entries, batch(i));
-        entries[kMark] = encode_mark({i});
+        entries[kMark] = std::to_string(i);
     }
     return entries;
 }

@@ -4,7 +4,6 @@
 
 #include "base/format.h"
 #include "crdt/summary.h"
-#include "storage/applied_mark.h"
 #include "storage/threshold.h"
 #include "storage/version_walk.h"
 
@@ -78,10 +77,6 @@ Result<void> Inspection::own_record(ByteView key, ByteView value) {
     std::uint64_t id = 0;
     for (const char byte : key.substr(5)) {
         id = id << 8U | static_cast<unsigned char>(byte);
-    }
-    if (key == applied_key({id})) {
-        applied_[id] = TRY(decode_mark(value)).value;
-        return {};
     }
     if (key == threshold_key({id})) {
         collected_[id] = TRY(decode_threshold(value));

@@ -31,7 +31,6 @@ public:
     void row(base::ByteView key, base::ByteView value);
 
     [[nodiscard]] const std::map<std::uint64_t, SpaceCensus>& spaces() const { return spaces_; }
-    [[nodiscard]] const std::map<std::uint64_t, std::uint64_t>& applied() const { return applied_; }
     [[nodiscard]] const std::map<std::uint64_t, model::VersionVector>& collected() const {
         return collected_;
     }
@@ -46,7 +45,6 @@ private:
     base::Result<void> version(VersionKey key, base::ByteView value, SpaceCensus& census);
 
     std::map<std::uint64_t, SpaceCensus> spaces_;
-    std::map<std::uint64_t, std::uint64_t> applied_;
     std::map<std::uint64_t, model::VersionVector> collected_;
     std::vector<std::string> problems_;
     std::uint64_t problems_found_ = 0;

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/applied_mark.h"
 #include "storage/change_set.h"
 #include "storage/threshold.h"
 #include "storage/versions_model_test.h"
@@ -20,7 +19,6 @@ std::map<base::Bytes, base::Bytes> rows(std::uint64_t seed) {
         add_to(batch, merge_into(states[arrival.name], arrival.name, arrival.effects));
         conformance::apply_to(entries, batch);
     }
-    entries[applied_key({7})] = encode_mark({200});
     entries[threshold_key({9})] = encode_threshold(plan.seen_after(10));
     entries[partition_key({7})] = "for partitions to read";
     return entries;
@@ -37,7 +35,7 @@ TEST(Inspection, CountsWhatIsThere) {
     EXPECT_TRUE(inspection.problems().empty()) << inspection.problems().front();
     ASSERT_EQ(inspection.spaces().size(), 2U);
     std::uint64_t counted = 0;
-    std::uint64_t all = 3;
+    std::uint64_t all = 2;
     for (const auto& [id, census] : inspection.spaces()) {
         EXPECT_GT(census.keys, 5U);
         EXPECT_GT(census.gone, 0U);
@@ -48,7 +46,6 @@ TEST(Inspection, CountsWhatIsThere) {
     }
     EXPECT_EQ(all, entries.size());
     EXPECT_EQ(counted, bytes);
-    EXPECT_EQ(inspection.applied().at(7), 200U);
     EXPECT_EQ(inspection.collected().size(), 1U);
 }
 

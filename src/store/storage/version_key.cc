@@ -347,10 +347,6 @@ Result<TwoStamps> stamps_of(char kind, ByteView key) {
 
 }  // namespace
 
-Bytes applied_key(GroupId group) {
-    return own_key(1, group.value);
-}
-
 Bytes threshold_key(GroupId group) {
     return own_key(2, group.value);
 }

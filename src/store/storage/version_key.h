@@ -19,10 +19,10 @@
 //
 // Before all spaces, the store's own records:
 //
-//     4 bytes 0; byte kind: 1 applied index of a group, 2 what of a group's past is kept
-//     (threshold.h), 3 the record of a partition's group (partition/state/record.h), 4 names of
-//     versions that are past (partition/machine/past.h), 5 the journal
-//     (partition/machine/journal.h); 8 bytes id of the group, big-endian
+//     4 bytes 0; byte kind: 2 what of a group's past is kept (threshold.h), 3 the record of a
+//     partition's group (partition/state/record.h), 4 names of versions that are past
+//     (partition/machine/past.h), 5 the journal (partition/machine/journal.h); 8 bytes id of the
+//     group, big-endian
 //     of kinds 4 and 5 also: two stamps of 8 bytes, big-endian
 #pragma once
 
@@ -93,7 +93,6 @@ Range slots(model::SpaceId space, model::SlotRange range);
 
 // The names of the store's own records.
 using GroupId = base::GroupId;
-base::Bytes applied_key(GroupId group);
 base::Bytes threshold_key(GroupId group);
 base::Bytes partition_key(GroupId group);
 base::Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);

@@ -35,7 +35,7 @@ TEST(VersionKey, GoldenBytes) {
         version_key(name, {Tag::kHeader, "", kIreland}, dot),
         prefix + Bytes("\x08\x00\x02\x00\x00\x00\x03\x02\xfe\xfd\xfc\xfb\xfa\xf9\xf8\xf7", 16));
     EXPECT_EQ(summary_key(name), prefix + Bytes("\x10", 1));
-    EXPECT_EQ(applied_key({7}), Bytes("\0\0\0\0\x01\0\0\0\0\0\0\0\x07", 13));
+    EXPECT_EQ(partition_key({7}), Bytes("\0\0\0\0\x03\0\0\0\0\0\0\0\x07", 13));
     EXPECT_EQ(threshold_key({7}), Bytes("\0\0\0\0\x02\0\0\0\0\0\0\0\x07", 13));
 }
 
@@ -113,8 +113,7 @@ TEST(VersionKey, SurvivesEncodingAndKnowsItsParts) {
 
 TEST(VersionKey, TheStoresOwnRecordsNameNoKey) {
     EXPECT_EQ(key_extent({}), std::nullopt);
-    EXPECT_EQ(key_extent(partition_key(GroupId{1})), std::nullopt);
-    EXPECT_EQ(key_extent(applied_key(GroupId{0})), std::nullopt);
+    EXPECT_EQ(key_extent(partition_key(GroupId{0})), std::nullopt);
 }
 
 TEST(VersionKey, VersionsBeginAtAStamp) {

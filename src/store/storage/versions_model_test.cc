@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "storage/applied_mark.h"
+#include "base/digits.h"
 #include "storage/change_set.h"
 #include "storage/checksum.h"
 #include "storage/key_load.h"
@@ -157,14 +157,14 @@ private:
         }
         engine_ = std::move(*opened);
         ++ledger_.lives;
-        const Bytes mark = co_await own_record(applied_key(kGroup));
-        const auto index = mark.empty() ? Result<AppliedIndex>(AppliedIndex{}) : decode_mark(mark);
-        if (!index || index->value < ledger_.floor) {
-            problem("it forgot what it had: " + std::to_string(index ? index->value : 0));
+        const Bytes mark = co_await own_record(partition_key(kGroup));
+        const auto index = base::to_number<std::uint64_t>(mark.empty() ? "0" : mark);
+        if (!index || *index < ledger_.floor) {
+            problem("it forgot what it had: " + mark);
             co_return;
         }
-        count(index->value < applied_ ? "arrivals lost" : "opened");
-        applied_ = index->value;
+        count(*index < applied_ ? "arrivals lost" : "opened");
+        applied_ = *index;
         tier_ = std::make_unique<MemoryTier>(rng_.chance(500'000) ? 4000 : 1 << 20);
         for (const KeyName& name : names_) {
             truth_[name] = plan_.key_after(applied_, name, nullptr);
@@ -216,9 +216,9 @@ private:
 
     // Writes the batch with the mark of the next arrival.
     Task<bool> write(Batch batch) {
+        batch.put(partition_key(kGroup), std::to_string(applied_ + 1));
         for (int tries = 0; tries < kTriesMax; ++tries) {
-            const auto done =
-                apply_marked(*engine_, batch, applied_key(kGroup), AppliedIndex{applied_ + 1});
+            const auto done = engine_->apply(batch);
             if (done) {
                 ++applied_;
                 co_return true;
