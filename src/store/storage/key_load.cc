@@ -78,17 +78,6 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
 
 }  // namespace
 
-Want wanted_to_merge(const crdt::Effects& effects) {
-    Want want;
-    for (const crdt::Effect& effect : effects) {
-        want.whole |= effect.field.tag == Tag::kHeader && !effect.cell.clears.empty();
-        if (crdt::has_element(effect.field.tag)) {
-            want.elements.push_back({crdt::value_tag(effect.field.tag), effect.field.element});
-        }
-    }
-    return want;
-}
-
 bool is_in_core(const Want& want, const KeyState& core) {
     // An amount that is not absorbed yet makes its element visible.
     const auto lives = [&](Tag tag) { return core.summary.of(crdt::type_of(tag)) > 0; };

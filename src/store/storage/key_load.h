@@ -29,10 +29,6 @@ struct Want {
 // Whether the key's core holds everything that is wanted.
 bool is_in_core(const Want& want, const crdt::KeyState& core);
 
-// Returns what a merge of these effects must load. If they clear the key, that is the whole key: it
-// may have more than they clear, which must be counted again.
-Want wanted_to_merge(const crdt::Effects& effects);
-
 // Either the state, or what must be brought into memory before asking again.
 struct Load {
     std::optional<crdt::KeyState> state;

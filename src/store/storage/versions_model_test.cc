@@ -189,7 +189,13 @@ private:
             co_return;
         }
         const Arrival& arrival = plan_.arrivals[applied_];
-        const Want want = wanted_to_merge(arrival.effects);
+        Want want;
+        for (const crdt::Effect& effect : arrival.effects) {
+            want.whole |= effect.field.tag == Tag::kHeader && !effect.cell.clears.empty();
+            if (crdt::has_element(effect.field.tag)) {
+                want.elements.push_back({crdt::value_tag(effect.field.tag), effect.field.element});
+            }
+        }
         auto cached = tier_->find(arrival.name, want);
         KeyState state = cached ? std::move(*cached) : co_await load(arrival.name, want, nullptr);
         if (!cached && !want.whole) {
