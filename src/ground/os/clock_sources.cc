@@ -79,7 +79,6 @@ Result<time::KernelReading> ask_kernel(const std::string& timesyncd_folder) {
     return time::KernelReading{
         .synchronised = state != TIME_ERROR && (about.status & STA_UNSYNC) == 0,
         .error_max = std::chrono::microseconds(about.maxerror),
-        .error_estimate = std::chrono::microseconds(about.esterror),
         .timesyncd_seen = ::stat(timesyncd_folder.c_str(), &folder) == 0};
 }
 

@@ -16,11 +16,6 @@ inline constexpr std::int64_t kChildPercentMax = 95;
 // The timeout for a caller that gave none.
 inline constexpr Duration kDefaultTimeout = 30s;
 
-struct Hop {
-    Duration round_trip{0};  // To the callee and back; the light floor at least.
-    Duration buffer{0};      // What the caller needs after the answer.
-};
-
 class Budget {
 public:
     Budget() = default;  // A budget that was never set has no time left.
@@ -33,10 +28,6 @@ public:
         return std::max(distance(now, deadline_), Duration::zero());
     }
     [[nodiscard]] bool spent(MonoTime now) const { return now >= deadline_; }
-
-    // Returns the time that the callee may use, counted from the arrival of the request. Fails with
-    // kRetry, showing the arithmetic, if the hop cannot be made in time.
-    [[nodiscard]] base::Result<Duration> child(MonoTime now, Hop hop) const;
 
 private:
     explicit Budget(MonoTime deadline) : deadline_(deadline) {}

@@ -25,25 +25,6 @@ struct Graph {
         causes[effect].push_back(cause);
         effects[cause].push_back(effect);
     }
-
-    [[nodiscard]] bool leads(std::size_t from, std::size_t to) const {
-        std::vector<bool> seen(effects.size(), false);
-        std::vector<std::size_t> open{from};
-        while (!open.empty()) {
-            const std::size_t here = open.back();
-            open.pop_back();
-            if (here == to) {
-                return true;
-            }
-            for (const std::size_t next : effects[here]) {
-                if (!seen[next]) {
-                    seen[next] = true;
-                    open.push_back(next);
-                }
-            }
-        }
-        return false;
-    }
 };
 
 Result<Graph> graph_of(const std::vector<TracedEvent>& events) {
@@ -124,19 +105,6 @@ Result<std::vector<OrderedEvent>> sort_by_causality(const std::vector<TracedEven
                                         " events cause each other in a circle, or follow from it");
     }
     return ordered;
-}
-
-Result<Causality> causality(const std::vector<TracedEvent>& events, EventId a, EventId b) {
-    const Graph graph = TRY(graph_of(events));
-    const auto first = graph.index_of.find(a);
-    const auto second = graph.index_of.find(b);
-    if (first == graph.index_of.end() || second == graph.index_of.end() || a == b) {
-        return fail(Errc::kNotFound, "two different events of the list are needed");
-    }
-    if (graph.leads(first->second, second->second)) {
-        return Causality::kBefore;
-    }
-    return graph.leads(second->second, first->second) ? Causality::kAfter : Causality::kConcurrent;
 }
 
 }  // namespace distkv::time

@@ -40,9 +40,4 @@ struct OrderedEvent {
 // is listed. kInvalid when two events have one id, or events cause each other in a circle.
 base::Result<std::vector<OrderedEvent>> sort_by_causality(const std::vector<TracedEvent>& events);
 
-// Whether a chain of causes leads from one to the other, for any two of them.
-enum class Causality : std::uint8_t { kBefore, kAfter, kConcurrent };
-
-base::Result<Causality> causality(const std::vector<TracedEvent>& events, EventId a, EventId b);
-
 }  // namespace distkv::time

@@ -31,9 +31,6 @@ TEST(Causality, MessagesAndNodesOrderEvents) {
     EXPECT_FALSE(ordered[1].concurrent_with_previous);  // Same node.
     EXPECT_TRUE(ordered[2].concurrent_with_previous);   // 3 knows of 1, not of 2.
     EXPECT_FALSE(ordered[3].concurrent_with_previous);
-    EXPECT_EQ(causality(events, EventId{1}, EventId{4}).value(), Causality::kBefore);
-    EXPECT_EQ(causality(events, EventId{4}, EventId{1}).value(), Causality::kAfter);
-    EXPECT_EQ(causality(events, EventId{2}, EventId{4}).value(), Causality::kConcurrent);
 }
 
 TEST(Causality, EffectBeforeCauseIsFlaggedAndSortedRight) {
@@ -57,7 +54,6 @@ TEST(Causality, CirclesAndDoubleIdsAreInvalid) {
         base::Errc::kInvalid);
     EXPECT_EQ(error_of(sort_by_causality({event(1, 1, 1, {EventId{1}})})).code,
               base::Errc::kInvalid);
-    EXPECT_EQ(error_of(causality({}, EventId{1}, EventId{2})).code, base::Errc::kNotFound);
     EXPECT_TRUE(sort_by_causality({}).value().empty());
 }
 
@@ -68,13 +64,18 @@ TEST(Causality, RandomHistories) {
     for (int round = 0; round < 200; ++round) {
         std::vector<TracedEvent> events;
         std::vector<std::uint64_t> last(4, 0);
+        std::vector<std::uint64_t> known(4, 0);  // By each node: a bit for each event.
+        std::vector<std::uint64_t> past{0};      // The same of each event, by its id.
         for (std::uint64_t id = 1; id <= 30; ++id) {
             const std::uint64_t node = rng.below(last.size());
             last[node] += 1 + rng.below(20);
             events.push_back(event(id, node, last[node]));
             if (id > 1 && rng.chance(500'000)) {
                 events.back().parents.push_back(EventId{1 + rng.below(id - 1)});
+                known[node] |= past[events.back().parents[0].value];
             }
+            known[node] |= std::uint64_t{1} << id;
+            past.push_back(known[node]);
         }
         const auto order = ids(events);
         const auto ordered = sort_by_causality(events).value();
@@ -90,9 +91,7 @@ TEST(Causality, RandomHistories) {
             }
         }
         for (std::size_t i = 1; i < ordered.size(); ++i) {
-            const bool concurrent =
-                causality(events, EventId{order[i - 1]}, EventId{order[i]}).value() ==
-                Causality::kConcurrent;
+            const bool concurrent = (past[order[i]] >> order[i - 1] & 1U) == 0;
             ASSERT_EQ(ordered[i].concurrent_with_previous, concurrent);
         }
     }

@@ -216,15 +216,4 @@ SourcesVerdict judge_sources(const ClockReadings& readings, const EpsilonOptions
     return verdict;
 }
 
-Result<Duration> IntervalClock::epsilon_at(MonoTime mono) const {
-    if (!latest_) {
-        return std::unexpected(latest_.error());
-    }
-    return latest_->at(mono);
-}
-
-Result<Interval> IntervalClock::now(MonoTime mono, WallTime wall) const {
-    return Interval::around(wall, TRY(epsilon_at(mono)));
-}
-
 }  // namespace distkv::time

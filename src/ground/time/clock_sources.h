@@ -34,9 +34,8 @@ enum class ClockSource : std::uint8_t { kClockBound, kChrony, kDeclared, kKernel
 std::string_view name_of(ClockSource source);
 
 struct KernelReading {
-    bool synchronised = false;   // ntp_adjtime did not answer TIME_ERROR, STA_UNSYNC is not set.
-    Duration error_max{0};       // maxerror
-    Duration error_estimate{0};  // esterror
+    bool synchronised = false;  // ntp_adjtime did not answer TIME_ERROR, STA_UNSYNC is not set.
+    Duration error_max{0};      // maxerror
     bool timesyncd_seen = false;
 };
 
@@ -92,19 +91,5 @@ struct SourcesVerdict {
 // Returns the verdict on every source, for display.
 SourcesVerdict judge_sources(const ClockReadings& readings, const EpsilonOptions& options,
                              MonoTime now, WallTime wall);
-
-// Holds the latest epsilon between readings of the sources and answers what time it is.
-class IntervalClock {
-public:
-    void update(base::Result<Epsilon> latest) { latest_ = std::move(latest); }
-
-    // kRetry with the reason while no epsilon can be trusted.
-    [[nodiscard]] base::Result<Interval> now(MonoTime mono, WallTime wall) const;
-    [[nodiscard]] base::Result<Duration> epsilon_at(MonoTime mono) const;
-
-private:
-    base::Result<Epsilon> latest_ =
-        base::fail(base::Errc::kRetry, "no clock source has been read yet");
-};
 
 }  // namespace distkv::time

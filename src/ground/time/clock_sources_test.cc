@@ -181,16 +181,5 @@ TEST(ClockSources, TheVerdictSaysWhyForEach) {
     EXPECT_NE(verdict.sources[1].why.find("clockbound speaks against it"), std::string::npos);
 }
 
-TEST(IntervalClock, FailsClosed) {
-    IntervalClock clock;
-    EXPECT_EQ(error_of(clock.now(kNow, kWall)).code, base::Errc::kRetry);
-    clock.update(judge({.clockbound = bound_reading()}));
-    const Interval now = clock.now(kNow, kWall).value();
-    EXPECT_EQ(now, Interval::around(kWall, 148us));
-    EXPECT_FALSE(clock.now(kNow + 101s, kWall).has_value());
-    clock.update(judge({}));
-    EXPECT_NE(error_of(clock.now(kNow, kWall)).detail.find("no bound"), std::string::npos);
-}
-
 }  // namespace
 }  // namespace distkv::time

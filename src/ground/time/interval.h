@@ -40,12 +40,6 @@ struct Interval {
     [[nodiscard]] constexpr Answer after(WallTime ts) const { return after(exactly(ts)); }
 };
 
-// Commit-wait: the first reading of our own wall at which `ts` is certainly over everywhere, that
-// is at which `Interval::around(wall, epsilon).after(ts)` is kYes.
-constexpr WallTime wait_until(WallTime ts, Duration epsilon) {
-    return shifted(shifted(ts, epsilon), Duration(1));
-}
-
 // The metric "most commit intervals overlapping at once".
 class OverlapGauge {
 public:

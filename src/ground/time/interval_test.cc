@@ -45,18 +45,11 @@ TEST(Interval, DefiniteAnswersAreTrue) {
     }
 }
 
-TEST(Interval, CommitWaitEndsExactlyWhenTheStampIsOver) {
-    const WallTime until = wait_until(at(1000), Duration(50));
-    EXPECT_EQ(Interval::around(until, Duration(50)).after(at(1000)), Answer::kYes);
-    EXPECT_NE(Interval::around(until - Duration(1), Duration(50)).after(at(1000)), Answer::kYes);
-}
-
 TEST(Interval, ExtremesSaturate) {
     const Interval all = Interval::around(WallTime::max(), Duration::max());
     EXPECT_EQ(all.latest, WallTime::max());
     EXPECT_EQ(Interval::around(WallTime::min(), 1h).earliest, WallTime::min());
     EXPECT_EQ(span(INT64_MIN, INT64_MAX).width(), Duration::max());
-    EXPECT_EQ(wait_until(WallTime::max(), 1h), WallTime::max());
 }
 
 TEST(OverlapGauge, RemembersTheMost) {
