@@ -352,7 +352,6 @@ private:
     std::uint64_t verified_ = 0;  // Up to here the log matches that of this term's leader.
     std::map<std::uint64_t, FollowerRead> follower_reads_;
     std::uint64_t next_context_ = 0;
-    bool forced_ = false;  // The leader asked for this candidacy.
 
     // State of leaders.
     std::map<ReplicaId, Progress> progress_;

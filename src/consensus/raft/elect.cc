@@ -104,7 +104,6 @@ void Core::begin_vote(Role role, bool forced) {
     role_ = role;
     leader_ = kNobody;
     votes_.clear();
-    forced_ = forced;
     const bool pre = role == Role::kPreCandidate;
     if (!pre) {
         hard_state_.term += 1;

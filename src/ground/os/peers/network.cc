@@ -225,7 +225,6 @@ bool Network::has_more() const {
 }
 
 void Network::accepted(Fd socket) {
-    ++peering_.counters.accepts;
     prepare_socket(socket, peering_.options.socket);
     add_inbound(peering_.answering(std::move(socket)));
 }

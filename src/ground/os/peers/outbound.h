@@ -87,7 +87,6 @@ private:
     std::unique_ptr<Transport> transport_;
     base::Bytes hello_left_;
     wire::FrameDecoder decoder_{wire::kHelloBytes};
-    std::vector<SocketAddress> addresses_;
     std::size_t attempts_ = 0;
     time::Duration backoff_;
     Alarm alarm_;

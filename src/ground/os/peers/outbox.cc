@@ -139,8 +139,4 @@ std::size_t Outbox::drop_older_than(time::MonoTime oldest) {
     return frames;
 }
 
-bool Outbox::at_most_half_full() const {
-    return bytes_ <= base::limits::kPeerOutboxBytesMax / 2;
-}
-
 }  // namespace distkv::os

@@ -30,7 +30,6 @@ public:
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] bool empty() const { return bytes_ == 0; }
-    [[nodiscard]] bool at_most_half_full() const;
 
 private:
     struct Chunk {

@@ -67,7 +67,6 @@ struct NetworkCounters {
     std::uint64_t connects = 0;      // Outbound connections that reached the right peer.
     std::uint64_t disconnects = 0;   // Those of `connects` that broke.
     std::uint64_t connect_failures = 0;
-    std::uint64_t accepts = 0;
     std::uint64_t hellos_refused = 0;  // Wrong cluster, wrong node, wrong certificate.
     std::uint64_t hellos_late = 0;
     std::uint64_t malformed = 0;  // Inbound connections closed for what they sent.
