@@ -1,8 +1,7 @@
 #include <algorithm>
 #include <array>
-#include <numeric>
-#include <vector>
 
+#include "base/suggestion.h"
 #include "geo/geography.h"
 
 namespace distkv::geo {
@@ -79,22 +78,6 @@ void each_name(const Place& place, Visit visit) {
     }
 }
 
-// Levenshtein: the least number of letters to insert, delete or replace.
-std::size_t edits_between(std::string_view a, std::string_view b) {
-    std::vector<std::size_t> row(b.size() + 1);
-    std::iota(row.begin(), row.end(), std::size_t{0});
-    for (std::size_t i = 0; i < a.size(); ++i) {
-        std::size_t diagonal = row[0];
-        row[0] = i + 1;
-        for (std::size_t j = 0; j < b.size(); ++j) {
-            const std::size_t replaced = diagonal + (a[i] == b[j] ? 0 : 1);
-            diagonal = row[j + 1];
-            row[j + 1] = std::min({replaced, row[j] + 1, row[j + 1] + 1});
-        }
-    }
-    return row[b.size()];
-}
-
 std::string_view nearest_spelling(std::string_view wanted) {
     std::string_view nearest;
     std::size_t edits_min = SIZE_MAX;
@@ -105,7 +88,7 @@ std::string_view nearest_spelling(std::string_view wanted) {
             if (longer - shorter >= edits_min) {
                 return;  // At least that many letters must be inserted.
             }
-            const std::size_t edits = edits_between(wanted, name);
+            const std::size_t edits = base::edit_distance(wanted, name);
             if (edits < edits_min) {
                 edits_min = edits;
                 nearest = name;

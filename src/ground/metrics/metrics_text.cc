@@ -69,10 +69,6 @@ void append_label(Bytes& out, char before, const Label& label) {
     out += '"';
 }
 
-double seconds(time::Duration span) {
-    return std::chrono::duration<double>(span).count();
-}
-
 }  // namespace
 
 void MetricsText::family(ByteView name, Kind kind, ByteView help) {
@@ -131,11 +127,12 @@ void MetricsText::sample(Labels labels, const Histogram& histogram) {
     for (std::size_t bucket = 0; bucket < Histogram::kBuckets; ++bucket) {
         so_far += histogram.count_in(bucket);
         Bytes end;
-        append_number(
-            end, bucket + 1 < Histogram::kBuckets ? seconds(Histogram::end_of(bucket)) : HUGE_VAL);
+        append_number(end, bucket + 1 < Histogram::kBuckets
+                               ? time::to_seconds(Histogram::end_of(bucket))
+                               : HUGE_VAL);
         line("_bucket", labels, end, static_cast<double>(so_far));
     }
-    line("_sum", labels, {}, seconds(histogram.sum()));
+    line("_sum", labels, {}, time::to_seconds(histogram.sum()));
     line("_count", labels, {}, static_cast<double>(so_far));
 }
 

@@ -6,10 +6,9 @@
 
 #include <cerrno>
 #include <cstring>
-#include <ctime>
 #include <optional>
 
-#include "base/check.h"
+#include "os/child.h"
 #include "os/errno_text.h"
 #include "os/fd.h"
 #include "os/run_program.h"
@@ -24,12 +23,6 @@ using base::Result;
 constexpr int kSeqlockTries = 100;
 
 constexpr std::size_t kChronycBytesMax = 4096;
-
-time::MonoTime mono_now() {
-    timespec now{};
-    CHECK(::clock_gettime(CLOCK_MONOTONIC, &now) == 0);
-    return time::MonoTime(std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
-}
 
 Result<base::Bytes> read_start(const std::string& path, std::size_t size) {
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));

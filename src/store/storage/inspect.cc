@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "crdt/summary.h"
 #include "storage/threshold.h"
@@ -20,12 +21,7 @@ constexpr std::size_t kOwnKeyBytes = 4 + 1 + 8;
 constexpr std::size_t kShownBytes = 48;
 
 std::string shown(ByteView key) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    std::string out;
-    for (const char byte : key.substr(0, kShownBytes)) {
-        out += kDigits[static_cast<unsigned char>(byte) >> 4U];
-        out += kDigits[static_cast<unsigned char>(byte) & 15U];
-    }
+    const std::string out = base::hex(key.substr(0, kShownBytes));
     return key.size() > kShownBytes ? fmt::format("{}... ({} bytes)", out, key.size()) : out;
 }
 
