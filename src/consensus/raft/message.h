@@ -21,7 +21,7 @@ enum class MessageKind : std::uint8_t {
     kPreVoteAnswer,  // term: as asked if granted, else the voter's own. ceiling; hint: as asked.
     kVote,           // As kPreVote; forced: the leader itself asked for this election.
     kVoteAnswer,     // ceiling: the highest that this voter has ever acknowledged; hint: as asked.
-    kAppend,         // at: the entry before `entries`; commit; all that a heartbeat has.
+    kAppend,         // at: the entry before `entries`; commit.
     kAppendAnswer,   // at: if not rejected, everything up to at.index is durable and matches.
     kHeartbeat,      // commit, read_id, sent_at, lease, ceiling. Without sent_at: no answer wanted.
     kHeartbeatAnswer,  // read_id, sent_at as received; lease as promised; ceiling: durable;

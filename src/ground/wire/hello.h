@@ -5,7 +5,7 @@
 //     0       4         5         13          21          29       37           45          53
 //     +-------+---------+---------+-----------+-----------+--------+------------+-----------+
 //     | magic | version | cluster | from node | from      | incar- | to node    | to        |
-//     | DKVP  |    1    |         |           | reactor * | nation |            | reactor   |
+//     | DKVP  |         |         |           | reactor * | nation |            | reactor   |
 //     +-------+---------+---------+-----------+-----------+--------+------------+-----------+
 //     integers little-endian; this is the payload of an ordinary frame
 //     * plus 2^32 on the connection for large frames

@@ -5,7 +5,6 @@
 //   http_writer.h     encodes both
 //   http_target.h     what a path and a query say
 //   entity_tag.h      ETag, If-Match, If-None-Match
-//   problem.h         what an error looks like (RFC 9457)
 // All are pure: the owner of a connection feeds in what it reads, and sends what these write.
 #pragma once
 

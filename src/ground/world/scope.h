@@ -40,7 +40,7 @@ public:
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
 
-    // `name` must be a literal: it appears in log lines and reports.
+    // `name` must be a literal: the task keeps a view of it.
     void spawn(std::string_view name, Task<void> task);
 
     // Ends all tasks of the scope before any other task runs; may be called by one of them, which

@@ -42,8 +42,7 @@ base::Result<Load> load_key(Engine& engine, const model::KeyName& name, const Wa
 base::Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt::Tag tag,
                                 base::ByteView element);
 
-// Loads the key as it was when exactly `as_of` had been seen. A key that was always a string takes
-// one lookup if its newest version is old enough, else two. The stored summary describes only the
+// Loads the key as it was when exactly `as_of` had been seen. The stored summary describes only the
 // present, so all cells are loaded and counted. If they are more than `cells_max`, only the core
 // is: the state is not `whole` then, and its summary counts no elements.
 base::Result<Load> load_key_as_of(Engine& engine, const model::KeyName& name,
