@@ -39,7 +39,7 @@ protected:
 private:
     Result<void> run(wire::RespArguments words, wire::RespVersion, base::Bytes& reply) override {
         ++commands_;
-        reply = ":1\r\n";
+        reply = words[0] == "say" ? words[1] : ":1\r\n";
         return words[0] == "cold" ? base::fail(base::Errc::kRetry, "not in memory")
                                   : Result<void>();
     }
@@ -181,6 +181,14 @@ TEST_F(Scripts, EndWhenTheirInstructionsAreSlow) {
     tick_ = 1ms;
     EXPECT_EQ(run("for i = 1, 1e4 do end return 1"), ":1\r\n");
     expect_all({"for i = 1, 1e6 do end"}, "ended: ERR the script takes too long");
+}
+
+TEST_F(Scripts, ReadBooleansAndVerbatimStrings) {
+    EXPECT_EQ(run(R"(return redis.call('say', '#t\r\n') and not redis.call('say', '#f\r\n'))"),
+              ":1\r\n");
+    EXPECT_EQ(run(R"(local v = redis.call('say', '=6\r\ntxt:hi\r\n').verbatim_string
+                     return v.format .. v.string)"),
+              "$5\r\ntxthi\r\n");
 }
 
 }  // namespace

@@ -148,8 +148,15 @@ void push_reply(lua_State* lua, ByteView& encoded) {
         put_in_table(lua, "double");
     } else if (type == '_') {
         lua_pushnil(lua);
-    } else if (number < 0) {
-        lua_pushboolean(lua, 0);
+    } else if (type == '#' || number < 0) {
+        lua_pushboolean(lua, line == "t" ? 1 : 0);
+    } else if (type == '=') {  // Three letters, a colon, and the text.
+        push(lua, encoded.substr(0, 3));
+        put_in_table(lua, "format");
+        push(lua, encoded.substr(4, number - 4));
+        lua_setfield(lua, -2, "string");
+        put_in_table(lua, "verbatim_string");
+        encoded.remove_prefix(number + 2);
     } else if (type == '$') {
         push(lua, encoded.substr(0, number));
         encoded.remove_prefix(number + 2);
