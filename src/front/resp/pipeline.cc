@@ -134,7 +134,7 @@ std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
         waiting_.clear();
         done_.clear();
         if (answered_.capacity() > 2 * kAnsweredBytesMax) {
-            answered_ = {};  // There were large values.
+            base::Bytes().swap(answered_);  // There were large values.
         }
         answered_.clear();
         said_ = bytes_ = values_ = 0;
