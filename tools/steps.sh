@@ -406,6 +406,7 @@ step_lost_writes() { timeout 180 tests/system/lost_writes.py; }
 step_defaults() {
     timeout 180 tests/system/defaults.py servers
     timeout 180 tests/system/defaults.py dev
+    timeout 180 tests/system/defaults.py abroad
 }
 
 # bad_disks NODES: with so many nodes in each region.

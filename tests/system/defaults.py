@@ -3,6 +3,7 @@
 
     tests/system/defaults.py servers    three servers that set only their region
     tests/system/defaults.py dev        a write and a failover, at once after `distkv dev` says 200 at /health
+    tests/system/defaults.py abroad     a region other than the home gets a second node
 """
 import contextlib
 import json
@@ -15,7 +16,7 @@ import tempfile
 import time
 
 from real_nodes import (PROGRAM, REGIONS, Node, Redis, expect, free_ports, http, must,
-                        ports_for_planet, says, wait)
+                        ports_for_planet, says, start_regions, wait)
 
 
 def says_on_terminal(port, words, typed):
@@ -96,11 +97,25 @@ def dev(stack, folder):
     print(log.read_text())
 
 
+def second_node_abroad(stack, folder):
+    """The verbs of `distkv cluster` reach the replicas outside the home."""
+    first = start_regions(stack, folder, 1)[0]
+    added = Node(4, folder, folder / "data4", free_ports(3), [f"127.0.0.1:{first.http}"], region=REGIONS[1])
+    added.start()
+    stack.callback(added.kill)
+    wait("the plan fills node 4", lambda: '"to":4' in says(first.http, "cluster rebalance --dry-run --json"))
+    says(first.http, "cluster rebalance")
+    nodes = json.loads(http(first.http, "/v1/cluster")[1])["nodes"]
+    must(nodes[3]["replicas"] == nodes[1]["replicas"], f"rebalance ended early: {nodes}")
+    said = says(first.http, "cluster move --partition 0 --from 2 --to 4")
+    must("already" in said, f"the move did not find the replica of node 2: {said}")
+
+
 def main():
-    must(sys.argv[1:] in (["servers"], ["dev"]), __doc__)
+    must(sys.argv[1:] in (["servers"], ["dev"], ["abroad"]), __doc__)
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        {"servers": servers, "dev": dev}[sys.argv[1]](stack, folder)
+        {"servers": servers, "dev": dev, "abroad": second_node_abroad}[sys.argv[1]](stack, folder)
 
 
 if __name__ == "__main__":

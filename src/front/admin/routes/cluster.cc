@@ -78,7 +78,12 @@ Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
         return fail(Errc::kInvalid, fmt::format("'{}' has partitions 0 to {}", request.keyspace,
                                                 groups.size() - 1));
     }
-    const base::GroupId group = groups[request.partition];
+    base::GroupId group = groups[request.partition];
+    for (const base::GroupId other : parts.state().others_of(group)) {
+        if (directory::wanted_on(*parts.state().find(other), request.from) != raft::kNobody) {
+            group = other;
+        }
+    }
     const directory::Branch& branch = *parts.state().find(group);
     const raft::ReplicaId leaves = directory::wanted_on(branch, request.from);
     if (leaves == raft::kNobody) {

@@ -8,6 +8,7 @@
 #include "admin/status/region_info.h"
 #include "control/reconcile/cluster_view.h"
 #include "directory/feature_level.h"
+#include "directory/global.h"
 #include "directory/overview.h"
 #include "placement/hot.h"
 
@@ -82,6 +83,37 @@ KeyspaceHealth keyspace_health(const directory::State& directory,
             .lost_majority = overview.lost_majority};
 }
 
+// Each region is balanced by itself, and so are the keyspaces without regions.
+std::vector<control::ClusterView> views_of(const directory::State& directory,
+                                           const control::Probes& probes) {
+    std::vector<control::ClusterView> views{{directory, probes}};
+    for (const auto& [id, region] : directory.cluster().regions) {
+        views.emplace_back(directory, probes, id);
+    }
+    return views;
+}
+
+void add_moves(const directory::State& directory, const control::ClusterView& view,
+               RebalancePlan& plan) {
+    const auto may_move = [&](const placement::PartitionName& name) {
+        const directory::Branch& branch = *directory.find(view.group_of(name));
+        return !directory::must_span(directory, branch) &&
+               !directory::has_outliers(directory, branch);
+    };
+    for (const placement::Move& move : placement::plan(view.cluster())) {
+        if (plan.replicas.size() < kMovesMax && may_move(move.partition)) {
+            plan.replicas.push_back({move.partition.keyspace, move.partition.partition.value,
+                                     move.from, move.to, placement::reason_of(move)});
+        }
+    }
+    for (const placement::Transfer& move : placement::plan_leaders(view.cluster())) {
+        if (plan.leaders.size() < kMovesMax && may_move(move.partition)) {
+            plan.leaders.push_back(
+                {move.partition.keyspace, move.partition.partition.value, move.from, move.to});
+        }
+    }
+}
+
 }  // namespace
 
 ClusterInfo cluster_info(const directory::State& directory, const control::Probes& probes) {
@@ -108,10 +140,11 @@ ClusterInfo cluster_info(const directory::State& directory, const control::Probe
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         info.keyspaces.push_back(keyspace_health(directory, keyspace));
     }
-    for (const auto& hot :
-         placement::hot_partitions(control::ClusterView(directory, probes).cluster())) {
-        info.hot.push_back({directory.find(hot.partition.keyspace)->name,
-                            hot.partition.partition.value, hot.requests_per_s});
+    for (const control::ClusterView& view : views_of(directory, probes)) {
+        for (const auto& hot : placement::hot_partitions(view.cluster())) {
+            info.hot.push_back({directory.find(hot.partition.keyspace)->name,
+                                hot.partition.partition.value, hot.requests_per_s});
+        }
     }
     for (const directory::ChangeOverview& change : overview.changes) {
         info.changes.push_back({change.group, change.keyspace, change.slots.from.value,
@@ -121,19 +154,9 @@ ClusterInfo cluster_info(const directory::State& directory, const control::Probe
 }
 
 RebalancePlan rebalance_plan(const directory::State& directory, const control::Probes& probes) {
-    const control::ClusterView view(directory, probes);
     RebalancePlan plan;
-    for (const placement::Move& move : placement::plan(view.cluster())) {
-        if (plan.replicas.size() < kMovesMax) {
-            plan.replicas.push_back({move.partition.keyspace, move.partition.partition.value,
-                                     move.from, move.to, placement::reason_of(move)});
-        }
-    }
-    for (const placement::Transfer& move : placement::plan_leaders(view.cluster())) {
-        if (plan.leaders.size() < kMovesMax) {
-            plan.leaders.push_back(
-                {move.partition.keyspace, move.partition.partition.value, move.from, move.to});
-        }
+    for (const control::ClusterView& view : views_of(directory, probes)) {
+        add_moves(directory, view, plan);
     }
     return plan;
 }
