@@ -41,6 +41,7 @@
     X(engine_flush_forgets_the_buffer, "a flush leaves out the rows that wait to be written")      \
     X(engine_drops_a_refused_buffer, "rows that the store has refused are not written again")      \
     X(engine_reads_past_the_buffer, "a stale row is read while its successor is being written")    \
+    X(engine_reads_past_folded_rows, "a key is read without its rows that are not made yet")       \
     X(commands_set_keeps_expiry, "SET keeps the expiry that the value before it had")              \
     X(commands_increment_sees_expired, "INCR adds to a value whose time has come")                 \
     X(commands_builds_on_expired_field, "a write to an expired field finds its old value")         \

@@ -7,6 +7,7 @@
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
+#include "base/mutant.h"
 #include "storage/part.h"
 #include "storage/version_key.h"
 
@@ -30,7 +31,8 @@ FoldedRows::FoldedRows(model::SpaceId space, std::span<const EncodedChange> chan
 bool FoldedRows::touches(base::ByteView from, base::ByteView until) const {
     const base::ByteView key = from.substr(0, key_extent(from).value_or(0));
     if (!key.empty() && ends_with_prefix(key, until)) {
-        return std::ranges::binary_search(keys_, XXH3_64bits(key.data(), key.size()));
+        return !MUTANT(engine_reads_past_folded_rows) &&
+               std::ranges::binary_search(keys_, XXH3_64bits(key.data(), key.size()));
     }
     return from < span_.until && (until.empty() || span_.from < until);
 }

@@ -77,6 +77,12 @@ TEST(PlantedBugs, AWriteThatPassesAnIntentIsNoticed) {
                   transact_in_one_region);
 }
 
+// Only every eighth seed folds the rows of small transactions.
+TEST(PlantedBugs, AReadThatPassesFoldedRowsIsNoticed) {
+    expect_caught("engine_reads_past_folded_rows", "not serializable", kTxnSeedsMax,
+                  [](std::uint64_t number) { return transact_in_one_region((8 * number) - 1); });
+}
+
 TEST(PlantedBugs, APrepareWithoutItsLocksIsNoticed) {
     expect_caught("partition_trusts_a_lost_lock", "do not add up", kTxnSeedsMax,
                   transact_in_one_region);
