@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/workspace.h"
+#include "storage/version_key.h"
 #include "wire/resp/inline_words.h"
 
 namespace distkv::commands {
@@ -38,9 +39,11 @@ Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
         crdt::KeyState& state = keys_[change.name.key];
         for (const crdt::Effect& effect : change.effects) {
             state.put(effect);
+            rows_.insert(storage::version_key(change.name, effect.field, effect.cell.dot));
             seen_.raise(effect.cell.dot);
         }
         for (const storage::RowName& row : change.superseded) {
+            rows_.erase(storage::version_key(change.name, row.field, row.dot));
             if (const crdt::Cell* cell = state.find(row.field); cell && cell->dot == row.dot) {
                 state.erase(row.field);
             }

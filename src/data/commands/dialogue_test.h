@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,11 +32,14 @@ public:
     [[nodiscard]] const crdt::KeyState& stored(const base::Bytes& key) const {
         return keys_.at(key);
     }
+    // Counts the versions that a store would still have after trimming.
+    [[nodiscard]] std::size_t rows() const { return rows_.size(); }
 
 private:
     base::Result<base::Bytes> evaluate(const std::vector<Words>& commands);
 
     std::map<base::Bytes, crdt::KeyState> keys_;
+    std::set<base::Bytes> rows_;
     model::VersionVector seen_;
     time::Hlc now_ = time::Hlc::at(time::WallTime(std::chrono::seconds(1'800'000'000)));
 };

@@ -85,8 +85,8 @@ public:
     base::Result<std::int64_t> remove_each(std::span<const base::ByteView> elements, char kind,
                                            base::ByteView event);
 
-    // Writes a list position that was just made, without loading it. A load could never succeed:
-    // each new attempt would make another position, and miss that one.
+    // Writes a list position or a stream's id that was just made, without loading it. Each new
+    // attempt would make another one, and miss that. No value may be stored there, even hidden.
     base::Result<void> put_fresh(base::ByteView position, base::ByteView value);
 
     // The caller must have checked that the field is an integer and the sum fits, or that the new

@@ -88,5 +88,35 @@ TEST(Streams, RoughTrimmingComesCloseToItsGoal) {
          {"XLEN s", "105"}});
 }
 
+// `XADD *` mostly does not load the entry that it writes. If it overlooked a hidden one, that row
+// would never be trimmed. The ids are ahead of the clock, so `*` counts on from the last one.
+TEST(Streams, AnIdThatIsUsedAgainLeavesNothingOfItsFormerEntry) {
+    const std::string ms = "9000000000000";
+    const std::string first = "XADD s " + ms + "-0 f old";
+    const std::string back = "XSETID s " + ms + "-0";
+    const Client::Words endings[] = {{"DEL s", first},
+                                     {"PEXPIRE s 1", first},
+                                     {"XDEL s " + ms + "-1", "XTRIM s MAXLEN 0", back},
+                                     {"XTRIM s MAXLEN 0", back}};
+    for (const std::size_t entries : {1U, 1000U}) {  // One request sweeps only some 250.
+        for (const Client::Words& ending : endings) {
+            SCOPED_TRACE(ending[0] + " after " + std::to_string(entries));
+            Client client;
+            client.ask(first);
+            client.run(std::vector(entries, Client::Words{"XADD", "s", "*", "f", "old"}));
+            for (const std::string& line : ending) {
+                EXPECT_FALSE(client.ask(line).starts_with("(error)")) << line;
+                client.wait(1s);
+            }
+            const std::string id = ms + "-1";
+            speak(client, {{"XADD s * f new", '"' + id + '"'},
+                           {"XRANGE s " + id + " +", R"([[")" + id + R"(", ["f", "new"]]])"},
+                           {"XDEL s " + id, "1"},
+                           {"XDEL s " + id, "0"}});
+            EXPECT_EQ(client.rows(), client.stored("s").all().size());
+        }
+    }
+}
+
 }  // namespace
 }  // namespace distkv::commands

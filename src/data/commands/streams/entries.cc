@@ -199,7 +199,7 @@ Result<void> xadd(Invocation& call) {
     const EntryId id = is_active
                            ? TRY(id_of_dot(call.keys.writer().dot, wanted))
                            : TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()));
-    // Only a deleted stream can have left a cell above the last id. A lookup takes a tenth of XADD.
+    // Only a deleted stream can have left a value above the last id. A lookup is a tenth of XADD.
     const crdt::KeyState& core = TRY(call.keys.open(call.words[1]))->core;
     const bool is_fresh = !wanted.ms && stream.exists() && core.group(crdt::Tag::kHeader).empty() &&
                           !crdt::has_debris(core);

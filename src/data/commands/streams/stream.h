@@ -96,7 +96,7 @@ public:
     base::Result<StreamEntry> read(EntryId id);
     void want(EntryId id);
 
-    // The id must be above the last one, unless it `is_fresh`: not even a hidden cell has it.
+    // The id must be above the last one, unless it `is_fresh`: not even a hidden value has it.
     base::Result<void> add(EntryId id, wire::RespArguments fields_and_values,
                            bool is_fresh = false);
     // The caller counts it in the facts. Returns whether it was there.
