@@ -34,7 +34,7 @@ TEST(PartitionRun, ASwarmKeepsItsPromises) {
     EXPECT_GT(swarm.figures().at("acknowledged"), 500 * seeds);
     EXPECT_GT(swarm.figures().at("requests retried"), seeds);
     EXPECT_GT(swarm.figures().at("reads of the past"), 50 * seeds);
-    EXPECT_GT(swarm.figures().at("checksums compared"), 2 * seeds);
+    EXPECT_GT(swarm.figures().at("checksums compared"), seeds);
     EXPECT_LT(swarm.figures().at("keys undecided"), seeds);
     EXPECT_TRUE(swarm.enough_definite());
 }

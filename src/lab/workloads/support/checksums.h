@@ -23,8 +23,8 @@ public:
         std::uint64_t& compared = report.figures["checksums compared"];
         for (const auto& [at, by_node] : sums_) {
             const auto& [first, expected] = *by_node.begin();
+            compared += by_node.size() - 1;
             for (const auto& [node, sum] : by_node) {
-                ++compared;
                 if (sum != expected) {
                     report.violations.push_back(
                         fmt::format("group {} at index {}: node {} has checksum {}, node {} has {}",
