@@ -68,6 +68,7 @@ Task<Result<Certified>> Client::read(std::string level, std::string key, time::D
     const RespValue reply =
         CO_TRY(co_await ask(fmt::format("WITH {} CERTIFICATE GET {}", level, key), patience));
     CO_TRY(holds_if(reply.items.size() == 2, "no certificate in " + to_string(reply)));
+    CO_TRY(holds_if(reply.items[0].kind != RespValue::Kind::kError, reply.items[0].text));
     const auto said = [&map = reply.items[1].items](std::string_view name) {
         const auto found = std::ranges::find(map, name, &RespValue::text);
         return map.end() - found < 2 ? "" : found[1].text;
