@@ -8,6 +8,7 @@ runs that alternate with those of its yardstick. Exit code 1 when a ratio is bel
 The rows that move all keys stand beside the SETs that make as many, at pipeline 16. The row of the
 feed's delay has 100 ms divided by the median delay.
 """
+import concurrent.futures
 import re
 import socket
 import statistics
@@ -100,13 +101,12 @@ def writes_during_a_base():
             while not ended.is_set():
                 node.ask("backup", "run", node.servers.folder / "place", "--keyspace", "default", "--full")
 
-        runner = threading.Thread(target=back_up)
-        runner.start()
+        runner = concurrent.futures.ThreadPoolExecutor().submit(back_up)
         try:
             return node.load(*SET, "--for", "2s"), quiet
         finally:
             ended.set()
-            runner.join()
+            runner.result()
 
 
 def restores():
