@@ -10,7 +10,7 @@
 #include <deque>
 #include <span>
 
-#include "workloads/support/application.h"
+#include "workloads/support/transactions.h"
 #include "workloads/support/type_commands.h"
 
 namespace distkv::workloads {
@@ -148,11 +148,7 @@ private:
     // Without its token a write counts as unknown, because a later read need not show it.
     Task<void> send(RespClient& client, std::vector<Words> commands, Property& property,
                     std::vector<std::string>& answers, std::size_t& refused) {
-        std::vector<Words> requests = commands;
-        if (commands.size() > 1) {
-            requests.insert(requests.begin(), {"MULTI"});
-            requests.push_back({"EXEC"});
-        }
+        std::vector<Words> requests = commands.size() > 1 ? in_multi(commands) : commands;
         requests.push_back({"SESSION"});
         const Replies replies = co_await ask(client, std::move(requests));
         const auto& reply = replies[replies.size() - 2];

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "history/levels.h"
+#include "workloads/support/replayed.h"
 #include "workloads/support/resp_client.h"
 #include "workloads/workload.h"
 
@@ -45,15 +46,6 @@ std::optional<std::uint64_t> count_in(const RespValue& value) {
     const char* const end = value.text.data() + value.text.size();
     return std::from_chars(value.text.data(), end, count).ptr == end ? std::optional(count)
                                                                      : std::nullopt;
-}
-
-std::string token_in(const RespValue& certificate) {
-    for (std::size_t i = 0; i + 1 < certificate.items.size(); i += 2) {
-        if (certificate.items[i].text == "session") {
-            return certificate.items[i + 1].text;
-        }
-    }
-    return {};
 }
 
 class Travellers final : public Workload {
@@ -136,14 +128,11 @@ private:
             co_return std::nullopt;
         }
         ++answers_;
-        traveller.token = token_in(reply->items[1]);
+        traveller.token = member_of(reply->items[1], "session").text;
         Answer answer{.value = std::move(reply->items[0]), .age = {}};
-        const std::vector<RespValue>& certificate = reply->items[1].items;
-        for (std::size_t i = 0; i + 1 < certificate.size(); i += 2) {
-            if (certificate[i].text == "age_ms" &&
-                certificate[i + 1].kind == RespValue::Kind::kInteger) {
-                answer.age = certificate[i + 1].integer * kMilli;
-            }
+        const RespValue& age = member_of(reply->items[1], "age_ms");
+        if (age.kind == RespValue::Kind::kInteger) {
+            answer.age = age.integer * kMilli;
         }
         co_return answer;
     }
@@ -265,7 +254,7 @@ private:
             if (!reply || reply->items.at(0).kind == RespValue::Kind::kError) {
                 continue;
             }
-            traveller.token = token_in(reply->items.at(1));
+            traveller.token = member_of(reply->items.at(1), "session").text;
             const RespValue& value = reply->items[0];
             const std::uint64_t count =
                 writes ? static_cast<std::uint64_t>(value.integer) : count_in(value).value_or(0);
