@@ -84,7 +84,7 @@ Result<raft::Member> parse_member(std::string_view word) {
         rest.remove_prefix(1);
         const std::string_view digits = rest.substr(0, rest.find_first_of("@^"));
         const Result<std::uint64_t> number = parse_number(digits, {0, 1000});
-        if (!number || (sign != '@' && sign != '^')) {
+        if (!number) {
             return wrong(in_quotes(word) + " is not a member", right);
         }
         if (sign == '@') {

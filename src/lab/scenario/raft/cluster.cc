@@ -80,8 +80,7 @@ void RaftCluster::settle_on(sim::Planet& planet) {
         multiraft::GroupSpec spec{.group = {g}, .replica = {}, .membership = {}};
         std::vector<std::pair<NodeId, raft::Member>> first;
         for (std::uint64_t node = 1; node <= run_.voters; ++node) {
-            raft::Member member = new_replica(spec.group, {node});
-            member.region = raft::RegionLabel{node % 3};
+            const raft::Member member = new_replica(spec.group, {node});
             first.emplace_back(NodeId{node}, member);
             spec.membership.voters.push_back(member);
         }
@@ -95,8 +94,7 @@ void RaftCluster::settle_on(sim::Planet& planet) {
 
 raft::Member RaftCluster::new_replica(GroupId group, NodeId node) {
     const ReplicaId id{next_replica_++};
-    const sim::TrueTime made = planet_ == nullptr ? sim::TrueTime{} : now();
-    directory_[{group, id}] = {.node = node, .dead = false, .made = made};
+    directory_[{group, id}] = {.node = node, .dead = false, .made = now()};
     return {.id = id, .region = raft::RegionLabel{node.value % 3}};
 }
 
