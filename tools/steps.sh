@@ -263,26 +263,13 @@ step_torture_judge() {
     rm -r "$TMPDIR"
 }
 
-# The page ends when a region that was paused has what was written meanwhile.
-step_active() {
-    timeout 300 tests/system/try_page.sh docs/guide/active.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_active() { timeout 300 tests/system/try_page.sh docs/guide/active.md; }
 
-step_feeds() {
-    timeout 180 tests/system/try_page.sh docs/guide/feeds.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_feeds() { timeout 180 tests/system/try_page.sh docs/guide/feeds.md; }
 
-step_audit() {
-    timeout 180 tests/system/try_page.sh docs/guide/audit.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_audit() { timeout 180 tests/system/try_page.sh docs/guide/audit.md; }
 
-step_moving() {
-    timeout 180 tests/system/try_page.sh docs/guide/moving.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_moving() { timeout 180 tests/system/try_page.sh docs/guide/moving.md; }
 step_moving_redis() { timeout 400 tests/system/moving.py; }
 step_moving_faults() { timeout 400 tests/system/moving.py failover; }
 
@@ -300,10 +287,7 @@ compare_with_newer() { DISTKV_COMPARE_NEWER=$1 timeout 400 tests/system/same_as_
 step_same_as_newer() { with_newer_servers compare_with_newer; }
 step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
-step_backup() {
-    timeout 180 tests/system/try_page.sh docs/operate/backup.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_backup() { timeout 180 tests/system/try_page.sh docs/operate/backup.md; }
 step_backup_faults() { timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned; }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
@@ -318,15 +302,9 @@ step_monitoring() {
     timeout 300 tests/system/monitoring.py
 }
 
-step_regions() {
-    timeout 300 tests/system/try_page.sh docs/operate/regions.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_regions() { timeout 300 tests/system/try_page.sh docs/operate/regions.md; }
 
-step_failover() {
-    timeout 300 tests/system/try_page.sh docs/operate/failover.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_failover() { timeout 300 tests/system/try_page.sh docs/operate/failover.md; }
 
 step_packages() {
     tools/package/package.sh
@@ -369,7 +347,6 @@ step_tls_page() {
     local said
     said=$(timeout 120 tests/system/try_page.sh docs/operate/tls.md | tee /dev/stderr)
     grep -qx hello <<<"$said" || die "a client with a certificate could not read"
-    echo "1 0 0" >"$COUNTS"
 }
 step_deploy() {
     echo "0 0 1" >"$COUNTS"  # Skipped where no namespaces can be made.
@@ -427,13 +404,9 @@ step_operations() {
     # The page reads its value after each fault. redis-cli exits with 0 anyway, so count them.
     greetings=$(timeout 300 tests/system/try_page.sh docs/operate/operations.md | tee /dev/stderr | grep -c '^hello$')
     [[ $greetings -eq $(grep -c 'get greeting' docs/operate/operations.md) ]] || die "a value was lost"
-    echo "1 0 0" >"$COUNTS"
 }
 
-step_recovery() {
-    timeout 180 tests/system/try_page.sh docs/operate/recovery.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_recovery() { timeout 180 tests/system/try_page.sh docs/operate/recovery.md; }
 
 step_page() { timeout 300 tests/system/page.py; }
 step_page_deep() { timeout 600 tests/system/page.py --deep; }
@@ -472,10 +445,7 @@ step_same_as_redis() {
     timeout 600 tests/system/same_as_redis.py "$lines"
 }
 
-step_redis() {
-    timeout 300 tests/system/try_page.sh docs/guide/redis.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_redis() { timeout 300 tests/system/try_page.sh docs/guide/redis.md; }
 
 step_readme() {
     local folder said
@@ -486,7 +456,6 @@ step_readme() {
     kill $! && wait $!
     rm -r "$folder"
     [[ $(grep -cx hello <<<"$said") -eq 2 ]] && grep -qx 11 <<<"$said" || die "the first minute went wrong"
-    echo "1 0 0" >"$COUNTS"
 }
 
 step_users() {
@@ -499,46 +468,25 @@ step_coordination() {
     echo "5 0 0" >"$COUNTS"
 }
 
-step_global() {
-    timeout 180 tests/system/try_page.sh docs/guide/global.md
-}
-step_places() {
-    timeout 180 tests/system/try_page.sh docs/guide/places.md
-}
-step_patterns() {
-    timeout 300 tests/system/try_page.sh docs/guide/patterns.md
-}
+step_global() { timeout 180 tests/system/try_page.sh docs/guide/global.md; }
+step_places() { timeout 180 tests/system/try_page.sh docs/guide/places.md; }
+step_patterns() { timeout 300 tests/system/try_page.sh docs/guide/patterns.md; }
 step_compaction() { timeout 120 tests/system/try_page.sh docs/operate/compaction.md; }
 step_cores() { timeout 120 tests/system/try_page.sh docs/operate/cores.md; }
 step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }
-step_advise() {
-    timeout 180 tests/system/try_page.sh docs/guide/advise.md
-}
+step_advise() { timeout 180 tests/system/try_page.sh docs/guide/advise.md; }
 step_explain() {
     timeout 180 tests/system/try_page.sh docs/guide/explain.md
     timeout 120 tests/system/traces.py
 }
-step_residency() {
-    timeout 240 tests/system/residency.py
-}
-step_observe() {
-    timeout 300 tests/system/observe.py
-}
-step_views() {
-    timeout 180 tests/system/try_page.sh docs/guide/views.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_residency() { timeout 240 tests/system/residency.py; }
+step_observe() { timeout 300 tests/system/observe.py; }
+step_views() { timeout 180 tests/system/try_page.sh docs/guide/views.md; }
 
-step_events() {
-    timeout 180 tests/system/try_page.sh docs/guide/events.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_events() { timeout 180 tests/system/try_page.sh docs/guide/events.md; }
 
-step_transactions() {
-    timeout 180 tests/system/try_page.sh docs/guide/transactions.md
-    echo "1 0 0" >"$COUNTS"
-}
+step_transactions() { timeout 180 tests/system/try_page.sh docs/guide/transactions.md; }
 
 step_consistency() {
     local said
