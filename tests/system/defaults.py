@@ -108,7 +108,7 @@ def second_node_abroad(stack, folder):
     nodes = json.loads(http(first.http, "/v1/cluster")[1])["nodes"]
     must(nodes[3]["replicas"] == nodes[1]["replicas"], f"rebalance ended early: {nodes}")
     said = says(first.http, "cluster move --partition 0 --from 2 --to 4")
-    must("already" in said, f"the move did not find the replica of node 2: {said}")
+    must("node 4 has a replica" in said, f"the move did not find the replica of node 2: {said}")
 
 
 def main():
