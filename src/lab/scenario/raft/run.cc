@@ -41,9 +41,6 @@ sim::RunReport run_raft(const RaftRun& run) {
                        [&cluster](world::World& world) { return cluster.run_node(world); });
     cluster.settle_on(planet);
     cut_a_link_for_ever(planet, base::Rng(run.seed).fork("link"));
-    if (run.arrange) {
-        run.arrange(planet);
-    }
     planet.run([&cluster] {
         cluster.look();
         return !cluster.report().violations.empty();

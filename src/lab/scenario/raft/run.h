@@ -22,8 +22,6 @@ struct RaftRun {
     bool members_change = true;
     // Receives every message and every change of a replica's state, as one JSON object per line.
     std::function<void(std::string_view line)> story = {};
-    // Schedules events in addition to the weather's faults.
-    std::function<void(sim::Planet& planet)> arrange = {};
 };
 
 sim::RunReport run_raft(const RaftRun& run);
