@@ -37,13 +37,14 @@ Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
     now_ = workspace.writer().dot.hlc;
     for (const storage::KeyChange& change : written.changes.keys) {
         crdt::KeyState& state = keys_[change.name.key];
+        const model::KeyName name{{1}, {0}, change.name.key};  // WholeKeys sets no space.
         for (const crdt::Effect& effect : change.effects) {
             state.put(effect);
-            rows_.insert(storage::version_key(change.name, effect.field, effect.cell.dot));
+            rows_.insert(storage::version_key(name, effect.field, effect.cell.dot));
             seen_.raise(effect.cell.dot);
         }
         for (const storage::RowName& row : change.superseded) {
-            rows_.erase(storage::version_key(change.name, row.field, row.dot));
+            rows_.erase(storage::version_key(name, row.field, row.dot));
             if (const crdt::Cell* cell = state.find(row.field); cell && cell->dot == row.dot) {
                 state.erase(row.field);
             }
