@@ -168,7 +168,7 @@ def measure_space(table):
             spaces = [space_of(node) for node in (nodes if sample == SAMPLES else nodes[-1:])]
             seconds = sample * ticks // TICKS
             rows, disk = (max(space[name] for space in spaces) for name in ("rows", "disk"))
-            samples.append({"seconds": seconds, "rows": rows, "disk": disk})
+            samples.append({"rows": rows, "disk": disk})
             if not options.json:
                 print(f"active: after {seconds:5} s, {live:,} bytes live, {rows:,} in rows "
                       f"({rows / live:.1f} times), {disk:,} on disk with the log", flush=True)
@@ -176,11 +176,5 @@ def measure_space(table):
                 nodes[-1].start()
                 nodes[-1].wait_until_ready()
     growth = max(one["rows"] for one in samples[-2:]) / max(one["rows"] for one in samples[:2])
-    table.missed |= growth > GROWTH_MAX or max(one["disk"] for one in samples) > DISK_BYTES_MAX
-    if options.json:
-        print(json.dumps({"what": what, "per_second": 2 * each * TICKS, "live": live, "samples": samples,
-                          "growth": round(growth, 2), "target": GROWTH_MAX, "target_disk": DISK_BYTES_MAX}))
-        return
-    print(f"{what} for {samples[-1]['seconds']} s, {2 * each * TICKS:,} commands a second: the rows of the "
-          f"last third are {growth:.2f} of the first (wanted: at most {GROWTH_MAX}, and "
-          f"{DISK_BYTES_MAX >> 20} MiB on disk)")
+    table.add_bounded(f"{what}: growth", growth, GROWTH_MAX, True)
+    table.add_bounded(f"{what}: MiB", max(one["disk"] for one in samples) >> 20, DISK_BYTES_MAX >> 20, True)

@@ -170,6 +170,13 @@ class Table:
         if not self.keep({"what": what, "figure": round(value, 1)}):
             print(f"{what:44}{value:7,.1f}", flush=True)
 
+    def add_bounded(self, what, value, bound, is_upper):
+        misses = value > bound if is_upper else value < bound
+        self.missed |= misses
+        wanted = f"at {'most' if is_upper else 'least'} {bound}"
+        if not self.keep({"what": what, "figure": round(value, 2), "wanted": wanted, "misses": misses}):
+            print(f"{what:44}{value:7.2f}; wanted {wanted}", flush=True)
+
     def add_time(self, what, ms, target_ms=0, theirs_ms=0):
         self.missed |= 0 < target_ms < ms
         row = {"what": what, "ms": round(ms), "target_ms": target_ms, "theirs_ms": round(theirs_ms)}

@@ -60,10 +60,7 @@ class Reads:
 
 
 def show(table, what, ratios, target, is_upper=False):
-    ratio = round(statistics.median(ratios), 2)
-    table.missed |= ratio > target if is_upper else ratio < target
-    print(json.dumps({"what": what, "ratio": ratio, "target": target}) if table.options.json
-          else f"{what:44}{ratio:7.2f}{target:8.2f}{' at most' if is_upper else ''}", flush=True)
+    table.add_bounded(what, statistics.median(ratios), target, is_upper)
 
 
 def of_levels(table, nodes):

@@ -89,8 +89,10 @@ def main():
             lines += [f"![The ratios of the table below]({file.stem}.svg)", "", *rates(with_ratio)]
         if with_time := [row for row in rows if "ms" in row]:
             lines += times(with_time)
-        if figures := [(row["what"], row["figure"]) for row in rows if "figure" in row]:
-            lines += table(["what", "measured"], figures)
+        if figures := [row for row in rows if "figure" in row]:
+            lines += table(["what", "measured", "wanted"], (
+                [row["what"], f"**{row['figure']}**" if row.get("misses") else row["figure"],
+                 row.get("wanted", "")] for row in figures))
     (folder / "README.md").write_text("\n".join(lines))
     print(f"the page is {folder / 'README.md'}")
 
