@@ -189,6 +189,9 @@ strict_swarm() {
     tail -n 1 "build/sim/$1.json" | tools/swarm_note.py >>"$NOTE"
 }
 
+# has_counted NAME FIGURE: a checker whose reads all fail finds no violation either.
+has_counted() { tail -n 1 "build/sim/$1.json" | grep "\"$2\":[1-9]" >/dev/null || die "the swarm $1 has no $2"; }
+
 step_swarm() {
     swarm short-raft 20 raft --voters 3 --for "$SIM_FOR"
     swarm short-cluster 5 cluster
@@ -199,6 +202,8 @@ step_swarm() {
     swarm short-lifetimes 3 cluster --lifetimes
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
+    has_counted short-events "journals verified"
+    has_counted short-places "deposits found"
 }
 step_raft_swarm() {
     strict_swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"

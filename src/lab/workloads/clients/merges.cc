@@ -381,13 +381,14 @@ private:
         add_values(last, there);
         std::map<Outcome, std::int64_t> outcomes;
         Words missing;
+        const bool may_lose = !keeps_siblings_ || !key.starts_with("string");
         for (const auto& [value, outcome] : known.added) {
             ++outcomes[outcome];
             const bool is_gone = outcome == Outcome::kRefused || known.removed.contains(value);
             if (there.contains(value) && is_gone) {
                 violate(fmt::format("{} shows {}, which was removed or refused", key, value));
             } else if (outcome == Outcome::kAnswered && !is_gone && !there.contains(value) &&
-                       !known.named.contains(value) && !losers_.contains(value)) {
+                       !known.named.contains(value) && (!may_lose || !losers_.contains(value))) {
                 missing.push_back(value);
             }
         }

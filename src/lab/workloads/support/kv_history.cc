@@ -114,6 +114,7 @@ void KvHistory::check_increments(Verdict& verdict) const {
                              [](const Increment& one) { return one.returned.has_value(); });
         std::ranges::sort(known, {}, &Increment::sum);
         verdict.checked += known.size();
+        const std::int64_t possible = std::ranges::count(all, false, &Increment::is_refused);
         std::int64_t latest_call = 0;  // Among the increments with a lower sum.
         for (std::size_t i = 0; i < known.size(); ++i) {
             const std::string name = "counter " + std::to_string(key);
@@ -126,9 +127,9 @@ void KvHistory::check_increments(Verdict& verdict) const {
                     "{}: {} was returned before the increment with a lower sum was sent", name,
                     known[i].sum));
             }
-            if (known[i].sum < 1 || known[i].sum > static_cast<std::int64_t>(all.size())) {
+            if (known[i].sum < 1 || known[i].sum > possible) {
                 verdict.violations.push_back(fmt::format("{} reached {} with only {} increments",
-                                                         name, known[i].sum, all.size()));
+                                                         name, known[i].sum, possible));
             }
             latest_call = std::max(latest_call, known[i].called);
         }

@@ -31,6 +31,7 @@ public:
         std::int64_t called = 0;
         std::optional<std::int64_t> returned;
         std::int64_t sum = 0;
+        bool is_refused = false;
     };
     struct Lifetime {
         std::int64_t called = 0;

@@ -207,6 +207,7 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     for (const auto& reply : co_await client.connection.ask_all(requests, kUserTimeout)) {
         note(reply);
         auto& increment = history_.increments[key].at(place++);
+        increment.is_refused = !reply && reply.error().code != Errc::kUnknown;
         if (reply && reply->kind == RespValue::Kind::kInteger) {
             increment.returned = options_.now();
             increment.sum = reply->integer;
