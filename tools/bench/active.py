@@ -1,7 +1,6 @@
 """The rows of bench_planet.py on active keyspaces. Redis databases stand for the keyspaces, so
 each has one partition."""
 import contextlib
-import json
 import pathlib
 import statistics
 import subprocess
