@@ -1,6 +1,5 @@
 #include "multiraft/outboxes.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
@@ -17,8 +16,6 @@ namespace {
 constexpr std::size_t kFrameBytes = std::size_t{1} << 20;
 static_assert(kFrameBytes <= base::limits::kFrameBytesMax - base::limits::kValueBytesMax,
               "beside the largest entry there is room for a frame that is not full yet");
-
-constexpr std::size_t kReservedBytesMax = std::size_t{64} << 10;
 
 // The estimated size of an item without entries or snapshot data.
 constexpr std::size_t kEnvelopeBytes = 256;
@@ -54,7 +51,6 @@ base::Encoder& Outboxes::frame_for(Address to, std::size_t bytes) {
         send(to, frame);
     }
     if (frame.view().empty()) {
-        frame = base::Encoder(bytes_expected_);
         frame.fixed(kFrameVersion);
     }
     return frame;
@@ -64,7 +60,6 @@ base::Encoder& Outboxes::frame_for(Address to, std::size_t bytes) {
 // asked for again.
 void Outboxes::send(Address to, base::Encoder& frame) {
     ++host_.counts.frames_sent;
-    bytes_expected_ = std::min(frame.view().size() * 5 / 4, kReservedBytesMax);
     const Result<void> sent = host_.world.network().send(to, std::move(frame).take());
     frame = {};
     if (!sent) {

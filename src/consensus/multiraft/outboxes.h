@@ -27,7 +27,6 @@ private:
 
     Context& host_;
     std::map<world::Address, base::Encoder> frames_;
-    std::size_t bytes_expected_ = 0;  // Of the next frame, so that it is not copied as it grows.
 };
 
 }  // namespace distkv::multiraft
