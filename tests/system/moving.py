@@ -26,6 +26,9 @@ if "/" in SERVER:  # It is not Debian's, and has newer commands.
     GRAMMARS["newer"] = Grammar(f"newer/{pathlib.Path(SERVER).name}")
     GRAMMARS["fields"] = Grammar("newer/field-lifetimes")
 RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
+TICK = """local time = redis.call('time') local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local gap = now - (redis.call('getset', 'tick', now) or now)
+redis.call('set', 'gap', math.max(gap, redis.call('get', 'gap') or 0))"""
 # The large value puts PERSIST into a later batch.
 LATE_PERSIST = """redis.call('set', 'saved', 'just in time', 'px', 300)
     redis.call('set', 'between', string.rep('x', 2^21)) redis.call('persist', 'saved')"""
@@ -144,7 +147,14 @@ def follows(scene):
         importer = scene.follow(port, "live")
         expect("after a cut and a kill it goes on where it was",
                (stat(redis, "sync_full"), stat(redis, "sync_partial_ok")) == (1, 2))
-        has("it does not finish under writes", scene.distkv("import finish"), "still being written")
+        # `finish` cannot see a writer that pauses for half a second, as a busy thread of ours may.
+        ticker = scene.start("redis-cli", "-p", port, "-r", -1, "-i", 0.01, "EVAL", TICK, 0,
+                             stdout=subprocess.DEVNULL)
+        wait("the ticker runs", lambda: redis.ask(["EXISTS", "tick"]) == ":1")
+        said = scene.distkv("import finish")
+        ticker.kill()
+        has(f"it does not finish under writes that pause for {redis.ask(['GET', 'gap'])} ms at most",
+            said, "still being written")
     importer.send_signal(signal.SIGSTOP)
     redis.ask(["EVAL", LATE_PERSIST, "0"])
     must(redis.ask(["PTTL", "saved"]) == ":-1", "Redis has not kept the key")
