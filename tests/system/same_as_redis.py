@@ -23,12 +23,13 @@ import uuid
 from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, settle, start_nodes,
                         wait)
 
-IS_NEWER = "DISTKV_COMPARE_NEWER" in os.environ
-TESTS = "NewerServer.*" if IS_NEWER else "*Redis*Same*"
+NEWER = os.environ.pop("DISTKV_COMPARE_NEWER", "")  # A node would take it for a setting.
+TESTS = "NewerServer.*" if NEWER else "*Redis*Same*"
 
 
 def compare_grammars(what, port, **more):
     given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), sys.argv[1:] or ["600"]))
+    given |= {"DISTKV_COMPARE_NEWER": NEWER} if NEWER else {}
     done = subprocess.run(
         [ROOT / "build/release/bin/resp_test", f"--gtest_filter={TESTS}", "--gtest_brief=1"],
         env={**os.environ, "DISTKV_COMPARE": f"127.0.0.1:{port}", **given, **more},
@@ -150,7 +151,7 @@ def compare_stories(what, stories, nodes, is_spread=False):
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
-        told = [] if IS_NEWER else stories_in_redis(running)
+        told = [] if NEWER else stories_in_redis(running)
     os.environ["DISTKV_NODE_REACTORS"] = "3"
     with contextlib.ExitStack() as running:
         apart = [story for story in told if not any(line.startswith("together ") for line in story[1])]
