@@ -54,9 +54,10 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
                    : std::min(replicas_.expiry_time(*leading),
                               leading->active.news.closed_by_all(state));
     };
-    if (!state.is_decided() || !state.is_home() ||
-        leading->reaping.next_expiry_ms_ > millis_of(reaped_until()) ||
-        began < leading->reaping.again_) {
+    // A group remembers the time that it was asked for, so an idle one must not see a wrong clock.
+    const auto has_expiries = [&] { return store_.find(id)->now().counts.expiring > 0; };
+    if (!state.is_decided() || !state.is_home() || began < leading->reaping.again_ ||
+        leading->reaping.next_expiry_ms_ > (has_expiries() ? millis_of(reaped_until()) : 0)) {
         co_return Result<void>();
     }
     // From now on, each write with an expiry lowers this. The walk must see all earlier writes.
@@ -67,7 +68,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         static_cast<void>(CO_TRY(replicas_.lead_now(id)));
         began = world_.mono_now();
     }
-    if (store_.find(id)->now().counts.expiring == 0) {
+    if (!has_expiries()) {
         co_return Result<void>();
     }
     std::uint64_t next_expiry_ms = UINT64_MAX;
