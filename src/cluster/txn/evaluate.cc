@@ -182,6 +182,8 @@ Result<void> Attempt::take(Owner& owner) {
     }
     floor_ = std::max(floor_, fetched.floor);
     // The clocks of the owners differ. A key that has expired at its owner must not come back.
+    // And its last change may have reaped it, or a field: the run must not see that too early.
+    start_.now = std::max(start_.now, std::min(owner.reply.at, fetched.now));
     for (const auto& [name, key] : fetched.keys) {
         if (key.core) {
             start_.now = std::max(start_.now,

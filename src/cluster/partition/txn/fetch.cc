@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "crdt/liveness.h"
 #include "model/slot.h"
 #include "partition/read/past_keys.h"
 #include "partition/route.h"
@@ -105,6 +106,10 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     TRY(recorded);
     for (auto& [name, key] : fetched.keys) {
         key.last_gone = home.leading.writes.gone().last_written(name);
+        if (key.core) {  // The reply says when the keys last changed.
+            reply.at = std::max({reply.at, crdt::last_written(*key.core),
+                                 home.leading.writes.removed().last_written(name)});
+        }
         if (state.limit.is_set() && key.core && !key.core->empty()) {
             replicas_.note_read(home.leading, home.record(), name);
         }

@@ -148,6 +148,21 @@ TEST(Attempts, AnExpiredKeyStaysGoneWhicheverPartitionIsAhead) {
     });
 }
 
+// The reaper leaves no trace of the expiry. `a` has the same one, in a partition that is behind.
+TEST(Attempts, TheirTimeIsPastAnExpiryThatWasReaped) {
+    for (const char* const write :
+         {"HSET b f v, EXPIRE b 20", "HSET b f v stays v, HEXPIRE b 20 FIELDS 1 f"}) {
+        talk([write](Talk& talk) -> Task<void> {
+            co_await talk.say(0, "SET a v EX 20");
+            co_await talk.say(0, write);
+            co_await Rival(talk).move_time("b", 30s);
+            co_await talk.world.sleep_for(5s);
+            EXPECT_EQ(co_await talk.say(0, "MULTI, EXISTS a, HEXISTS b f, EXEC"), "[0, 0]")
+                << write;
+        });
+    }
+}
+
 TEST(Attempts, ACommitStampFarAheadIsRefused) {
     talk([](Talk& talk) -> Task<void> {
         co_await Rival(talk).move_time("b", 2min);
