@@ -82,7 +82,7 @@ Task<void> Auditor::run() {
     for (;;) {
         const auto led = static_cast<std::int64_t>(std::max<std::size_t>(1, host_.groups().size()));
         co_await world_.sleep_for(std::max(kBusyAtLeast, every_ / led));
-        const auto next = next_led(last);
+        const auto next = next_led(last).or_else([this] { return next_led(kDirectoryGroup); });
         last = next.value_or(kDirectoryGroup);
         if (next) {
             if (const auto compared = co_await compare(*next); !compared) {
