@@ -15,6 +15,8 @@ namespace {
 
 constexpr time::Duration kOperatorPoll = 500ms;
 constexpr time::Duration kOperatorTimeout = 5s;
+// An audit that is running misses a new corruption. The next one must end before the final check.
+constexpr time::Duration kTimeToNotice = 48s;
 
 bool is_at_rest(const directory::State& state) {
     return std::ranges::all_of(state.contents().branches, [&state](const auto& at) {
@@ -127,7 +129,7 @@ private:
             co_return;
         }
         co_await running.world.sleep_for(bed_.time_until(run_.length * 2 / 5));
-        while (corrupted_ == 0 && bed_.now() < run_.length * 3 / 5) {  // Leaves time to notice it.
+        while (corrupted_ == 0 && bed_.now() + kTimeToNotice < run_.length) {
             co_await running.world.sleep_for(kOperatorPoll);
             // Three replicas survive the loss of one. The audit drops a corrupt replica if the two
             // others agree, so neither of them may die just then. A dead one gives no checksum.
