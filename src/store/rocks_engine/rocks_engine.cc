@@ -47,29 +47,31 @@ rocksdb::ReadOptions from_memory(const rocksdb::Snapshot* at, bool in_one_part =
     return how;
 }
 
+// A walk over versions seeks once for each cell, mostly to the very next row. A step there is much
+// cheaper. But a step passes removed rows one by one, and a hot key has thousands. So a long walk steps
+// with an iterator that gives up after a few, and from then on only seeks.
 class RocksCursor : public storage::Cursor {
 public:
     RocksCursor(StateRef state, Range range)
         : state_(std::move(state)), range_(std::move(range)), until_(range_.until) {}
 
     Result<Place> seek(ByteView key) override {
-        const std::uint64_t misses = cache().misses();
         const ByteView from = std::max(key, ByteView(range_.from));
-        // Use the same options as a prefetch of the remaining range, so both visit the same blocks.
-        const bool in_one_part = may_be_filtered(from, range_.until);
-        if (std::exchange(in_one_part_, in_one_part) != in_one_part || !walk_) {
-            rocksdb::ReadOptions how = from_memory(state_->at(), in_one_part);
-            how.iterate_upper_bound = range_.until.empty() ? nullptr : &until_;
-            walk_.reset(state_->store().db().NewIterator(how));
+        if (++seeks_ == kSeeksOfLongWalk) {
+            steps_ = true;
+            walk_.reset();
         }
-        walk_->Seek(rocksdb::Slice(from.data(), from.size()));
-        return place(misses);
+        if (steps_) {
+            if (const Place place = TRY(step_to(from)); place != Place::kWouldBlock) {
+                return place;
+            }
+            steps_ = false;
+        }
+        return jump_to(from);
     }
     Result<Place> next() override {
         CHECK(at_key());
-        const std::uint64_t misses = cache().misses();
-        walk_->Next();
-        return place(misses);
+        return steps_ ? seek(Bytes(key()) + '\0') : step();
     }
     [[nodiscard]] ByteView key() const override {
         CHECK(at_key());
@@ -81,6 +83,38 @@ public:
     }
 
 private:
+    static constexpr std::uint64_t kSeeksOfLongWalk = 8;
+    static constexpr std::uint64_t kRemovedInStepMax = 64;
+
+    Result<Place> step() {
+        const std::uint64_t misses = cache().misses();
+        walk_->Next();
+        return place(misses);
+    }
+
+    Result<Place> step_to(ByteView from) {
+        if (at_key() && key() < from) {
+            if (const Place place = TRY(step()); place != Place::kAtKey || key() >= from) {
+                return place;
+            }
+        }
+        return jump_to(from);
+    }
+
+    Result<Place> jump_to(ByteView from) {
+        const std::uint64_t misses = cache().misses();
+        // Use the same options as a prefetch of the remaining range, so both visit the same blocks.
+        const bool in_one_part = may_be_filtered(from, range_.until);
+        if (std::exchange(in_one_part_, in_one_part) != in_one_part || !walk_) {
+            rocksdb::ReadOptions how = from_memory(state_->at(), in_one_part);
+            how.iterate_upper_bound = range_.until.empty() ? nullptr : &until_;
+            how.max_skippable_internal_keys = steps_ ? kRemovedInStepMax : 0;
+            walk_.reset(state_->store().db().NewIterator(how));
+        }
+        walk_->Seek(rocksdb::Slice(from.data(), from.size()));
+        return place(misses);
+    }
+
     [[nodiscard]] bool at_key() const { return walk_ && walk_->Valid(); }
 
     [[nodiscard]] const WatchedCache& cache() const { return state_->store().cache(); }
@@ -105,6 +139,8 @@ private:
     rocksdb::Slice until_;
     std::unique_ptr<rocksdb::Iterator> walk_;
     bool in_one_part_ = false;
+    std::uint64_t seeks_ = 0;
+    bool steps_ = false;  // Invariant: `walk_` gives up among removed rows only if this is set.
 };
 
 rocksdb::Status remove_range(const Batch::Change& change, rocksdb::WriteBatch& out) {

@@ -126,6 +126,30 @@ TEST_F(RocksEngine, NobodyStepsOverRemovedRowsBehindTheRange) {
     });
 }
 
+TEST_F(RocksEngine, ALongWalkStepsButNotOverManyRemovedRows) {
+    with_engine([&](World&, Engine& engine) -> Task<void> {
+        Batch batch = put(key(5000), "last");
+        for (int i = 0; i < 5000; ++i) {
+            i < 100 ? batch.put(key(i), "stays") : batch.remove(key(i));
+        }
+        EXPECT_TRUE(engine.apply(batch).has_value());
+        rocksdb::SetPerfLevel(rocksdb::kEnableCount);
+        for (const bool seeks_last : {true, false}) {
+            rocksdb::get_perf_context()->Reset();
+            const auto cursor = engine.cursor({key(0), {}}, nullptr).value();
+            for (int i = 0; i < 100; ++i) {
+                EXPECT_TRUE(cursor->seek(key(i)).has_value());
+                EXPECT_EQ(cursor->key(), key(i));
+            }
+            EXPECT_LT(rocksdb::get_perf_context()->seek_on_memtable_count, 10U);
+            EXPECT_TRUE((seeks_last ? cursor->seek(key(5000)) : cursor->next()).has_value());
+            EXPECT_EQ(cursor->value(), "last");
+            EXPECT_EQ(rocksdb::get_perf_context()->internal_delete_skipped_count < 100, seeks_last);
+        }
+        co_return;
+    });
+}
+
 TEST_F(RocksEngine, TheRowsOfARemovedRangeLeaveTheMemory) {
     on_one_node([&](World& world) -> Task<void> {
         auto engine = co_await open(world, {.directory = directory});
