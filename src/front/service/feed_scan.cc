@@ -20,8 +20,8 @@ constexpr std::size_t kScannedAtOnce = 900;  // A partition looks at 1,000 keys 
 constexpr std::size_t kWorkOfAScan = 2500;   // So a call has eight steps, which may each be far.
 // While the keyspace is written, a step is followed by a rest so many times as long. The bound is
 // for steps that have waited for the network.
-constexpr int kScanRestFactor = 3;
-constexpr time::Duration kScanRestMax = std::chrono::milliseconds(100);
+constexpr int kScanRestFactor = 7;
+constexpr time::Duration kScanRestMax = std::chrono::milliseconds(200);
 
 }  // namespace
 
