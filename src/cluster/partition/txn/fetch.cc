@@ -15,6 +15,21 @@ namespace distkv::partition {
 
 using base::Result;
 
+namespace {
+
+// A key without a core was fetched before, and has been locked since.
+time::Hlc last_change_in(const Fetched& fetched, const LastWrites& removed) {
+    time::Hlc last;
+    for (const auto& [name, key] : fetched.keys) {
+        if (key.core) {
+            last = std::max({last, crdt::last_written(*key.core), removed.last_written(name)});
+        }
+    }
+    return last;
+}
+
+}  // namespace
+
 // Keeps the locks that it gets while it waits for others, so the oldest attempt gets all.
 std::optional<Attempt> Participant::lock_all(const Home& home, Locks::Holder& holder,
                                              const Fetch& fetch) {
@@ -104,12 +119,9 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         return store.needs();
     }
     TRY(recorded);
+    reply.at = last_change_in(fetched, home.leading.writes.removed());
     for (auto& [name, key] : fetched.keys) {
         key.last_gone = home.leading.writes.gone().last_written(name);
-        if (key.core) {  // The reply says when the keys last changed.
-            reply.at = std::max({reply.at, crdt::last_written(*key.core),
-                                 home.leading.writes.removed().last_written(name)});
-        }
         if (state.limit.is_set() && key.core && !key.core->empty()) {
             replicas_.note_read(home.leading, home.record(), name);
         }
