@@ -48,8 +48,8 @@ rocksdb::ReadOptions from_memory(const rocksdb::Snapshot* at, bool in_one_part =
 }
 
 // A walk over versions seeks once for each cell, mostly to the very next row. A step there is much
-// cheaper. But a step passes removed rows one by one, and a hot key has thousands. So a long walk steps
-// with an iterator that gives up after a few, and from then on only seeks.
+// cheaper. But a step passes removed rows one by one, and a hot key has thousands. So a long walk
+// steps with an iterator that gives up after a few, and from then on only seeks.
 class RocksCursor : public storage::Cursor {
 public:
     RocksCursor(StateRef state, Range range)
