@@ -199,7 +199,7 @@ step_swarm() {
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
     swarm short-places 3 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
-    swarm short-lifetimes 3 cluster --lifetimes
+    swarm short-lifetimes 8 cluster --lifetimes --for 1m
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
     has_counted short-events "journals verified"
@@ -213,7 +213,8 @@ step_raft_swarm() {
 step_cluster_swarm() {
     strict_swarm cluster "$CLUSTER_SEEDS" cluster
     swarm planet "$PLANET_SEEDS" cluster --regions 3
-    swarm lifetimes "$PLANET_SEEDS" cluster --lifetimes --regions 3 --disasters
+    swarm lifetimes "$CLUSTER_SEEDS" cluster --lifetimes --for 1m
+    swarm lifetimes-disasters "$PLANET_SEEDS" cluster --lifetimes --regions 3 --disasters
     swarm active "$PLANET_SEEDS" cluster --active --regions 3
     swarm disasters "$DISASTER_SEEDS" cluster --regions 3 --disasters
 }
