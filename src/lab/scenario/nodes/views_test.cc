@@ -265,6 +265,19 @@ TEST(ViewsLong, AnIndexGoesOnWhenItsRegionDiesDuringARebuild) {
 }
 
 // One of them meets the moment at which the rebuild before it ends.
+TEST(Views, AClientThatIsBlockedInADroppedViewGetsAnError) {
+    with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
+        co_await views.create_sums();
+        const auto drop = [&]() -> Task<void> {
+            co_await talk.world.sleep_for(200ms);
+            co_await views.call("DELETE", "/v1/views/sums");
+        };
+        world::Scope beside(talk.world.scheduler());
+        beside.spawn("drop", drop());
+        EXPECT_SAYS(co_await talk.say(2, "XREAD BLOCK 0 STREAMS quiet 0"), "no keyspace 'sums'");
+    });
+}
+
 TEST(Views, ARebuildNeverDropsTheViewItself) {
     with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
         co_await talk.say(1, "EAPPEND a 0 1 in 5");
