@@ -14,6 +14,7 @@ import json
 import multiprocessing
 import random
 import socket
+import statistics
 import subprocess
 import sys
 import threading
@@ -194,12 +195,37 @@ def how_late(table, keyspace="default"):
     table.add_time(f"{what}: the same at p99", p99, BEHIND_MS_MAX)
 
 
+def near_and_far(table):
+    """A client in each region reads: at its own copy, and at the home."""
+    what = "reads from the nearest copy"
+    if table.options.only not in what:
+        return
+    planet = Dev("--wan", "real", acknowledge="semi-sync")
+
+    def median_ms(endpoint, level):
+        client, took = Client(int(endpoint.rsplit(":", 1)[1])), []
+        assert client.ask(["SET", "probe", "here"]) == "+OK"
+        for _ in range(7 * table.options.repeat):
+            began = time.monotonic()
+            assert client.ask(["WITH", level, "GET", "probe"]) == "here"
+            took.append(1000 * (time.monotonic() - began))
+        return statistics.median(took)
+
+    try:
+        near, far = ([median_ms(each, level) for each in planet.all] for level in ("session", "strong"))
+    finally:
+        planet.end()
+    table.add_bounded(f"{what}: ms, in the slowest region", max(near), 1, True)
+    table.add_bounded(f"{what}: % less time than from the home", 100 - 100 * sum(near) / sum(far), 70, False)
+
+
 def main():
     table = Table(options(__doc__, active.add_options))
     beside_redis(table)
     beside_one_region(table)
     levels.measure(table)
     active.measure(table, Dev("--wan", "none"))
+    near_and_far(table)
     how_late(table)
     how_late(table, "shared")
     active.measure_far(table, Dev("--wan", "real"))
