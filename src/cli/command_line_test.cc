@@ -226,7 +226,7 @@ TEST(CommandLine, EachMistakeInTheSettingsHasItsOwnLine) {
 }
 
 TEST(CommandLine, SaysItsVersion) {
-    EXPECT_EQ(run_line("--version").out, "distkv 0.1.0\n");
+    EXPECT_EQ(run_line("--version").out, "distkv 1.0.0\n");
 }
 
 TEST(CommandLine, LimitsWhatAStrangerSends) {

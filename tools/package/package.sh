@@ -7,7 +7,7 @@ umask 022
 PROGRAM=$(readlink -f build/distkv)
 OUT=$PWD/build/package
 WORK=$OUT/work
-# Until there are releases, the time of the commit orders the versions.
+# Between releases, the time of the commit orders the versions.
 VERSION=$("$PROGRAM" --version | cut -d ' ' -f 2)+$(TZ=UTC git log -1 --format=%cd.%h --date=format-local:%Y%m%d%H%M)
 # The Debian packages whose code is inside the program. Keep it in step with the CMakeLists.txt.
 LINKED_IN=(librocksdb-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libnghttp2-dev libcli11-dev)
