@@ -119,6 +119,9 @@ Task<Result<RespValue>> KvUsers::ask(Client& client, Words words) {
     }
     auto outcome = co_await client.connection.ask(std::move(words), kUserTimeout);
     note(outcome);
+    if (!outcome && outcome.error().detail.contains("removed from its cluster")) {
+        client.connection.hang_up();  // That node will never serve again.
+    }
     co_return outcome;
 }
 
