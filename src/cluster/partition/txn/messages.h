@@ -126,7 +126,7 @@ struct TxnReply {
         kLost = 2,  // The attempt cannot commit: it has lost its locks.
     };
     Status status = Status::kDone;
-    time::Hlc at;  // The next step must be stamped above this.
+    time::Hlc at;  // The next step is stamped above this. No fetched key has changed after it.
     Fetched fetched = {};
     std::uint64_t replicated_to = 0;  // Of its entry, as in model::Reply.
 
