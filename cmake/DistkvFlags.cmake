@@ -42,8 +42,11 @@ if(DISTKV_SANITIZE)
   target_link_options(distkv_flags INTERFACE ${sanitize})
 endif()
 if(DISTKV_FUZZ)
-  # Instrument all code, so that fuzzers need no build of their own, which would cost more.
+  # Fuzzers share this build, because one of their own would cost more.
   target_compile_options(distkv_flags INTERFACE -fsanitize=fuzzer-no-link)
+  # Tests, and modules without a fuzzer, are spared the call before each comparison.
+  set(DISTKV_NOT_FUZZED
+    -fno-sanitize-coverage=inline-8bit-counters,pc-table,trace-cmp,stack-depth,indirect-calls)
 endif()
 if(DISTKV_COVERAGE)
   set(coverage -fprofile-instr-generate -fcoverage-mapping)
