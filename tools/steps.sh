@@ -114,10 +114,10 @@ DEEP_STEPS=(
     "lint          | cores | clang-tidy                                        |"
     "other_system  | cores | ./dev names its needs on another system, builds   | release"
     "fixtures      | cores | every house rule refuses its fixture              |"
-    "raft_swarm    | cores | simulator swarm of replicated groups              | release"
-    "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
     "txn_swarm     | cores | simulator swarm of transactions                   | release"
     "example_swarm | cores | simulator swarm of auction, ledger and their kin  | release"
+    "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
+    "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
     "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm txn_swarm dev"
     "fuzz          | cores | fuzzers                                           | dev"
@@ -549,19 +549,22 @@ test_only() {
 }
 
 # Only a tree without changes can vouch for its commit.
-# The long steps of real processes keep all cores busy. Beside them the steps that compute would
-# starve until their timeouts, so they run apart. Real processes lead: they fail more often.
+# The long steps of real processes keep the cores nearly full. Tests that compute would starve beside
+# them until their timeouts, so only builds and lints run then. What fails more often comes earlier.
 test_deep() {
-    local tested step real=() computing=()
-    local leads=' (waits|fetch|quick) [|]|^(release|tests|planted) '
+    local tested step swarms=() real=() computing=()
     tested=$(git rev-parse HEAD && git status --porcelain)
     rm -f build/deep-passed
     for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
-        [[ ! $step =~ $leads ]] || real+=("$step")
+        if [[ $step =~ ^(release|[a-z_]*swarm)\  || $step == *"| quick |"* ]]; then
+            swarms+=("$step")
+        elif [[ $step =~ ^(tests|planted|dev|lint|tsan)\  || $step != *"| cores |"* ]]; then
+            real+=("$step")
+        else
+            computing+=("$step")
+        fi
     done
-    for step in "${DEEP_STEPS[@]}" "${STEPS[@]}"; do
-        [[ $step =~ $leads ]] || computing+=("$step")
-    done
+    run_steps "${swarms[@]}"
     run_steps "${real[@]}"
     run_steps "${computing[@]}"
     if [[ $tested == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
