@@ -115,6 +115,11 @@ def check_shared_state(clients):
     say(one, "CONFIG SET slowlog-log-slower-than 0")
     say(clients[1], "ECHO slow")
     wait("there is one slow log", lambda: "'slow'" in str(say(one, "SLOWLOG GET 100")))
+    say(one, "CONFIG SET slowlog-max-len 3")
+    all_say("PING")
+    ids = [int(entry[1][1:]) for entry in say(one, "SLOWLOG GET -1")[1:]]
+    expect("with one limit", len(ids) == 3 and say(one, "SLOWLOG LEN") == ":3")
+    expect("and the newest first", ids == sorted(set(ids), reverse=True))
     all_say("CONSISTENCY none")
     expect("there is one table at the level none", all_say("INCR n") == [":1", ":2", ":3", ":4"])
     all_say("RESET")

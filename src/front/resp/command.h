@@ -57,7 +57,8 @@ inline service::Measured measured(const Command& command) {
 // Whether the command waits for nothing but the node's other reactors.
 constexpr bool only_asks_reactors(const auto& command) {
     return command.name == "client|kill" || command.name == "client|list" ||
-           command.name == "client|unblock" || command.name == "latency|histogram";
+           command.name == "client|unblock" || command.name == "latency|histogram" ||
+           command.name == "slowlog|get" || command.name == "slowlog|len";
 }
 
 }  // namespace distkv::resp

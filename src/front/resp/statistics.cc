@@ -120,7 +120,7 @@ void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> 
             statistics_.reactors.tell_all(
                 [sample](Statistics& there) { there.spikes.note(sample); }, world::IfFull::kDrop);
         }
-        const SlowLog& log = statistics_.slow;
+        SlowLog& log = statistics_.slow;
         if (log.slower_than_us >= 0 && time::to_micros(took) >= log.slower_than_us) {
             SlowLog::Entry entry{.id = static_cast<std::int64_t>(statistics_.slow_ids.add(1) - 1),
                                  .at = world_.wall_now(),
@@ -128,11 +128,8 @@ void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> 
                                  .words = words_for_log(),
                                  .peer = client.peer,
                                  .name = client.name};
-            const auto add = [entry = std::move(entry)](Statistics& there) {
-                there.slow.entries.push_front(entry);
-                there.slow.trim();
-            };
-            statistics_.reactors.tell_all(add, world::IfFull::kDrop);
+            log.entries.push_front(std::move(entry));
+            log.trim();
         }
     }
     batch_.clear();

@@ -98,9 +98,9 @@ struct Statistics {
         at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
     Traffic traffic;
 
-    // Each reactor has the entries and samples of all.
+    // Under overload every request is slow, so its entry stays on its reactor until SLOWLOG asks.
     SlowLog slow;
-    Spikes spikes;
+    Spikes spikes;  // Each reactor has the samples of all.
     world::Tally slow_ids;
     world::Counterparts<Statistics> reactors;
 };

@@ -177,8 +177,8 @@ void save(Turn& turn);
 void shutdown(Turn& turn);
 void wait(Turn& turn);
 void waitaof(Turn& turn);
-void slowlog_get(Turn& turn);
-void slowlog_len(Turn& turn);
+Task<void> slowlog_get(Turn& turn);
+Task<void> slowlog_len(Turn& turn);
 void slowlog_reset(Turn& turn);
 
 // command_facts.cc

@@ -1,6 +1,10 @@
 // Small commands on the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG, SHUTDOWN.
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
+#include <numeric>
+#include <vector>
 
 #include "consistency/need.h"
 #include "resp/answer.h"
@@ -14,6 +18,21 @@ namespace distkv::resp::answer {
 using namespace std::chrono_literals;
 
 namespace {
+
+// Returns the newest entries of all reactors, the newest first.
+Task<std::vector<SlowLog::Entry>> newest_slow_commands(Statistics& here, std::int64_t count) {
+    const auto own = [count](Statistics& there) {
+        const auto& all = there.slow.entries;
+        return std::vector(all.begin(), all.begin() + std::min(count, std::ssize(all)));
+    };
+    std::vector<SlowLog::Entry> entries;
+    for (auto& some : co_await here.reactors.ask_all(own)) {
+        std::ranges::move(some, std::back_inserter(entries));
+    }
+    std::ranges::sort(entries, std::greater(), &SlowLog::Entry::id);
+    entries.resize(std::min({count, here.slow.entries_max, std::ssize(entries)}));
+    co_return entries;
+}
 
 // A majority had synced each write before it was acknowledged. Nothing is known of the other
 // replicas, so waiting would not change the answer. The last word is the timeout.
@@ -120,24 +139,22 @@ void waitaof(Turn& turn) {
     turn.out.integer(*others);
 }
 
-void slowlog_get(Turn& turn) {
+Task<void> slowlog_get(Turn& turn) {
     const std::int64_t wanted =
         turn.words.size() == 3 ? integer_in(turn.words[2]).value_or(-2) : 10;
     if (turn.words.size() > 3) {
         turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
                        quoted(turn.words[1]) + ". Try SLOWLOG HELP.");
-        return;
+        co_return;
     }
     if (wanted < -1) {
         turn.out.error("ERR count should be greater than or equal to -1");
-        return;
+        co_return;
     }
-    const auto& entries = turn.service.statistics().slow.entries;
-    const std::size_t count =
-        std::min(entries.size(), static_cast<std::size_t>(wanted));  // -1: all.
-    turn.out.array(count);
-    for (std::size_t i = 0; i < count; ++i) {
-        const SlowLog::Entry& entry = entries[i];
+    const auto entries = co_await newest_slow_commands(
+        turn.service.statistics(), wanted == -1 ? SlowLog::kEntriesMax : wanted);
+    turn.out.array(entries.size());
+    for (const SlowLog::Entry& entry : entries) {
         turn.out.array(6);
         turn.out.integer(entry.id);
         turn.out.integer(entry.at.time_since_epoch() / 1s);
@@ -151,8 +168,11 @@ void slowlog_get(Turn& turn) {
     }
 }
 
-void slowlog_len(Turn& turn) {
-    turn.out.integer(static_cast<std::int64_t>(turn.service.statistics().slow.entries.size()));
+Task<void> slowlog_len(Turn& turn) {
+    Statistics& here = turn.service.statistics();
+    const auto each = co_await here.reactors.ask_all(
+        [](Statistics& there) { return std::ssize(there.slow.entries); });
+    turn.out.integer(std::min(std::reduce(each.begin(), each.end()), here.slow.entries_max));
 }
 
 void slowlog_reset(Turn& turn) {
