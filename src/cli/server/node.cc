@@ -74,6 +74,7 @@ void share_memory(const ServerOptions& options, const World& world,
         .stores = static_cast<int>(reactors),
         .compaction = settings.compaction == "tiered" ? kTiered : kLeveled};
     write_buffer::BufferOptions buffer;
+    buffer.write_bytes /= parts;
     buffer.bytes_max /= parts;
     assembly.open_engine = std::bind_front(open_store, rocks, buffer);
     assembly.tier_bytes = std::max(settings.keys_bytes / reactors,
