@@ -82,8 +82,9 @@ def main():
         source = ast.parse((HERE / f"bench_{file.stem}.py").read_text())
         title, _, *method = ast.get_docstring(source).split("\n\n")
         how = "".join(method[:1]).split("Exit code")[0].strip().replace("of N", "of several")
+        days = " and ".join(sorted({row["day"] for row in rows}))
         lines += [f"## {title.split(': what')[0]}", how, "",
-                  f"`./dev bench {file.stem}`, on {max(row['day'] for row in rows)}.", ""]
+                  f"`./dev bench {file.stem}`, on {days}.", ""]
         if with_ratio := [row for row in rows if "ratio" in row]:
             (folder / f"{file.stem}.svg").write_text(chart(with_ratio))
             lines += [f"![The ratios of the table below]({file.stem}.svg)", "", *rates(with_ratio)]
