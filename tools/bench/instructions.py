@@ -119,7 +119,11 @@ def main():
     program = folder / "distkv"
     subprocess.run(["strip", "-g", "-o", program, real_nodes.PROGRAM], check=True)
     real_nodes.PROGRAM = program
-    callgrind = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
+    # Each reactor starts chronyc now and then. Valgrind would copy the whole process for that.
+    subprocess.run(["clang-19", "-shared", "-x", "c", "-", "-o", folder / "no_spawn.so"], check=True,
+                   input=b"#include <errno.h>\nint posix_spawnp() { return ENOENT; }")
+    callgrind = ["env", f"LD_PRELOAD={folder}/no_spawn.so",
+                 "valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
                  f"--callgrind-out-file={folder}/callgrind.out"]
     node = real_nodes.Node(1, folder, folder / "data", real_nodes.free_ports(3), [], enter=callgrind)
     node.start()
@@ -143,7 +147,7 @@ def main():
                                                 for busy, anyway in zip(used, idle))
             counts[name] = instructions
             print(f"{name.upper()}: {instructions:,.0f} instructions, {allocations:.1f} allocations "
-                  f"and {locks:.2f} locks; {len(keys):,} requests, {took:.0f} s")
+                  f"and {locks:.2f} locks; {len(keys):,} requests, {took:.0f} s", flush=True)
         for name in "set", "get":
             ratio = counts["acl-" + name] / counts[name]
             print(f"{name.upper()} as a user with rules: {ratio:.3f} (target 1.03)")
