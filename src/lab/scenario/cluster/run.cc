@@ -190,12 +190,20 @@ private:
         }
         world.ask_to_stop();
         if (has_failed) {
-            bed_.after(2 * kRestartServerAfter, [&machine = planet_.node(world.node())] {
-                if (!machine.up()) {
-                    machine.start();
-                }
-            });
+            sim::Node& machine = planet_.node(world.node());
+            restart_when_ended(machine, machine.starts());
         }
+    }
+
+    // A process that is paused, or whose last reactor is stalled, ends late.
+    void restart_when_ended(sim::Node& machine, std::uint64_t start) {
+        bed_.after(2 * kRestartServerAfter, [this, &machine, start] {
+            if (!machine.up()) {
+                machine.start();
+            } else if (machine.starts() == start) {
+                restart_when_ended(machine, start);
+            }
+        });
     }
 
     // Nodes join in the order of their ids, so that the directory gives each its simulated id.
