@@ -198,11 +198,12 @@ step_swarm() {
     swarm short-disasters 6 cluster --regions 3 --disasters
     swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
     swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
+    swarm short-audit 4 cluster --feeds --event-streams
     swarm short-places 3 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
     swarm short-lifetimes 8 cluster --lifetimes --for 1m
     swarm short-txn 3 cluster --transactions
     swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
-    has_counted short-events "journals verified"
+    has_counted short-audit "journals verified"
     has_counted short-places "deposits found"
 }
 step_raft_swarm() {
