@@ -1,14 +1,17 @@
 // Whole nodes with clients who speak RESP, in calm and in swarm weather.
 #include "scenario/cluster/run.h"
 
+#include <algorithm>
 #include <optional>
 #include <ranges>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
 #include "base/slowness.h"
+#include "directory/duty.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
@@ -192,15 +195,52 @@ TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
 
 #if DISTKV_MUTANTS
 
-// Any violation will do: the swarm above shows that these seeds have none without the bug.
-TEST(PlantedBugs, AReplicaCreatedByAnOutdatedCopyIsNoticed) {
-    const base::PlantedBug bug("control_creates_from_a_stale_copy");
-    std::string found;
-    std::uint64_t seed = 100;  // The first hundred do not show it.
-    while (found.empty() && seed < 300) {
-        found = lines(run_cluster(run_of(++seed, false)).violations);
+// Cuts the node off at once, and restarts it well before its links are mended.
+void restart_alone(sim::Planet& planet, base::NodeId node) {
+    sim::EventQueue& events = planet.stage().events;
+    for (base::NodeId other{1}; other.value <= planet.nodes().size(); ++other.value) {
+        if (other != node) {
+            planet.fabric().cut(other, node);
+            events.schedule_in(15s, [&planet, other, node] { planet.fabric().mend(other, node); });
+        }
     }
-    EXPECT_NE(found, "") << "up to seed " << seed;
+    events.schedule_in(500ms, [&planet, node] { planet.node(node).crash(); });
+    events.schedule_in(600ms, [&planet, node] { planet.node(node).start(); });
+}
+
+bool must_destroy_a_founder(const node::Running& node) {
+    const directory::State& state = node.directory.state();
+    return std::ranges::any_of(duties_of(state, node.world.node()), [&](const auto& duty) {
+        const auto& founders = state.find(duty.group)->initial;
+        return duty.task == directory::Task::kDestroy && founders.size() > 1 &&
+               std::ranges::binary_search(founders, duty.replica);
+    });
+}
+
+// The commit index reaches the disk only with the next entry. So a node that hears nothing after
+// the order to destroy a founder restarts with a copy that tells it to found the group.
+std::string violations_with_an_outdated_copy(std::uint64_t seed) {
+    // The keyspace for transactions has several founders.
+    ClusterRun run{.seed = seed, .calm = true, .transactions = true, .length = 60s};
+    sim::Planet* planet = nullptr;  // Null once a node has been struck.
+    run.plan = [&](sim::Planet& its) { planet = &its; };
+    run.watch = [&](const node::Running& node) {
+        if (planet != nullptr && must_destroy_a_founder(node)) {
+            restart_alone(*std::exchange(planet, nullptr), node.world.node());
+        }
+    };
+    return lines(run_cluster(run).violations);
+}
+
+// The order is not always the node's last entry. Four seeds of ten show the bug.
+TEST(PlantedBugs, AReplicaCreatedByAnOutdatedCopyIsNoticed) {
+    std::optional<base::PlantedBug> bug("control_creates_from_a_stale_copy");
+    std::uint64_t seed = 1;
+    while (!violations_with_an_outdated_copy(seed).contains("again after it was destroyed")) {
+        ASSERT_LT(++seed, 30U);
+    }
+    bug.reset();
+    EXPECT_EQ(violations_with_an_outdated_copy(seed), "") << "seed " << seed;
 }
 
 TEST(PlantedBugs, AWallClockLeakChangesTheHash) {
