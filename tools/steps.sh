@@ -225,6 +225,9 @@ step_txn_swarm() {
     swarm txn-places $((PLANET_SEEDS * 3 / 2)) cluster --transactions --global --places --regions 3 --disasters
     swarm txn-planet "$PLANET_SEEDS" cluster --transactions --regions 3
     swarm txn-disasters $((TXN_SEEDS / 2)) cluster --transactions --regions 3 --disasters
+    # Every fourth seed is audited. Two minutes of disasters seldom leave time for two anchors.
+    swarm audit 1 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters --seed 2 --for 8m
+    has_counted audit "journals verified"
 }
 step_example_swarm() {
     swarm examples $((PLANET_SEEDS * 2)) cluster --example all
