@@ -20,6 +20,7 @@ import subprocess
 import sys
 import time
 
+SUPERVISE = pathlib.Path(__file__).with_name("supervise.py")
 LOGS = pathlib.Path("build/log").resolve()
 WAITS_AT_ONCE = 2 * len(os.sched_getaffinity(0))
 SPEAK_EVERY = 60  # Seconds between signs of life, where the output is no terminal.
@@ -34,7 +35,15 @@ class Step:
     needs: list
     process: subprocess.Popen = None
     began: float = 0
+    cpu: float = 0  # Seconds, of all its processes.
     passed: bool = None  # None until it has ended.
+
+    def has_ended(self):
+        pid, status, used = os.wait4(self.process.pid, os.WNOHANG)
+        if pid:
+            self.process.returncode = os.waitstatus_to_exitcode(status)
+            self.cpu = used.ru_utime + used.ru_stime
+        return pid != 0
 
     def file(self, ending):
         return LOGS / f"{self.name}.{ending}"
@@ -44,8 +53,12 @@ class Step:
         return file.read_text(errors="replace").splitlines() if file.exists() else []
 
 
+def minutes(seconds):
+    return "%dm%02ds" % divmod(round(seconds), 60)
+
+
 def clock(since):
-    return "%dm%02ds" % divmod(int(time.monotonic() - since), 60)
+    return minutes(time.monotonic() - since)
 
 
 def own_network():
@@ -94,14 +107,12 @@ class Run:
     def start(self, step):
         step.began = time.monotonic()
         with open(step.file("txt"), "wb") as log:
-            # A process group of its own, so that an interrupt reaches compilers and servers too.
             step.process = subprocess.Popen(
-                [*self.prefix[step.lane], "./dev", "test", "--step", step.name],
+                [SUPERVISE, *self.prefix[step.lane], "./dev", "test", "--step", step.name],
                 env=os.environ | {"COUNTS": str(step.file("count")), "NOTE": str(step.file("note"))},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
 
     def finish(self, step):
-        end(step)  # A step that ran out of time may have left servers behind.
         told = step.lines("count")
         # A step that reports no counts is one test.
         counts = list(map(int, told[0].split())) if told else [int(step.process.returncode == 0), 0, 0]
@@ -111,7 +122,8 @@ class Run:
         self.totals = [a + b for a, b in zip(self.totals, counts)]
         counted = f"{counts[0]} passed, {counts[1]} failed" if told else ""
         counted += f", {counts[2]} skipped" if counts[2] else ""
-        self.report(step, f"{'ok' if step.passed else 'FAILED':6} {clock(step.began):>6}  {counted}")
+        self.report(step, f"{'ok' if step.passed else 'FAILED':6} {clock(step.began):>6}, "
+                          f"CPU {minutes(step.cpu):>6}  {counted}")
         more = step.lines("note")
         if not step.passed:
             more += [*step.lines("txt")[-TAIL_LINES:], f"exit code {step.process.returncode}"]
@@ -132,7 +144,7 @@ class Run:
             self.start_what_can()
             time.sleep(0.2)
             for step in self.running():
-                if step.process.poll() is not None:
+                if step.has_ended():
                     self.finish(step)
             self.show_progress()
         self.say("")
@@ -143,16 +155,10 @@ class Run:
                 self.say(line)
         if broken:
             self.say(f"broken: {' '.join(step.name for step in broken)} (logs in build/log)")
-        self.say(f"{clock(self.began)} in all, {self.totals[2]} skipped")
+        self.say(f"{clock(self.began)} in all, CPU {minutes(sum(step.cpu for step in self.steps))}, "
+                 f"{self.totals[2]} skipped")
         self.say(f"{self.totals[0]} passed, {self.totals[1]} failed")
         return not broken
-
-
-def end(step):
-    try:
-        os.killpg(step.process.pid, signal.SIGTERM)
-    except ProcessLookupError:
-        pass
 
 
 def main():
@@ -169,7 +175,7 @@ def main():
         return 130
     finally:
         for step in run.running():
-            end(step)
+            step.process.terminate()
 
 
 if __name__ == "__main__":
