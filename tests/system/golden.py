@@ -60,9 +60,9 @@ def client_in(node, keyspace):
     return client
 
 
-def write_half(node, half):
+def write_half(node, half, scripts=(("shop", ANYWHERE + PRIMARY), ("carts", ANYWHERE))):
     """Yields the keyspace, the words and the answer of each read."""
-    for keyspace, lines in (("shop", ANYWHERE + PRIMARY), ("carts", ANYWHERE)):
+    for keyspace, lines in scripts:
         client = client_in(node, keyspace)
         for line in filter(None, lines.replace("@", half).splitlines()):
             for words in line.split("; "):

@@ -122,13 +122,13 @@ class Node:
     that runs there, and `visit` the prefix of a client. `more` is appended to its settings."""
 
     def __init__(self, number, folder, data, ports, joins, faults=(), host="127.0.0.1", enter=(),
-                 visit=(), region="local", more=""):
+                 visit=(), region="local", more="", program=PROGRAM):
         self.number, self.region, self.data = number, region, pathlib.Path(data)
         self.peer, self.resp, self.http = ports[:3]
         self.cluster = ports[3] if ports[3:] else None  # For clients of Redis Cluster.
         for_cluster = f'cluster = "{host}:{self.cluster}"\n' if self.cluster else ""
         self.host, self.enter, self.visit = host, list(enter), list(visit)
-        self.process = None
+        self.program, self.process = program, None
         self.helpers = {tool: folder / f"{tool}{number}"
                         for tool, fault in (("skewclock", "clock"), ("failsync", "sync"))
                         if fault in faults}
@@ -148,7 +148,7 @@ class Node:
         self.config.write_text(text.replace("[node]\n", f"[node]\nreactors = {count}\n"))
 
     def start(self):
-        command = [str(PROGRAM), "server", "--config", str(self.config)]
+        command = [str(self.program), "server", "--config", str(self.config)]
         for tool, file in self.helpers.items():
             command = [str(TOOLS / f"{tool}.sh"), str(file), *command]
         with open(self.log, "ab") as log:
@@ -201,15 +201,16 @@ def start_nodes(stack, count):
     return nodes
 
 
-def start_regions(stack, folder, each, home_disk=None, regions_on_it=1):
+def start_regions(stack, folder, each, home_disk=None, regions_on_it=1, **how):
     """Three regions of `each` nodes that set nothing but their region. Returns them by region, the
-    home first, once the cluster would survive its loss. They live until the ExitStack ends."""
+    home first, once the cluster would survive its loss. They live until the ExitStack ends.
+    `how` has further arguments of each Node."""
     ports = free_ports(3 * each * len(REGIONS))
     nodes = []
     for i in range(each * len(REGIONS)):
         disk = home_disk if home_disk and i < each * regions_on_it else folder
         node = Node(i + 1, folder, disk / f"data{i + 1}", ports[3 * i:3 * i + 3],
-                    [f"127.0.0.1:{first.http}" for first in nodes[:1]], region=REGIONS[i // each])
+                    [f"127.0.0.1:{first.http}" for first in nodes[:1]], region=REGIONS[i // each], **how)
         node.start()
         stack.callback(node.kill)
         node.wait_until_ready()
