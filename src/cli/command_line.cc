@@ -40,9 +40,17 @@ Exit print_help(const CLI::App& app, const Output& output) {
     return Exit::kFine;
 }
 
+const CLI::App* find_verb(const CLI::App& parent, const std::string& name) {
+    const auto named =
+        parent.get_subcommands([&name](const CLI::App* each) { return each->get_name() == name; });
+    return named.empty() ? nullptr : named.front();
+}
+
 class CommandLine {
 public:
-    explicit CommandLine(CommandWords command = {}) : app_(std::string(help::kProgram), "distkv") {
+    // Declaring all verbs takes longer than most of them run. So it stops once `verb` is declared.
+    explicit CommandLine(const std::string& verb = {}, CommandWords command = {})
+        : app_(std::string(help::kProgram), "distkv") {
         shell_.command = std::move(command);
         app_.require_subcommand(0, 1);  // Else `bench clock` would run `clock`.
         app_.footer(std::string(help::kProgramExamples));
@@ -58,6 +66,9 @@ public:
               add_reservation_verbs, add_id_verbs,       add_saga_verbs,        add_stream_verbs,
               add_view_verbs,        add_index_verbs,    add_migrate_verbs,     add_audit_verbs,
               add_residency_verb,    advise::add_verbs,  add_debug_verbs}) {
+            if (find_verb(app_, verb) != nullptr) {
+                return;
+            }
             add(admin_verbs_);
         }
         sim_verbs_.add_to(app_, actions_);
@@ -325,12 +336,11 @@ std::string CommandLine::missing() const {
 Exit CommandLine::run_help(const std::vector<std::string>& verbs, const Output& output) {
     const CLI::App* app = &app_;
     for (const std::string& verb : verbs) {
-        const auto named = app->get_subcommands(
-            [&verb](const CLI::App* each) { return each->get_name() == verb; });
-        if (named.empty()) {
+        const CLI::App* const named = find_verb(*app, verb);
+        if (named == nullptr) {
             return complain(output, Exit::kBadUsage, unexpected(*app, verb));
         }
-        app = named.front();
+        app = named;
     }
     std::vector<std::string> words = verbs;
     words.emplace_back("--help");
@@ -392,13 +402,16 @@ Exit run_command_line(std::vector<std::string> words, const Output& given) {
     }
     if (!words.empty() && words.front() == "help") {
         words.erase(words.begin());
-        return written(CommandLine().run_help(words, output), output);
+        return written(CommandLine(words.empty() ? "" : words.front()).run_help(words, output),
+                       output);
     }
     if (!words.empty() && words.front() == "complete") {
-        output.out << complete(CommandLine().program(), std::span(words).subspan(1));
+        const std::string verb = words.size() > 2 ? words[1] : "";  // The last word is unfinished.
+        output.out << complete(CommandLine(verb).program(), std::span(words).subspan(1));
         return written(Exit::kFine, output);
     }
-    return written(CommandLine(std::move(command)).run(std::move(words), output), output);
+    const std::string verb = words.empty() ? "" : words.front();
+    return written(CommandLine(verb, std::move(command)).run(std::move(words), output), output);
 }
 
 }  // namespace distkv::cli
