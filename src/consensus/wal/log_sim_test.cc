@@ -8,7 +8,7 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "sim/planet.h"
 #include "wal/log_model_test.h"
 
@@ -22,7 +22,7 @@ using world::World;
 
 constexpr std::uint64_t kGroups = 5;
 
-constexpr std::uint64_t kSeeds = base::seeds_here(500);
+const std::uint64_t kSeeds = base::seeds_here(500);
 
 struct Faults {
     std::uint32_t write_error_ppm = 0;

@@ -6,7 +6,7 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "commands/key_test.h"
 #include "commands/redis_model_test.h"
 #include "crdt/elements_test.h"
@@ -19,7 +19,7 @@ using namespace model;
 using base::Rng;
 using crdt::KeyState;
 
-constexpr std::uint64_t kSeeds = base::seeds_here(400);
+const std::uint64_t kSeeds = base::seeds_here(400);
 constexpr int kSteps = 1000;
 
 constexpr auto kTexts = std::to_array<std::string_view>(

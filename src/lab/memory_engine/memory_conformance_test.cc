@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "memory_engine/memory_engine.h"
 #include "sim/planet.h"
 #include "storage/engine_conformance_test.h"
@@ -129,7 +129,7 @@ TEST(MemoryEngineConformance, RandomOperationsMatchTheModel) {
     for (const char* what :
          {"applied", "stalled", "got", "get would block", "cursor would block", "compared", "walks",
           "flushed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
-        EXPECT_GT(done[what], 20U / base::kSlowness) << what;
+        EXPECT_GT(done[what], base::seeds_here(20)) << what;
     }
 }
 
@@ -139,8 +139,8 @@ TEST(MemoryEngineConformance, CrashesGoBackToAFlushedPrefix) {
         EXPECT_GE(ledger.done["opened"], 3U);
         return ledger;
     });
-    EXPECT_GT(done["batches lost"], 300U / base::kSlowness);
-    EXPECT_GT(done["nothing lost"], 100U / base::kSlowness);
+    EXPECT_GT(done["batches lost"], base::seeds_here(300));
+    EXPECT_GT(done["nothing lost"], base::seeds_here(100));
 }
 
 // Writes and syncs fail now and then, and the power fails too.
@@ -149,8 +149,8 @@ TEST(MemoryEngineConformance, ADiskThatFailsCostsNothingAcknowledged) {
         return run(Ledger{.seed = seed, .faults = true},
                    {.crashes = 3, .disk_fails = true, .steps = 100});
     });
-    EXPECT_GT(done["flush failed"], 200U / base::kSlowness);
-    EXPECT_GT(done["flushed"], 200U / base::kSlowness);
+    EXPECT_GT(done["flush failed"], base::seeds_here(200));
+    EXPECT_GT(done["flushed"], base::seeds_here(200));
 }
 
 TEST(MemoryEngineConformance, TheLargestValues) {
@@ -168,7 +168,7 @@ TEST(BufferedEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
     for (const char* what :
          {"stalled", "get would block", "first would block", "cursor would block", "walks",
           "flushed", "flush failed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
-        EXPECT_GT(done[what], 50U / base::kSlowness) << what;
+        EXPECT_GT(done[what], base::seeds_here(50)) << what;
     }
 }
 
@@ -185,7 +185,7 @@ TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     for (const char* what :
          {"applied", "arrivals lost", "would block", "flushed", "keys checked", "tier checked",
           "pasts checked", "scans", "histories checked", "sums checked"}) {
-        EXPECT_GT(done[what], 300U / base::kSlowness) << what;
+        EXPECT_GT(done[what], base::seeds_here(300)) << what;
     }
 }
 

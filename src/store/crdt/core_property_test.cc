@@ -3,13 +3,13 @@
 // does.
 #include <gtest/gtest.h>
 
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "crdt/subjects_test.h"
 
 namespace distkv::crdt::test {
 namespace {
 
-constexpr std::uint64_t kCoreSeeds = base::seeds_here(200);
+const std::uint64_t kCoreSeeds = base::seeds_here(200);
 
 constexpr Tag kTags[] = {Tag::kFlag,      Tag::kCount,        Tag::kRegister,
                          Tag::kMember,    Tag::kStrictMember, Tag::kMapField,

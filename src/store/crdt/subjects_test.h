@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "crdt/expiry.h"
 #include "crdt/regions_test.h"
 #include "crdt/types/string.h"
@@ -139,7 +139,7 @@ Regions run_together(const Regions::Options& options, int steps, const Regions::
 // As run_together(), and checks that all regions read the same, also while they collect.
 void expect_same_reads(Subject&& subject, const Regions::Options& options, int steps);
 
-inline constexpr std::uint64_t kSeeds = base::seeds_here(150);
+inline const std::uint64_t kSeeds = base::seeds_here(150);
 
 // Does all kinds of run. Set `one_writer` if the type depends on regions and its model does not.
 template <class OfType>

@@ -2,7 +2,7 @@
 // types match their models. In any other order, all regions converge.
 #include <gtest/gtest.h>
 
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "crdt/subjects_test.h"
 #include "crdt/types/hyperloglog.h"
 #include "crdt/types/siblings.h"
@@ -10,7 +10,7 @@
 namespace distkv::crdt::test {
 namespace {
 
-constexpr std::uint64_t kValueSeeds = base::seeds_here(250);
+const std::uint64_t kValueSeeds = base::seeds_here(250);
 
 void run_seeds_in_turn(std::size_t regions) {
     for (std::uint64_t seed = 0; seed < kValueSeeds && !testing::Test::HasFailure(); ++seed) {

@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "os/run_program.h"
 #include "rocks_engine/rocks_stores_test.h"
 #include "storage/versions_model_test.h"
@@ -166,7 +166,7 @@ constexpr const char* kRole = "DISTKV_ROCKS_CRASHES";
 // RocksDB's threads do not survive a fork. So this test starts itself again, with the number of
 // seeds in the environment. The fresh process forks before it has any threads. It must not inherit
 // a shard, or it would run no test.
-base::Result<std::string> run_crashes(int seeds, const std::string& bug) {
+base::Result<std::string> run_crashes(std::uint64_t seeds, const std::string& bug) {
     return os::run_program(
         {.words = {"/usr/bin/env", "-u", "GTEST_OUTPUT", "-u", "GTEST_TOTAL_SHARDS", "-u",
                    "GTEST_SHARD_INDEX", std::string(kRole) + "=" + std::to_string(seeds),

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
 
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "os/node.h"
 #include "rocks_engine/rocks_stores_test.h"
 

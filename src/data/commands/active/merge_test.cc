@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "crdt/liveness.h"
 #include "crdt/void_cell.h"
 #include "model/slot.h"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 

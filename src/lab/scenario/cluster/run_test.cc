@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "directory/duty.h"
 #include "scenario/swarm_test.h"
 

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "base/slowness.h"
+#include "base/seeds_test.h"
 #include "scenario/swarm_test.h"
 #include "workloads/support/kv_history.h"
 
@@ -16,17 +16,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-PartitionRun run_of(std::uint64_t seed) {
+PartitionRun partition_run(std::uint64_t seed) {
     constexpr std::size_t kNodes[] = {1, 3, 5};
     return {.seed = seed, .nodes = kNodes[seed % 3]};
 }
 
 TEST(PartitionRun, ASwarmKeepsItsPromises) {
     const std::uint64_t first = asked_for("DISTKV_PARTITION_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_PARTITION_SEEDS", base::kSlowness == 1 ? 30 : 6);
+    const std::uint64_t seeds =
+        asked_for("DISTKV_PARTITION_SEEDS", std::max<std::uint64_t>(6, base::seeds_here(30)));
     sim::SwarmReport swarm;
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
-        const sim::RunReport report = run_partitions(run_of(seed));
+        const sim::RunReport report = run_partitions(partition_run(seed));
         EXPECT_EQ(first_violation(report), "") << "seed " << seed;
         swarm.add(report);
     }
@@ -41,7 +42,7 @@ TEST(PartitionRun, ASwarmKeepsItsPromises) {
 
 TEST(PartitionRun, ExpiredKeysStayGoneWithoutWrites) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(30); ++seed) {
-        PartitionRun run = run_of(seed);
+        PartitionRun run = partition_run(seed);
         run.only_lifetimes = true;
         EXPECT_EQ(first_violation(run_partitions(run)), "") << "seed " << seed;
     }
@@ -49,7 +50,7 @@ TEST(PartitionRun, ExpiredKeysStayGoneWithoutWrites) {
 
 TEST(PartitionRun, ASeedGivesTheSameHashTwice) {
     for (const std::uint64_t seed : {1, 8, 43}) {
-        PartitionRun run = run_of(seed);
+        PartitionRun run = partition_run(seed);
         run.length = 20s;
         EXPECT_EQ(run_partitions(run).trace_hash, run_partitions(run).trace_hash);
     }
@@ -73,17 +74,17 @@ TEST(KvHistory, AGlanceShowsWhatWasThereAtTheTimeThatItNames) {
 
 #if DISTKV_MUTANTS
 
-struct Planted {
+struct PartitionBugRow {
     const char* bug;
     const char* caught_by;  // Part of what the checker says.
     bool only_lifetimes = false;
 };
 
-class PartitionRunMutants : public testing::TestWithParam<Planted> {};
+class PartitionRunMutants : public testing::TestWithParam<PartitionBugRow> {};
 
 TEST_P(PartitionRunMutants, AreCaught) {
     expect_caught(GetParam().bug, GetParam().caught_by, 400, [](std::uint64_t seed) {
-        PartitionRun run = run_of(seed);
+        PartitionRun run = partition_run(seed);
         run.only_lifetimes = GetParam().only_lifetimes;
         return run_partitions(run);
     });
@@ -91,15 +92,15 @@ TEST_P(PartitionRunMutants, AreCaught) {
 
 INSTANTIATE_TEST_SUITE_P(
     Partitions, PartitionRunMutants,
-    testing::Values(Planted{"partition_forgets_proposals", "not linearizable"},
-                    Planted{"partition_ignores_overlay", "not linearizable"},
-                    Planted{"partition_answers_the_neighbour", ""},
-                    Planted{"partition_expires_beyond_ceiling", "came back", true},
-                    Planted{"partition_stamps_go_back", "was stamped after"},
-                    Planted{"partition_claims_to_be_recent", "a replica showed"},
-                    Planted{"partition_answers_too_early", "a replica showed"},
-                    Planted{"partition_past_stays_open", "as it was before"},
-                    Planted{"coordinator_forgets_attempts", "not linearizable"}),
+    testing::Values(PartitionBugRow{"partition_forgets_proposals", "not linearizable"},
+                    PartitionBugRow{"partition_ignores_overlay", "not linearizable"},
+                    PartitionBugRow{"partition_answers_the_neighbour", ""},
+                    PartitionBugRow{"partition_expires_beyond_ceiling", "came back", true},
+                    PartitionBugRow{"partition_stamps_go_back", "was stamped after"},
+                    PartitionBugRow{"partition_claims_to_be_recent", "a replica showed"},
+                    PartitionBugRow{"partition_answers_too_early", "a replica showed"},
+                    PartitionBugRow{"partition_past_stays_open", "as it was before"},
+                    PartitionBugRow{"coordinator_forgets_attempts", "not linearizable"}),
     [](const auto& info) { return std::string(info.param.bug); });
 
 #endif
