@@ -112,7 +112,7 @@ TEST_F(LoginVariables, AnAuthorityMeansTls) {
 }
 
 TEST(Login, TheLoadLogsIn) {
-    const auto redis = Server::redis({"--requirepass", "hunter2"});
+    const auto redis = PeerServer::redis({"--requirepass", "hunter2"});
     const auto bench = [&](const std::string& password) {
         return run_line("bench kv --for 1s --clients 2 --strict --endpoints redis://:" + password +
                         "@127.0.0.1:" + redis->port());

@@ -23,12 +23,12 @@ inline std::string free_port() {
 }
 
 // A server with a temporary directory, which the destructor removes.
-class Server {
+class PeerServer {
 public:
     using Words = std::vector<std::string>;
 
-    static std::unique_ptr<Server> redis(const Words& more = {}) {
-        auto server = std::make_unique<Server>();
+    static std::unique_ptr<PeerServer> redis(const Words& more = {}) {
+        auto server = std::make_unique<PeerServer>();
         Words words = {"redis-server", "--port", server->port_, "--bind",          "127.0.0.1",
                        "--save",       "",       "--dir",       server->directory_};
         words.insert(words.end(), more.begin(), more.end());
@@ -38,8 +38,8 @@ public:
     }
 
     // etcd logs a lot when the disk is slow. It logs to a file, because a pipe would fill up.
-    static std::unique_ptr<Server> etcd() {
-        auto server = std::make_unique<Server>();
+    static std::unique_ptr<PeerServer> etcd() {
+        auto server = std::make_unique<PeerServer>();
         const std::string client = "http://127.0.0.1:" + server->port_;
         const std::string peer = "http://127.0.0.1:" + free_port();
         server->start({"etcd", "--name", "a", "--data-dir", server->directory_ + "/data",
@@ -51,13 +51,13 @@ public:
         return server;
     }
 
-    Server() { EXPECT_NE(::mkdtemp(directory_.data()), nullptr); }
-    ~Server() {
+    PeerServer() { EXPECT_NE(::mkdtemp(directory_.data()), nullptr); }
+    ~PeerServer() {
         process_.reset();
         std::filesystem::remove_all(directory_);
     }
-    Server(const Server&) = delete;
-    Server& operator=(const Server&) = delete;
+    PeerServer(const PeerServer&) = delete;
+    PeerServer& operator=(const PeerServer&) = delete;
 
     [[nodiscard]] const std::string& port() const { return port_; }
     [[nodiscard]] std::string at() const { return " --endpoints 127.0.0.1:" + port_; }

@@ -11,9 +11,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class Planet {
+class ServerPlanet {
 public:
-    Planet() {
+    ServerPlanet() {
         EXPECT_NE(::mkdtemp(directory_.data()), nullptr);
         Dev ports{.nodes_per_region = 1, .resp = 22'100, .http = 22'150};
         while (!check_ports(ports) && ports.resp < 50'000) {
@@ -27,12 +27,12 @@ public:
         EXPECT_TRUE(started.has_value()) << started.error().detail;
         process_.emplace(std::move(*started));
     }
-    ~Planet() {
+    ~ServerPlanet() {
         process_.reset();
         std::filesystem::remove_all(directory_);
     }
-    Planet(const Planet&) = delete;
-    Planet& operator=(const Planet&) = delete;
+    ServerPlanet(const ServerPlanet&) = delete;
+    ServerPlanet& operator=(const ServerPlanet&) = delete;
 
     [[nodiscard]] bool becomes_ready() {
         auto line = process_->hear(60s);
@@ -70,7 +70,7 @@ private:
 };
 
 TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
-    Planet planet;
+    ServerPlanet planet;
     ASSERT_TRUE(planet.becomes_ready());
     planet.says("region status", "Dublin, Ireland");
     planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");

@@ -12,7 +12,7 @@ namespace distkv::cli {
 namespace {
 
 TEST(CheckKv, FindsNothingWrongWithRedis) {
-    const auto server = Server::redis();
+    const auto server = PeerServer::redis();
     const Ran ran = run_line("check kv --for 3s --json" + server->at());
     EXPECT_EQ(ran.code, Exit::kFine) << ran.out << ran.err;
     const auto answer = boost::json::parse(ran.last_line()).as_object();

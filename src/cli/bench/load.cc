@@ -42,7 +42,7 @@ time::Duration processor_time() {
     return span(usage.ru_utime) + span(usage.ru_stime);
 }
 
-Result<void> validate(const BenchLoad& options) {
+Result<void> validate_load(const BenchLoad& options) {
     const std::uint64_t under_way = options.clients * options.pipeline;
     if (options.size.max > kBytesUnderWayMax / under_way) {
         return fail(Errc::kInvalid,
@@ -134,7 +134,7 @@ Task<Result<LoadReport>> measure(World& world, const BenchLoad& options, Login& 
 }  // namespace
 
 Exit run_bench_load(const BenchLoad& options, const Output& output) {
-    if (const Result<void> valid = validate(options); !valid) {
+    if (const Result<void> valid = validate_load(options); !valid) {
         return complain(output, Exit::kBadUsage, valid.error().detail);
     }
     Result<Login> login = options.server == BenchLoad::Server::kEtcd

@@ -35,7 +35,7 @@ void expect_no_trouble(const json::object& report) {
 }
 
 TEST(BenchLoad, RedisTakesTheWorkloads) {
-    const auto redis = Server::redis();
+    const auto redis = PeerServer::redis();
     const std::string line = "bench kv --keys 1000" + redis->at();
     const json::object mixed = report_of(line + " --workload a --load");
     expect_no_trouble(mixed);
@@ -55,7 +55,7 @@ TEST(BenchLoad, RedisTakesTheWorkloads) {
 }
 
 TEST(BenchLoad, AClusterIsAskedForItsLeaders) {
-    const auto redis = Server::redis({"--cluster-enabled", "yes"});
+    const auto redis = PeerServer::redis({"--cluster-enabled", "yes"});
     const auto added = os::run_program(
         {.words = {"redis-cli", "-p", redis->port(), "CLUSTER", "ADDSLOTSRANGE", "0", "16383"},
          .limit = 10s,
@@ -67,7 +67,7 @@ TEST(BenchLoad, AClusterIsAskedForItsLeaders) {
 }
 
 TEST(BenchLoad, EtcdTakesTheSameLoad) {
-    const auto etcd = Server::etcd();
+    const auto etcd = PeerServer::etcd();
     const std::string line = "bench etcd --keys 200 --size 20000" + etcd->at();
     expect_no_trouble(report_of(line + " --workload put"));
     const json::object mixed = report_of(line + " --workload f --clients 130 --load");
@@ -77,14 +77,14 @@ TEST(BenchLoad, EtcdTakesTheSameLoad) {
 }
 
 TEST(BenchLoad, PeopleGetATableAndWhatWentWrong) {
-    const auto redis = Server::redis({"--requirepass", "secret"});
+    const auto redis = PeerServer::redis({"--requirepass", "secret"});
     const Ran refused = run_line("bench kv --for 1s --workload get" + redis->at());
     EXPECT_EQ(refused.code, Exit::kRefused);
     EXPECT_TRUE(refused.out.contains("errors: NOAUTH")) << refused.out;
     EXPECT_TRUE(refused.out.contains("the first one: NOAUTH Authentication")) << refused.out;
     EXPECT_EQ(run_line("bench kv --strict" + redis->at()).code, Exit::kRefused);
 
-    const auto open = Server::redis();
+    const auto open = PeerServer::redis();
     const Ran missed = run_line("bench kv --for 1s --workload get" + open->at());
     EXPECT_EQ(missed.code, Exit::kFine);
     for (const char* words : {"workload get: 100,000 keys, uniform; 50 clients", "p99.9",

@@ -33,8 +33,8 @@ std::vector<const Settings*> proxies_of(const std::vector<Settings>& nodes) {
     return proxies;
 }
 
-void print_regions(const DevPlan& plan, const std::vector<const Settings*>& proxies,
-                   const Output& output) {
+void print_dev_regions(const DevPlan& plan, const std::vector<const Settings*>& proxies,
+                       const Output& output) {
     std::vector<Column> columns{{"region"}, {"city"}, {"Redis clients"}, {"HTTP"}};
     for (const Settings* proxy : proxies) {
         columns.push_back({"to " + proxy->region, Align::kRight});
@@ -96,7 +96,7 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took, 
                << (planet && each == 1 ? "" : " of " + counted(each, "node"))
                << (planet ? " are" : " is") << " ready after " << short_text(took) << ".\n\n";
     if (planet) {
-        print_regions(plan, proxies, output);
+        print_dev_regions(plan, proxies, output);
         output.out << "\nHTTP for all of them: " << plan.http
                    << "; X-Region says where a client is.\n"
                    << "The planet on a map: http://" << plan.http << '\n';

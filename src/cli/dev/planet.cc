@@ -25,7 +25,7 @@ std::string regions_of(const Fault& fault) {
     return regions;
 }
 
-void print_faults(const FaultList& list, const Output& output) {
+void print_fault_list(const FaultList& list, const Output& output) {
     output.out << (list.faults.empty() ? "There are no faults.\n" : "");
     for (const Fault& fault : list.faults) {
         output.out << fault_text(fault) << ".\n";
@@ -34,13 +34,13 @@ void print_faults(const FaultList& list, const Output& output) {
 
 Task<Result<void>> planet_status(const AdminClient& client, const Output& output) {
     const FaultList list = CO_TRY(co_await client.ask(kListFaults));
-    co_return show(list, print_faults, output);
+    co_return show(list, print_fault_list, output);
 }
 
 Task<Result<void>> inject(const AdminClient& client, Fault fault, const Output& output) {
     std::erase(fault.regions, "");
     const FaultList list = CO_TRY(co_await client.ask(kInjectFault, fault));
-    co_return show(list, print_faults, output);
+    co_return show(list, print_fault_list, output);
 }
 
 }  // namespace

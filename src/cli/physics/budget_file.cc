@@ -83,7 +83,7 @@ Result<void> take_span(const toml::table& table, std::string_view name, const st
     return {};
 }
 
-Result<geo::Coordinates> coordinates_of(const std::string& text, const std::string& where) {
+Result<geo::Coordinates> locate_place(const std::string& text, const std::string& where) {
     const auto place = geo::locate(text);
     if (!place) {
         return fail(Errc::kInvalid, where + place.error().detail);
@@ -135,7 +135,7 @@ Result<Node> read_service(const std::string& name, const toml::node& value) {
         return fail(Errc::kInvalid, where + R"(has no region; use region = "us-east")");
     }
     node.service.region = *region;
-    node.service.at = TRY(coordinates_of(*region, where));
+    node.service.at = TRY(locate_place(*region, where));
     node.service.processing = processing.value_or(0s);
     node.calls = TRY(take_calls(*table, where));
     return node;
@@ -154,7 +154,7 @@ Result<geo::ServiceTreeOptions> read_options(const toml::table& file) {
     TRY(take<std::string>(file, "client", "", R"("us-east")", client));
     options.patience = patience.value_or(options.patience);
     if (client) {
-        options.client = TRY(coordinates_of(*client, "client: "));
+        options.client = TRY(locate_place(*client, "client: "));
     }
     return options;
 }

@@ -21,17 +21,17 @@ Until then commit-wait is off. Everything else goes on: data flows, and leases a
 rest on the monotonic clock.
 )";
 
-struct Answer {
+struct ClockAnswer {
     time::SourcesVerdict verdict;
     base::Result<time::Duration> epsilon;
 };
 
-Answer judge(const ClockQuestion& question, const MachineClock& machine) {
+ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
     time::EpsilonOptions options;
     options.limit = question.limit;
     options.declared = question.declared;
-    Answer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
-                  base::fail(base::Errc::kRetry, "")};
+    ClockAnswer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
+                       base::fail(base::Errc::kRetry, "")};
     answer.epsilon =
         answer.verdict.epsilon
             ? answer.verdict.epsilon->at(machine.mono)
@@ -39,7 +39,7 @@ Answer judge(const ClockQuestion& question, const MachineClock& machine) {
     return answer;
 }
 
-void print_sources(const Answer& answer, const Output& output) {
+void print_sources(const ClockAnswer& answer, const Output& output) {
     Table table({{"source"}, {"trusted"}, {"why"}});
     for (const time::SourceVerdict& source : answer.verdict.sources) {
         table.row({std::string(time::name_of(source.source)),
@@ -50,7 +50,7 @@ void print_sources(const Answer& answer, const Output& output) {
     output.out << '\n';
 }
 
-void print_answer(const Answer& answer, const MachineClock& machine, const Output& output) {
+void print_reading(const ClockAnswer& answer, const MachineClock& machine, const Output& output) {
     const auto bold = [&](const char* text) {
         return painted(text, Tone::kBold, output.out_colours);
     };
@@ -70,7 +70,7 @@ void print_answer(const Answer& answer, const MachineClock& machine, const Outpu
                << ", by " << time::name_of(answer.verdict.epsilon->source) << '\n';
 }
 
-Json json_of(const Answer& answer, const MachineClock& machine) {
+Json json_of(const ClockAnswer& answer, const MachineClock& machine) {
     Json::Array sources;
     for (const time::SourceVerdict& source : answer.verdict.sources) {
         sources.emplace_back(Json::Object{{"source", time::name_of(source.source)},
@@ -95,12 +95,12 @@ Json json_of(const Answer& answer, const MachineClock& machine) {
 }  // namespace
 
 Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output) {
-    const Answer answer = judge(question, machine);
+    const ClockAnswer answer = judge(question, machine);
     if (question.json) {
         output.out << json_of(answer, machine).line() << '\n';
     } else {
         print_sources(answer, output);
-        print_answer(answer, machine, output);
+        print_reading(answer, machine, output);
     }
     return answer.epsilon ? Exit::kFine : Exit::kRefused;
 }

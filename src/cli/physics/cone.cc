@@ -49,7 +49,7 @@ std::string meaning(const geo::ConeVerdict& verdict) {
                      " may have influenced the " + (verdict.first < 0 ? "second" : "first");
 }
 
-Tone tone_of(geo::Cone cone) {
+Tone tone_of_cone(geo::Cone cone) {
     return cone == geo::Cone::kUnknown ? Tone::kWarn : Tone::kGood;
 }
 
@@ -67,7 +67,8 @@ void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& ver
                << "\n\n"
                << verdict.arithmetic << '\n'
                << painted("verdict   ", Tone::kBold, output.out_colours)
-               << painted(geo::name_of(verdict.cone), tone_of(verdict.cone), output.out_colours)
+               << painted(geo::name_of(verdict.cone), tone_of_cone(verdict.cone),
+                          output.out_colours)
                << ": " << meaning(verdict) << '\n';
 }
 

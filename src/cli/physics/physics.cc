@@ -37,7 +37,7 @@ struct Pair {
     time::Timeouts timeouts;
 };
 
-Result<Region> region_of(const std::string& word) {
+Result<Region> parse_region(const std::string& word) {
     if (word.find(',') != std::string::npos) {
         return Region{printable(word), "", TRY(geo::parse_coordinates(word))};
     }
@@ -52,7 +52,7 @@ std::string meant_verb(const std::string& word) {
     return near.empty() ? "" : "distkv physics has no verb " + in_quotes(word) + "; " + near;
 }
 
-Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
+Result<std::vector<Region>> parse_regions(const std::vector<std::string>& places) {
     if (places.size() < 2 || places.size() > kPlacesMax) {
         return fail(Errc::kInvalid, std::to_string(places.size()) +
                                         (places.size() == 1 ? " place" : " places") +
@@ -60,10 +60,10 @@ Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
     }
     std::vector<Region> regions;
     for (const std::string& place : places) {
-        if (std::string meant = meant_verb(place); !meant.empty() && !region_of(place)) {
+        if (std::string meant = meant_verb(place); !meant.empty() && !parse_region(place)) {
             return fail(Errc::kInvalid, std::move(meant));
         }
-        Region region = TRY(region_of(place));
+        Region region = TRY(parse_region(place));
         if (std::ranges::find(regions, region.name, &Region::name) != regions.end()) {
             return fail(Errc::kInvalid, in_quotes(place) + " is the place " + region.name +
                                             ", which is already listed; name each place once");
@@ -77,8 +77,8 @@ Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
 Result<geo::RegionPair> pair_named(std::string_view word, const geo::RouteGraph& graph) {
     for (std::size_t dash = word.find('-'); dash != std::string_view::npos;
          dash = word.find('-', dash + 1)) {
-        const auto a = region_of(std::string(word.substr(0, dash)));
-        const auto b = region_of(std::string(word.substr(dash + 1)));
+        const auto a = parse_region(std::string(word.substr(0, dash)));
+        const auto b = parse_region(std::string(word.substr(dash + 1)));
         if (a && b && graph.regions().contains(a->name) && graph.regions().contains(b->name)) {
             return geo::RegionPair{a->name, b->name};
         }
@@ -274,7 +274,7 @@ struct Answer {
 };
 
 Result<Answer> answer(const Physics& options) {
-    Answer answer{TRY(regions_of(options.places)), {}, {}};
+    Answer answer{TRY(parse_regions(options.places)), {}, {}};
     answer.graph = TRY(graph_of(answer.regions, options.route_factor));
     geo::RouteGraph after = answer.graph;
     for (const std::string& word : options.cuts) {

@@ -19,17 +19,17 @@ namespace {
 
 constexpr std::string_view kAuthority = "ca";
 
-struct Files {
+struct CertificateFiles {
     std::string certificate;
     std::string key;
 };
-Files files_of(const Cert& options, std::string_view name) {
+CertificateFiles files_of(const Cert& options, std::string_view name) {
     const std::string base = (std::filesystem::path(options.out) / name).string();
     return {.certificate = base + ".pem", .key = base + ".key"};
 }
 
 // Writes both files or neither.
-Result<void> write_new(const Files& files, const os::Credentials& made) {
+Result<void> write_new(const CertificateFiles& files, const os::Credentials& made) {
     TRY(write_private(files.key, made.key));
     const auto written = write_private(files.certificate, made.certificate);
     if (!written) {
@@ -38,7 +38,7 @@ Result<void> write_new(const Files& files, const os::Credentials& made) {
     return written;
 }
 
-Result<Files> certify(const Cert& options, bool is_for_user) {
+Result<CertificateFiles> certify(const Cert& options, bool is_for_user) {
     if (!directory::is_name(options.name) || options.name.front() == '.' ||
         options.name == kAuthority) {
         return base::fail(Errc::kInvalid, "a certificate cannot be called '" + options.name +
@@ -46,7 +46,7 @@ Result<Files> certify(const Cert& options, bool is_for_user) {
                                               (is_for_user ? "alice" : "node-1") +
                                               " (up to 64 of a-z 0-9 _ - .)");
     }
-    const Files authority = files_of(options, kAuthority);
+    const CertificateFiles authority = files_of(options, kAuthority);
     const auto signer = read_authority(authority.certificate, authority.key);
     if (!signer) {
         return base::fail(Errc::kInvalid, signer.error().detail + "; `distkv cert create --out " +
@@ -60,7 +60,7 @@ Result<Files> certify(const Cert& options, bool is_for_user) {
         return base::fail(Errc::kInvalid, authority.certificate + ", " + authority.key + ": " +
                                               made.error().detail);
     }
-    Files files = files_of(options, options.name);
+    CertificateFiles files = files_of(options, options.name);
     TRY(write_new(files, *made));
     return files;
 }
@@ -71,7 +71,7 @@ Exit run_cert_create(const Cert& options, const Output& output) {
     if (const auto made = make_private_folder(options.out); !made) {
         return complain(output, Exit::kBadUsage, made.error().detail);
     }
-    const Files files = files_of(options, kAuthority);
+    const CertificateFiles files = files_of(options, kAuthority);
     const auto written = write_new(
         files,
         os::make_authority({.name = "DistKV nodes", .days = static_cast<unsigned>(options.days)}));
@@ -86,7 +86,7 @@ Exit run_cert_create(const Cert& options, const Output& output) {
 }
 
 Exit run_cert_node(const Cert& options, const Output& output) {
-    const Result<Files> files = certify(options, false);
+    const Result<CertificateFiles> files = certify(options, false);
     if (!files) {
         return complain(output, Exit::kBadUsage, files.error().detail);
     }
@@ -98,7 +98,7 @@ Exit run_cert_node(const Cert& options, const Output& output) {
 }
 
 Exit run_cert_client(const Cert& options, const Output& output) {
-    const Result<Files> files = certify(options, true);
+    const Result<CertificateFiles> files = certify(options, true);
     if (!files) {
         return complain(output, Exit::kBadUsage, files.error().detail);
     }

@@ -27,7 +27,7 @@ namespace {
 constexpr base::NodeId kNobodyYet{1};
 constexpr time::Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
 
-using Outcome = Result<std::optional<Identity>>;
+using Entered = Result<std::optional<Identity>>;
 
 // Port 0 becomes a placeholder until the real one is known; no one calls it before then.
 std::uint16_t port_in(const std::string& endpoint) {
@@ -35,7 +35,7 @@ std::uint16_t port_in(const std::string& endpoint) {
     return at && at->port != 0 ? at->port : std::uint16_t{1};
 }
 
-Outcome run_in_small_world(const ServerOptions& options, os::NodeOptions small,
+Entered run_in_small_world(const ServerOptions& options, os::NodeOptions small,
                            const std::function<Task<Result<Identity>>(World&)>& main) {
     small.node = kNobodyYet;
     small.data_directory = options.settings.data;
@@ -45,7 +45,7 @@ Outcome run_in_small_world(const ServerOptions& options, os::NodeOptions small,
     small.log_dial = &options.log_dial;
     small.log_lines = options.log_lines;
     const auto node = TRY(os::Node::make(std::move(small)));
-    Outcome outcome;
+    Entered outcome;
     node->start([&](World& world) -> Task<void> { outcome = co_await main(world); });
     node->join();
     return outcome;
@@ -75,7 +75,7 @@ Task<Result<Identity>> become_member(World& world, const Settings& settings, Ide
     co_return identity;
 }
 
-Outcome join_cluster(const ServerOptions& options, const Identity& identity) {
+Entered join_cluster(const ServerOptions& options, const Identity& identity) {
     const Settings& settings = options.settings;
     const std::string token = TRY(join_token(settings));
     const std::string fingerprint = node::fingerprint_in(token);
@@ -121,7 +121,7 @@ Task<Result<Identity>> become_founder(World& world, const ServerOptions& options
     co_return identity;
 }
 
-Outcome found_cluster(const ServerOptions& options, const Identity& identity) {
+Entered found_cluster(const ServerOptions& options, const Identity& identity) {
     // This world belongs to no cluster, so it refuses all that call.
     ForeignCall call;
     os::NodeOptions listening;
@@ -153,7 +153,7 @@ Task<Result<Identity>> read_identity(World& world, const Settings& settings, boo
 
 }  // namespace
 
-Outcome learn_identity(const ServerOptions& options) {
+Entered learn_identity(const ServerOptions& options) {
     bool is_claimed = false;
     std::optional<Identity> identity = TRY(run_in_small_world(options, {}, [&](World& world) {
         return read_identity(world, options.settings, is_claimed);

@@ -16,7 +16,7 @@ using node::Settings;
 
 namespace {
 
-Result<Settings> settings_of(const Server& options) {
+Result<Settings> read_settings(const Server& options) {
     return node::parse_settings(TRY(read_config_file(options.config)), options.config,
                                 options.environment);
 }
@@ -53,7 +53,7 @@ Exit complain_of_settings(const Output& output, std::string_view mistakes) {
 }
 
 Exit serve_once(const Server& options, const Output& output, bool& again) {
-    const auto settings = settings_of(options);
+    const auto settings = read_settings(options);
     if (!settings) {
         return complain_of_settings(output, settings.error().detail);
     }
@@ -62,7 +62,7 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
         {.settings = *settings,
          .log_dial = dial,
          .stop_on_signals = true,
-         .read_again = [&options] { return settings_of(options); },
+         .read_again = [&options] { return read_settings(options); },
          .start_again = [&again] { again = true; },
          .checks_for_other_clusters = true,
          .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});

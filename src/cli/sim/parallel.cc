@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kBeat = 100ms;
+constexpr auto kLookEvery = 100ms;
 
 struct Slot {
     std::unique_ptr<sim::RunReport> report;  // Written before `done`, read after it.
@@ -54,7 +54,7 @@ void run_in_parallel(const ParallelRuns& runs) {
         workers.back()->push([&] { work_off(board, runs); });
     }
     for (std::size_t taken = 0; taken < runs.count;) {
-        static_cast<void>(board.news.try_acquire_for(kBeat));
+        static_cast<void>(board.news.try_acquire_for(kLookEvery));
         while (taken < runs.count && board.slots[taken].done.load(std::memory_order_acquire)) {
             runs.take(*board.slots[taken].report);
             board.slots[taken].report.reset();

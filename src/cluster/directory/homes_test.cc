@@ -10,9 +10,9 @@ namespace {
 
 using enum base::Errc;
 
-constexpr KeyspaceId kDefault{1};
-constexpr RegionId kHome{1};
-constexpr RegionId kAway{2};
+constexpr KeyspaceId kMoving{1};
+constexpr RegionId kFirstHome{1};
+constexpr RegionId kNextHome{2};
 constexpr RegionId kFar{3};
 
 struct ThreeBranches {
@@ -31,12 +31,12 @@ ThreeBranches three_branches() {
         done(state, join_of(number, number == 2 ? "away" : "far"));
         done(state, Activate{NodeId{number}});
     }
-    done(state, SetRegions{kDefault, 1, {kHome, kAway, kFar}});
-    done(state, OpenBranches{kDefault, kAway, {{NodeId{2}}}});
-    done(state, OpenBranches{kDefault, kFar, {{NodeId{3}}}});
-    all.home = state.branches_in(kDefault).front();
-    all.away = state.branches_in(kDefault, kAway).front();
-    all.far = state.branches_in(kDefault, kFar).front();
+    done(state, SetRegions{kMoving, 1, {kFirstHome, kNextHome, kFar}});
+    done(state, OpenBranches{kMoving, kNextHome, {{NodeId{2}}}});
+    done(state, OpenBranches{kMoving, kFar, {{NodeId{3}}}});
+    all.home = state.branches_in(kMoving).front();
+    all.away = state.branches_in(kMoving, kNextHome).front();
+    all.far = state.branches_in(kMoving, kFar).front();
     return all;
 }
 
@@ -55,7 +55,7 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     const NodeId node = state.apply(join).value().node;
     ASSERT_TRUE(state.apply(Activate{node}));
     EXPECT_TRUE(state.apply(SetDirectoryVoters{{NodeId{1}, node}}));
-    refused(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}}, kInvalid,
+    refused(state, SetRegions{kMoving, 2, {kFirstHome, state.find(node)->region}}, kInvalid,
             "vote holds no data");
     CreateKeyspace anywhere{
         .name = "any", .policy = {.replication_factor = 2}, .placement = {{node}}};
@@ -70,24 +70,24 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
 TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     auto [state, home, away, far] = three_branches();
     EXPECT_EQ(state.home_wanted(home), std::nullopt);
-    ASSERT_TRUE(state.apply(SetRegions{kDefault, 2, {kAway, kHome, kFar}})->changed);
+    ASSERT_TRUE(state.apply(SetRegions{kMoving, 2, {kNextHome, kFirstHome, kFar}})->changed);
     EXPECT_EQ(state.home_wanted(home), away);
-    refused(state, PauseRegion{kDefault, kAway, true}, kInvalid, "has its home in");
-    refused(state, PauseRegion{kDefault, kHome, true}, kInvalid, "has its home in");
-    refused(state, SetRegions{kDefault, 3, {kAway, kFar}}, kInvalid, "move it first");
+    refused(state, PauseRegion{kMoving, kNextHome, true}, kInvalid, "has its home in");
+    refused(state, PauseRegion{kMoving, kFirstHome, true}, kInvalid, "has its home in");
+    refused(state, SetRegions{kMoving, 3, {kNextHome, kFar}}, kInvalid, "move it first");
 
     const MoveHome move{.group = home, .to = away, .epoch = 1, .after = at(5)};
     done_once(state, move);
     for (const State& each : {state, State::decode(state.encode()).value()}) {
-        EXPECT_EQ(each.branch_of(kDefault, {0}), away);
-        EXPECT_EQ(each.branch_of(kDefault, {0}, kHome), home);
+        EXPECT_EQ(each.branch_of(kMoving, {0}), away);
+        EXPECT_EQ(each.branch_of(kMoving, {0}, kFirstHome), home);
         EXPECT_EQ(each.followers_of(away), (std::set{home, far}));
         EXPECT_TRUE(each.followers_of(home).empty());
         EXPECT_EQ(each.find(far)->epoch, 2);
         EXPECT_EQ(each.find(away)->after, at(5));
         EXPECT_EQ(each.home_wanted(away), std::nullopt);
     }
-    EXPECT_TRUE(state.apply(SetRegions{kDefault, 3, {kAway, kFar}})->changed);
+    EXPECT_TRUE(state.apply(SetRegions{kMoving, 3, {kNextHome, kFar}})->changed);
     EXPECT_EQ(state.find(home), nullptr);
 }
 
@@ -108,8 +108,8 @@ TEST(DirectoryHomes, DoNotMoveByAnOldPlan) {
     refused(state, MoveHome{.group = away, .to = far, .epoch = 1}, kInvalid, "is at epoch 2");
     refused(state, MoveHome{.group = away, .to = GroupId{99}, .epoch = 2}, kNotFound,
             "there is no partition 99");
-    done(state, PauseRegion{kDefault, kFar, true});
-    refused(state, SetRegions{kDefault, 2, {kFar, kAway, kHome}}, kInvalid, "resume it");
+    done(state, PauseRegion{kMoving, kFar, true});
+    refused(state, SetRegions{kMoving, 2, {kFar, kNextHome, kFirstHome}}, kInvalid, "resume it");
 }
 
 // A leader's confirmation is delayed, while its successor drops that standby and wants it again.
@@ -145,7 +145,7 @@ TEST(DirectoryHomes, KeepTheirStandbysOnceTheirNodesAreRemoved) {
 
 TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     auto [state, home, away, far] = three_branches();
-    ASSERT_EQ(state.find(kDefault)->protection.acknowledge, Acknowledge::kSemiSync);
+    ASSERT_EQ(state.find(kMoving)->protection.acknowledge, Acknowledge::kSemiSync);
     const FailOver silent{.homes = {{home, 1}}, .at = at(5), .silent_ms = 2000};
     done_once(state, silent);
     refused(state, SetStandbys{home, 2, 0, {}, {away}}, kInvalid, "is deposed");
@@ -164,14 +164,14 @@ TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     EXPECT_TRUE(state.apply(lossy)->changed);
     EXPECT_EQ(state.find(away)->standbys.confirmed, std::vector{far});
     EXPECT_EQ(state.home_wanted(away), std::nullopt) << "it does not fail back";
-    ASSERT_EQ(state.find(kDefault)->failovers.size(), 1);
-    const Failover& told = state.find(kDefault)->failovers.front();
+    ASSERT_EQ(state.find(kMoving)->failovers.size(), 1);
+    const Failover& told = state.find(kMoving)->failovers.front();
     EXPECT_TRUE(told.is_finished());
     EXPECT_EQ(std::tuple(told.from, told.to, told.finished, told.kept_until),
-              std::tuple(kHome, kAway, at(6), at(3)));
-    EXPECT_FALSE(state.apply(GiveUpCut{kDefault, at(2)})->changed);
+              std::tuple(kFirstHome, kNextHome, at(6), at(3)));
+    EXPECT_FALSE(state.apply(GiveUpCut{kMoving, at(2)})->changed);
     EXPECT_TRUE(told.is_cut);
-    EXPECT_TRUE(state.apply(GiveUpCut{kDefault, at(3)})->changed);
+    EXPECT_TRUE(state.apply(GiveUpCut{kMoving, at(3)})->changed);
     EXPECT_FALSE(told.is_cut);
     EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
 }

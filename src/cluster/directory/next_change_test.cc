@@ -12,7 +12,7 @@ namespace {
 
 using Ids = std::vector<std::uint64_t>;
 
-constexpr GroupId kGroup{2};
+constexpr GroupId kChangingGroup{2};
 
 raft::Membership membership(const Ids& voters, const Ids& learners, const Ids& outgoing = {}) {
     raft::Membership made;
@@ -27,7 +27,7 @@ raft::Membership membership(const Ids& voters, const Ids& learners, const Ids& o
     return made;
 }
 
-std::string text_of(const std::optional<raft::Change>& change) {
+std::string text_of_change(const std::optional<raft::Change>& change) {
     if (!change) {
         return "nothing";
     }
@@ -65,7 +65,7 @@ struct Case {
 State state_of(const Case& which) {
     Contents contents = cluster_of(9, 1, which.factor).contents();
     contents.cluster.next_replica = ReplicaId{100};
-    Branch& branch = contents.branches.at(kGroup);
+    Branch& branch = contents.branches.at(kChangingGroup);
     branch.replicas.clear();
     branch.initial = {ReplicaId{99}};
     branch.reported_index = 5;
@@ -134,10 +134,10 @@ TEST(NextChange, OfAPartition) {
     for (const Case& which : partition_cases) {
         const State state = state_of(which);
         const auto now = membership(which.now.voters, which.now.learners, which.now.outgoing);
-        const auto change = next_change(state, kGroup, now, [&](ReplicaId id) {
+        const auto change = next_change(state, kChangingGroup, now, [&](ReplicaId id) {
             return std::ranges::find(which.caught_up, id.value) != which.caught_up.end();
         });
-        EXPECT_EQ(text_of(change), which.expected) << which.name;
+        EXPECT_EQ(text_of_change(change), which.expected) << which.name;
         if (change) {
             EXPECT_TRUE(raft::apply(*change, now).has_value()) << which.name;
         }
@@ -148,7 +148,9 @@ TEST(NextChange, NobodyElseLeavesAJointMembershipThatStays) {
     const State state = cluster_of(3);
     raft::Membership joint = membership({4, 5}, {}, {4});
     joint.auto_leave = false;
-    EXPECT_EQ(text_of(next_change(state, kGroup, joint, [](ReplicaId) { return true; })), "leave");
+    EXPECT_EQ(
+        text_of_change(next_change(state, kChangingGroup, joint, [](ReplicaId) { return true; })),
+        "leave");
 }
 
 TEST(NextChange, OfADroppedOrUnknownPartitionThereIsNone) {
@@ -156,7 +158,7 @@ TEST(NextChange, OfADroppedOrUnknownPartitionThereIsNone) {
     const auto always = [](ReplicaId) { return true; };
     EXPECT_EQ(next_change(state, GroupId{9}, membership({1}, {}), always), std::nullopt);
     ASSERT_TRUE(state.apply(DropKeyspace{KeyspaceId{1}}).has_value());
-    EXPECT_EQ(next_change(state, kGroup, membership({1}, {}), always), std::nullopt);
+    EXPECT_EQ(next_change(state, kChangingGroup, membership({1}, {}), always), std::nullopt);
 }
 
 // Any wanted set of voters is reached by steps that each have a quorum.

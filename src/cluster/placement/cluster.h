@@ -19,6 +19,9 @@
 
 namespace distkv::placement {
 
+// Higher rates of requests count as this one, so that a sum of rates cannot overflow.
+inline constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
+
 using base::NodeId;
 using model::PartitionId;
 

@@ -4,12 +4,7 @@
 #include <tuple>
 
 namespace distkv::placement {
-namespace {
-
-// A sum of these must not overflow.
-constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
-
-}  // namespace
+namespace {}  // namespace
 
 std::vector<HotPartition> hot_partitions(const Cluster& cluster, const HotOptions& options) {
     std::vector<HotPartition> hot;

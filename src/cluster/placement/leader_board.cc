@@ -8,9 +8,6 @@
 namespace distkv::placement {
 namespace {
 
-// A sum of these must not overflow.
-constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
-
 void widen(Tally& tally, std::uint32_t percent) {
     for (std::size_t n = 0; n < tally.share.size(); ++n) {
         const Share slack = std::max(kReplica, tally.share[n] / 100 * percent);

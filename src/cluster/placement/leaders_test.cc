@@ -8,7 +8,7 @@
 namespace distkv::placement::test {
 namespace {
 
-constexpr std::uint64_t kCases = 200;
+constexpr std::uint64_t kLeaderCases = 200;
 
 std::map<NodeId, std::uint64_t> leads(const Cluster& cluster) {
     std::map<NodeId, std::uint64_t> counts;
@@ -166,7 +166,7 @@ TEST(Leaders, OthersMakeRoomForAPartitionThatIsTooMuch) {
 }
 
 TEST(LeadersProperty, CountsAreSharesAndThenNothingIsLeftToDo) {
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kLeaderCases; ++seed) {
         base::Rng rng(seed);
         Cluster cluster = random_cluster(rng, {.nodes_min = 3, .racks_max = 4, .even_racks = true});
         for (Keyspace& keyspace : cluster.keyspaces) {
@@ -200,7 +200,7 @@ TEST(LeadersProperty, CountsAreSharesAndThenNothingIsLeftToDo) {
 }
 
 TEST(LeadersProperty, WithRequestsNobodyIsOverloadedThatNeedNotBe) {
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kLeaderCases; ++seed) {
         base::Rng rng(seed);
         Cluster cluster = random_cluster(
             rng, {.nodes_min = 3, .nodes_max = 8, .keyspaces_max = 2, .partitions_max_log2 = 8});

@@ -8,7 +8,7 @@
 namespace distkv::placement::test {
 namespace {
 
-constexpr std::uint64_t kCases = 200;
+constexpr std::uint64_t kChangeCases = 200;
 
 NodeId next_id(const Cluster& cluster) {
     std::uint64_t most = 0;
@@ -90,7 +90,7 @@ bool has_active(const Cluster& cluster) {
 }
 
 TEST(PlannerChanges, AnyChangeIsRepairedAndThenNothingIsLeftToDo) {
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kChangeCases; ++seed) {
         base::Rng rng(seed);
         Cluster cluster = planned_cluster(
             rng, {.racks_max = 5, .weights = rng.below(2) == 0, .partitions_max_log2 = 6});
@@ -149,7 +149,7 @@ Movement node_goes(base::Rng& rng, const Shape& shape) {
 
 TEST(PlannerChanges, WhoComesGetsItsShareAndNothingElseMoves) {
     const Shape shape{.nodes_min = 2, .keyspaces_max = 1};
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kChangeCases; ++seed) {
         base::Rng rng(seed);
         const Movement movement = node_comes(rng, shape);
         ASSERT_EQ(movement.astray, 0U) << seed;
@@ -162,7 +162,7 @@ TEST(PlannerChanges, WhoComesGetsItsShareAndNothingElseMoves) {
 TEST(PlannerChanges, WhoGoesLosesWhatItHadAndNothingElseMoves) {
     const Shape shape{.nodes_min = 2, .keyspaces_max = 1};
     Movement all;
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kChangeCases; ++seed) {
         base::Rng rng(seed);
         const Movement movement = node_goes(rng, shape);
         ASSERT_LE(movement.astray, 1U) << seed;
@@ -176,7 +176,7 @@ TEST(PlannerChanges, WhoGoesLosesWhatItHadAndNothingElseMoves) {
 TEST(PlannerChanges, PlanningAnewAfterAFewMovesCostsNothing) {
     std::uint64_t at_once = 0;
     std::uint64_t in_pieces = 0;
-    for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+    for (std::uint64_t seed = 0; seed < kChangeCases; ++seed) {
         base::Rng rng(seed);
         Cluster cluster = planned_cluster(
             rng, {.nodes_min = 4, .racks_max = 4, .even_racks = true, .partitions_max_log2 = 5});
@@ -215,7 +215,7 @@ TEST(PlannerChanges, RacksWeightsAndManyKeyspacesCostFewMovesMore) {
     for (const Case& c : cases) {
         Movement come;
         Movement go;
-        for (std::uint64_t seed = 0; seed < kCases; ++seed) {
+        for (std::uint64_t seed = 0; seed < kChangeCases; ++seed) {
             base::Rng rng(seed);
             come += node_comes(rng, c.shape);
             go += node_goes(rng, c.shape);

@@ -28,7 +28,7 @@ std::uint64_t whole_up_to(std::uint64_t rounds) {
     return 16 + (8 * rounds * rounds);
 }
 
-std::size_t bytes_of(base::ByteView name, const KeyState& cells) {
+std::size_t bytes_of_key(base::ByteView name, const KeyState& cells) {
     std::size_t bytes = sizeof(commands::OpenKey) + name.size();
     for (const crdt::Effect& each : cells.all()) {
         bytes += each.cell.value.size();
@@ -182,12 +182,12 @@ Result<void> FetchedKeys::add(std::map<base::Bytes, FetchedKey> keys) {
         Key& key = keys_[name];
         ++key.rounds;
         if (!key.cells.core) {
-            bytes_ += bytes_of(name, *sent.core);
+            bytes_ += bytes_of_key(name, *sent.core);
             key.cells.core = std::move(sent.core);
             key.cells.last_gone = sent.last_gone;
         }
         for (auto& [element, cells] : sent.elements) {
-            const std::size_t bytes = bytes_of(element.second, cells);
+            const std::size_t bytes = bytes_of_key(element.second, cells);
             bytes_ += key.cells.elements.try_emplace(element, std::move(cells)).second ? bytes : 0;
         }
         key.cells.is_whole = key.cells.is_whole || sent.is_whole;

@@ -13,7 +13,7 @@ using world::Task;
 
 namespace {
 
-constexpr std::size_t kReadBytes = std::size_t{256} << 10;
+constexpr std::size_t kFileReadBytes = std::size_t{256} << 10;
 
 }  // namespace
 
@@ -24,7 +24,7 @@ Task<Result<void>> FileSink::write(base::Bytes piece) {
 }
 
 Task<Result<base::Bytes>> FileSource::read(std::size_t bytes_max) {
-    const std::size_t wanted = std::min<std::uint64_t>({bytes_max, kReadBytes, size_ - at_});
+    const std::size_t wanted = std::min<std::uint64_t>({bytes_max, kFileReadBytes, size_ - at_});
     base::Bytes piece = CO_TRY(co_await file_.read(at_, wanted));
     if (piece.size() != wanted) {
         co_return base::fail(Errc::kCorrupt, "a snapshot's file is shorter than it was");
@@ -37,7 +37,7 @@ Task<Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t c
     FileSource source(file, size);
     std::uint32_t found = 0;
     for (;;) {
-        const base::Bytes piece = CO_TRY(co_await source.read(kReadBytes));
+        const base::Bytes piece = CO_TRY(co_await source.read(kFileReadBytes));
         if (piece.empty()) {
             break;
         }

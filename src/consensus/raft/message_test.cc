@@ -27,7 +27,7 @@ base::Result<Message> decoded(base::ByteView bytes) {
 }
 
 // From replica 1 to replica 2, in term 300.
-Message of(MessageKind kind) {
+Message message_of(MessageKind kind) {
     Message m;
     m.kind = kind;
     m.from = {1};
@@ -41,21 +41,21 @@ Membership one_voter() {
 }
 
 Message vote_request(MessageKind kind) {
-    Message m = of(kind);
+    Message m = message_of(kind);
     m.at = {128, 299};
     m.hint = {5, 2};
     return m;
 }
 
 Message vote_answer(MessageKind kind) {
-    Message m = of(kind);
+    Message m = message_of(kind);
     m.hint = {5, 2};
     m.ceiling = {0x0123456789abcdef};
     return m;
 }
 
 Message append() {
-    Message m = of(MessageKind::kAppend);
+    Message m = message_of(MessageKind::kAppend);
     m.at = {7, 3};
     m.commit = 6;
     m.entries = {{8, 3, EntryKind::kNormal, Body("xyz")},
@@ -65,7 +65,7 @@ Message append() {
 }
 
 Message append_answer() {
-    Message m = of(MessageKind::kAppendAnswer);
+    Message m = message_of(MessageKind::kAppendAnswer);
     m.at = {7, 3};
     m.hint = {4, 2};
     m.rejected = m.forgot = true;
@@ -73,7 +73,7 @@ Message append_answer() {
 }
 
 Message heartbeat() {
-    Message m = of(MessageKind::kHeartbeat);
+    Message m = message_of(MessageKind::kHeartbeat);
     m.commit = 6;
     m.read_id = 9;
     m.sent_at = time::MonoTime(0x0102ns);
@@ -84,7 +84,7 @@ Message heartbeat() {
 }
 
 Message heartbeat_answer() {
-    Message m = of(MessageKind::kHeartbeatAnswer);
+    Message m = message_of(MessageKind::kHeartbeatAnswer);
     m.at = {7, 0};
     m.hint = {6, 0};
     m.read_id = 9;
@@ -95,7 +95,7 @@ Message heartbeat_answer() {
 }
 
 Message read_index(MessageKind kind) {
-    Message m = of(kind);
+    Message m = message_of(kind);
     m.context = 0xfedcba9876543210;
     return m;
 }
@@ -120,12 +120,12 @@ TEST(RaftMessage, GoldenBytesOfElections) {
         {vote_answer(MessageKind::kPreVoteAnswer), "01020102ac0288020502efcdab8967452301"},
         {vote_request(MessageKind::kVote), "01030102ac02098001ab020502"},
         {vote_answer(MessageKind::kVoteAnswer), "01040102ac0288020502efcdab8967452301"},
-        {of(MessageKind::kTransfer), "01090102ac0200"},
+        {message_of(MessageKind::kTransfer), "01090102ac0200"},
     });
 }
 
 TEST(RaftMessage, GoldenBytesOfReplication) {
-    Message sleep = of(MessageKind::kSleep);
+    Message sleep = message_of(MessageKind::kSleep);
     sleep.at = {7, 3};
     expect_golden({
         {append(),
@@ -138,7 +138,7 @@ TEST(RaftMessage, GoldenBytesOfReplication) {
         {heartbeat(), "01070102ac02d207060902010000000000008001010000000000000004"},
         {heartbeat_answer(), "01080102ac02d9030700060009ffffffffffffffff010100000000000000"},
         {sleep, "010c0102ac02010703"},
-        {of(MessageKind::kWake), "010d0102ac0200"},
+        {message_of(MessageKind::kWake), "010d0102ac0200"},
     });
 }
 

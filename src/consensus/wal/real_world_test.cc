@@ -42,7 +42,7 @@ void run_node(const std::string& directory, const os::Main& main) {
     (*node)->join();
 }
 
-Task<void> run_log(Log& log) {
+Task<void> run_real_log(Log& log) {
     static_cast<void>(co_await log.run());
 }
 
@@ -75,7 +75,7 @@ void write_until_killed(const std::string& directory, Told& told) {
             ::_exit(4);
         }
         world::Scope scope(world.scheduler());
-        scope.spawn("log", run_log(**log));
+        scope.spawn("log", run_real_log(**log));
         for (std::uint64_t group = 0; group < kWriters; ++group) {
             scope.spawn("writer", write_on(**log, {group}, told));
         }

@@ -24,7 +24,7 @@ struct Page {
     std::uint64_t next = 0;
 };
 
-Result<std::uint64_t> rank_of(Collection& collection, std::uint64_t cursor) {
+Result<std::uint64_t> rank_at_cursor(Collection& collection, std::uint64_t cursor) {
     if (cursor > UINT32_MAX) {
         return collection.size();
     }
@@ -47,13 +47,13 @@ Result<Page> only_page(Collection& collection, crdt::Type type) {
 }
 
 Result<Page> page_at(Collection& collection, std::uint64_t cursor, const ScanOptions& options) {
-    const std::uint64_t from = TRY(rank_of(collection, cursor));
+    const std::uint64_t from = TRY(rank_at_cursor(collection, cursor));
     std::uint64_t end = from + options.count.value_or(kCountByDefault);
     std::uint64_t next = 0;
     if (end < collection.size()) {
         const std::vector<Item> last = TRY(collection.elements(end - 1, 1));
         next = std::uint64_t{hash_of_element(last.front().element)} + 1;
-        end = TRY(rank_of(collection, next));
+        end = TRY(rank_at_cursor(collection, next));
     }
     return Page{.items = TRY(collection.items(from, end - from)),
                 .next = end < collection.size() ? next : 0};

@@ -24,14 +24,14 @@ bool is_for_strangers(const Command& command) {
 }
 
 bool keeps_subscriptions(Connection& client) {
-    constexpr ByteView kCommands[] = {"subscribe", "psubscribe", "ssubscribe"};
+    constexpr ByteView kSubscribing[] = {"subscribe", "psubscribe", "ssubscribe"};
     if (client.subscribed.empty()) {
         return true;
     }
     commands::Permit there(client.login.user().rights, client.subscribed.keyspace);
     for (std::size_t kind = 0; kind < Subscriptions::kKinds; ++kind) {
         for (const ByteView name : client.subscribed.names.at(kind)) {
-            const ByteView words[] = {kCommands[kind], name};
+            const ByteView words[] = {kSubscribing[kind], name};
             if (there.check(command_table(), *command_table().find(words[0]), words)) {
                 return false;
             }

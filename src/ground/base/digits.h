@@ -9,6 +9,11 @@
 
 namespace distkv::base {
 
+// Unlike std::isdigit, this does not depend on the locale.
+constexpr bool is_digit(char byte) {
+    return byte >= '0' && byte <= '9';
+}
+
 // Returns nullopt unless all of `text` is a number that fits T. The radix is 10 unless given.
 template <class T>
 std::optional<T> to_number(ByteView text, auto... radix) {

@@ -7,7 +7,7 @@
 namespace distkv::model {
 namespace {
 
-EntryHeader full() {
+EntryHeader full_header() {
     EntryHeader header{.feature_level = 3,
                        .proposal = {7, 2, 300},
                        .hlc = {0x0123456789abcdef},
@@ -45,19 +45,19 @@ TEST(EntryHeader, GoldenBytes) {
         "\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f\x10"
         "\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00",
         4 + 4 + 8 + 2 + 1 + 1 + 11 + 16 + 16);
-    EXPECT_EQ(encoded(full()), golden);
-    EXPECT_EQ(decoded(golden).value(), full());
+    EXPECT_EQ(encoded(full_header()), golden);
+    EXPECT_EQ(decoded(golden).value(), full_header());
 }
 
 TEST(EntryHeader, LeavesTheEffects) {
-    const base::Bytes bytes = encoded(full()) + "effects";
+    const base::Bytes bytes = encoded(full_header()) + "effects";
     base::Decoder in(bytes);
     ASSERT_TRUE(EntryHeader::decode(in).has_value());
     EXPECT_EQ(in.rest(), "effects");
 }
 
 TEST(EntryHeader, EveryTruncationIsRefused) {
-    base::expect_truncations_corrupt(encoded(full()), decoded);
+    base::expect_truncations_corrupt(encoded(full_header()), decoded);
 }
 
 TEST(EntryHeader, UnknownPartsVersionsAndEmptyPartsAreRefused) {

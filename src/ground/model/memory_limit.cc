@@ -10,7 +10,7 @@ namespace distkv::model {
 
 namespace {
 
-constexpr std::array<std::string_view, 8> kNames = {
+constexpr std::array<std::string_view, 8> kPolicyNames = {
     "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
     "allkeys-lru",  "allkeys-lfu",  "allkeys-random",  "noeviction"};
 
@@ -23,16 +23,16 @@ bool says(std::string_view text, std::string_view small) {
 }  // namespace
 
 std::string_view name_of(Eviction eviction) {
-    return kNames.at(std::to_underlying(eviction));
+    return kPolicyNames.at(std::to_underlying(eviction));
 }
 
 base::Result<Eviction> parse_eviction(std::string_view text) {
     std::string all;
-    for (std::size_t i = 0; i < kNames.size(); ++i) {
-        if (says(text, kNames[i])) {
+    for (std::size_t i = 0; i < kPolicyNames.size(); ++i) {
+        if (says(text, kPolicyNames[i])) {
             return static_cast<Eviction>(i);
         }
-        all += (i == 0 ? "" : ", ") + std::string(kNames[i]);
+        all += (i == 0 ? "" : ", ") + std::string(kPolicyNames[i]);
     }
     return base::fail(base::Errc::kInvalid, "argument(s) must be one of the following: " + all);
 }

@@ -7,11 +7,11 @@ namespace distkv::model {
 namespace {
 
 // In the order of Action.
-constexpr auto kNames = std::to_array<std::string_view>(
+constexpr auto kActionNames = std::to_array<std::string_view>(
     {"get", "get_length", "get_range", "look", "set", "append", "set_range", "increment",
      "increment_real", "get_and_remove", "get_and_expire", "remove", "expire", "reap",
      "get_time_left", "call"});
-static_assert(kNames.size() == std::variant_size_v<Action>, "every action has a name");
+static_assert(kActionNames.size() == std::variant_size_v<Action>, "every action has a name");
 
 }  // namespace
 
@@ -44,7 +44,7 @@ bool needs_room(const Action& action) {
 }
 
 std::string_view name_of(const Action& action) {
-    return kNames.at(action.index());
+    return kActionNames.at(action.index());
 }
 
 }  // namespace distkv::model

@@ -2,6 +2,7 @@
 
 #include "base/bytes_test.h"
 #include "base/limits.h"
+#include "model/golden_test.h"
 #include "model/request.h"
 
 namespace distkv::model {
@@ -10,14 +11,6 @@ namespace {
 using base::Bytes;
 namespace limits = base::limits;
 
-Bytes text(const char* bytes, std::size_t size) {
-    return {bytes, size};
-}
-
-constexpr Dot kDot{{0x0123456789abcdef}, {RegionId{2}, 1}};
-Bytes dot_bytes() {
-    return {"\xef\xcd\xab\x89\x67\x45\x23\x01\x02\x01", 10};
-}
 Bytes no_dot() {
     return Bytes(10, '\0');
 }

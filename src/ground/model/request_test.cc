@@ -3,17 +3,13 @@
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
+#include "model/golden_test.h"
 
 namespace distkv::model {
 namespace {
 
 using base::Bytes;
 namespace limits = base::limits;
-
-constexpr Dot kDot{{0x0123456789abcdef}, {RegionId{2}, 1}};
-Bytes dot_bytes() {
-    return {"\xef\xcd\xab\x89\x67\x45\x23\x01\x02\x01", 10};
-}
 
 // The head that all requests here have.
 Request request_of(std::vector<Op> ops) {
@@ -26,10 +22,6 @@ Request request_of(std::vector<Op> ops) {
 }
 Bytes head() {
     return {"\x01\x07\xac\x02\x01\x00\x04shop\x02\x00\x01\x02\x03\x04", 17};
-}
-
-Bytes text(const char* bytes, std::size_t size) {
-    return {bytes, size};
 }
 
 struct Golden {

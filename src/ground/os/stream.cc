@@ -11,13 +11,7 @@
 #include "os/errno_text.h"
 
 namespace distkv::os {
-namespace {
-
-bool would_block(int error) {
-    return error == EAGAIN || error == EWOULDBLOCK;
-}
-
-}  // namespace
+namespace {}  // namespace
 
 Stream::Stream(Streaming& streaming, Fd socket, const SocketAddress& peer, Made made)
     : streaming_(streaming),

@@ -5,17 +5,17 @@
 namespace distkv::time {
 namespace {
 
-constexpr MonoTime kNow{100s};
+constexpr MonoTime kBegan{100s};
 
 TEST(Budget, ShrinksAsTimePasses) {
-    const Budget budget = Budget::starting(kNow, 10s);
-    EXPECT_EQ(budget.left(kNow), 10s);
-    EXPECT_EQ(budget.left(kNow + 4s), 6s);
-    EXPECT_FALSE(budget.spent(kNow + 9s));
-    EXPECT_TRUE(budget.spent(kNow + 10s));
-    EXPECT_EQ(budget.left(kNow + 1h), 0s);
-    EXPECT_EQ(Budget::starting(kNow, -1s).left(kNow), 0s);
-    EXPECT_EQ(Budget::starting(kNow, Duration::max()).deadline(), MonoTime::max());
+    const Budget budget = Budget::starting(kBegan, 10s);
+    EXPECT_EQ(budget.left(kBegan), 10s);
+    EXPECT_EQ(budget.left(kBegan + 4s), 6s);
+    EXPECT_FALSE(budget.spent(kBegan + 9s));
+    EXPECT_TRUE(budget.spent(kBegan + 10s));
+    EXPECT_EQ(budget.left(kBegan + 1h), 0s);
+    EXPECT_EQ(Budget::starting(kBegan, -1s).left(kBegan), 0s);
+    EXPECT_EQ(Budget::starting(kBegan, Duration::max()).deadline(), MonoTime::max());
 }
 
 }  // namespace

@@ -16,9 +16,8 @@ using base::fail;
 
 constexpr std::size_t kFields = 14;
 constexpr std::size_t kLineBytesMax = 1024;
-constexpr double kNanosPerSecond = 1e9;
-constexpr double kBinaryNoise = 1e-3;  // In ns: the error of a decimal read as a double.
-constexpr double kSecondsMax = 9e9;    // Fits 64 bits of nanoseconds.
+constexpr double kBinaryNoise = 1e-3;        // In ns: the error of a decimal read as a double.
+constexpr double kReportedSecondsMax = 9e9;  // Fits 64 bits of nanoseconds.
 
 constexpr std::array<std::string_view, 4> kLeapNames{"Normal", "Insert second", "Delete second",
                                                      "Not synchronised"};
@@ -39,11 +38,11 @@ std::vector<std::string_view> split(std::string_view line) {
 // finer is rounded away from zero, because a bound must not lose any.
 base::Result<Duration> seconds(std::string_view text, std::string_view name) {
     const double value = base::to_number<double>(text).value_or(NAN);
-    if (!std::isfinite(value) || std::fabs(value) > kSecondsMax) {
+    if (!std::isfinite(value) || std::fabs(value) > kReportedSecondsMax) {
         return fail(Errc::kCorrupt, "chronyc tracking: " + std::string(name) + " is '" +
                                         std::string(text) + "', not a number of seconds");
     }
-    const double nanos = value * kNanosPerSecond;
+    const double nanos = value * std::nano::den;
     const double whole = std::round(nanos);
     if (std::fabs(nanos - whole) < kBinaryNoise) {
         return Duration(static_cast<std::int64_t>(whole));

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "base/digits.h"
+
 namespace distkv::time {
 namespace {
 
@@ -37,10 +39,6 @@ const Unit& unit_for(std::uint64_t magnitude) {
         }
     }
     return kUnits.back();
-}
-
-bool digit(char c) {
-    return c >= '0' && c <= '9';
 }
 
 }  // namespace
@@ -78,7 +76,8 @@ base::Result<Duration> parse_duration(std::string_view text) {
     Wide scale = 1;
     std::size_t at = 0;
     bool after_point = false;
-    for (; at < text.size() && (digit(text[at]) || (text[at] == '.' && !after_point)); ++at) {
+    for (; at < text.size() && (base::is_digit(text[at]) || (text[at] == '.' && !after_point));
+         ++at) {
         if (text[at] == '.') {
             after_point = true;
             continue;
@@ -90,7 +89,7 @@ base::Result<Duration> parse_duration(std::string_view text) {
         }
     }
     const std::int64_t nanos = unit_nanos(text.substr(at));
-    if (at == 0 || !digit(text[0]) || !digit(text[at - 1]) || nanos == 0) {
+    if (at == 0 || !base::is_digit(text[0]) || !base::is_digit(text[at - 1]) || nanos == 0) {
         return wrong();
     }
     const Wide total = digits * nanos / scale;

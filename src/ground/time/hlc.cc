@@ -17,10 +17,6 @@ constexpr std::string_view kNodePrefix = "@node";
 
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
-bool digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
 std::int64_t number_at(std::string_view text, std::size_t from, std::size_t digits) {
     return *base::to_number<std::int64_t>(text.substr(from, digits));
 }
@@ -36,7 +32,7 @@ std::optional<std::int64_t> parse_date(std::string_view text) {
         return std::nullopt;
     }
     for (std::size_t i = 0; i < kShape.size(); ++i) {
-        if (kShape[i] == 'd' ? !digit(text[i]) : text[i] != kShape[i]) {
+        if (kShape[i] == 'd' ? !base::is_digit(text[i]) : text[i] != kShape[i]) {
             return std::nullopt;
         }
     }

@@ -15,7 +15,7 @@ using base::fail;
 using base::Result;
 using namespace std::chrono_literals;
 
-constexpr std::string_view kShape = "2026-11-20T10:15:00.080Z";
+constexpr std::string_view kMomentShape = "2026-11-20T10:15:00.080Z";
 
 // Takes a number of `digits` digits off the front of `text`, and then `follows`.
 bool take(std::string_view& text, std::size_t digits, std::string_view follows, int& out) {
@@ -67,7 +67,7 @@ Result<WallTime> parse_wall(std::string_view text) {
     if (!shaped || !fits) {
         return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 64)) +
                                         "' is not a time between 1970 and 2200; use " +
-                                        std::string(kShape));
+                                        std::string(kMomentShape));
     }
     const auto since_epoch = std::chrono::sys_days(date).time_since_epoch();
     return WallTime(since_epoch + hour * 1h + minute * 1min + second * 1s + nanos * 1ns);

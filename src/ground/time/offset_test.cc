@@ -9,7 +9,7 @@ namespace distkv::time {
 namespace {
 
 constexpr OffsetOptions kNoDrift{.mono_drift = Drift{}, .wall_drift = Drift{}};
-constexpr OffsetOptions kOptions{.mono_drift = ppm(100), .wall_drift = ppm(50)};
+constexpr OffsetOptions kOffsetOptions{.mono_drift = ppm(100), .wall_drift = ppm(50)};
 
 MonoTime mono(Duration d) {
     return MonoTime(d);
@@ -131,7 +131,7 @@ TEST(OffsetBounds, TheEndsOfTheRangeDoNotOverflow) {
     constexpr Duration kEdge{std::int64_t{1} << 61};
     for (const Duration peer_mono : {kEdge, -kEdge, 0ns}) {
         for (const Duration peer_wall : {kEdge, -kEdge, 0ns}) {
-            OffsetBounds bounds(kOptions);
+            OffsetBounds bounds(kOffsetOptions);
             bounds.heard(reading(peer_mono, peer_wall), mono(1h), 1s);
             bounds.echoed(mono(1h), reading(peer_mono, peer_wall), mono(1h), 1s);
             EXPECT_EQ(bounds.counts().contradictions, 1U);  // A round trip of zero, floors of 1s.
@@ -188,7 +188,7 @@ Outcome converse(std::uint64_t seed, std::uint32_t jump_per_million) {
                 .wall_ppb = rng.between(-49'000, 49'000),
                 .peer_mono_ppb = rng.between(-49'000, 49'000),
                 .our_mono_ppb = rng.between(-49'000, 49'000)};
-    OffsetBounds bounds(kOptions);
+    OffsetBounds bounds(kOffsetOptions);
     Outcome outcome;
     bool fresh = true;  // No jump since the last message.
     std::optional<ClockReading> late;

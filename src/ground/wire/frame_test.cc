@@ -19,7 +19,7 @@ Bytes frame(ByteView payload) {
     return out;
 }
 
-std::vector<Bytes> drain(FrameDecoder& decoder) {
+std::vector<Bytes> drain_frames(FrameDecoder& decoder) {
     std::vector<Bytes> found;
     for (;;) {
         auto next = decoder.next();
@@ -54,7 +54,7 @@ TEST(Frame, EverySplitGivesTheSameFrames) {
                  {whole.substr(0, first), whole.substr(first, second - first),
                   whole.substr(second)}) {
                 decoder.feed(piece);
-                for (Bytes& payload : drain(decoder)) {
+                for (Bytes& payload : drain_frames(decoder)) {
                     got.push_back(std::move(payload));
                 }
             }
@@ -84,11 +84,11 @@ TEST(Frame, RandomStreamsInRandomPieces) {
             if (rng.chance(300'000)) {
                 continue;  // Frames may wait in the decoder.
             }
-            for (Bytes& payload : drain(decoder)) {
+            for (Bytes& payload : drain_frames(decoder)) {
                 got.push_back(std::move(payload));
             }
         }
-        for (Bytes& payload : drain(decoder)) {
+        for (Bytes& payload : drain_frames(decoder)) {
             got.push_back(std::move(payload));
         }
         ASSERT_EQ(got, sent);
@@ -151,7 +151,7 @@ TEST(Frame, ReadingIntoTheDecoderIsTheSameAsFeedingIt) {
         decoder.space(1)[0] = byte;
         decoder.filled(1);
     }
-    EXPECT_EQ(drain(decoder), (std::vector<Bytes>{"one", "two"}));
+    EXPECT_EQ(drain_frames(decoder), (std::vector<Bytes>{"one", "two"}));
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace distkv::history {
 namespace {
 
-std::string text_of(const Value& value) {
+std::string text_of_value(const Value& value) {
     return value ? std::to_string(*value) : "nothing";
 }
 
@@ -159,14 +159,14 @@ std::string to_string(const Op& op) {
     std::string text = fmt::format("client {} key {}", op.client, op.key);
     switch (op.kind) {
         case OpKind::kRead:
-            text += " read " + (op.returned ? text_of(op.read) : "?");
+            text += " read " + (op.returned ? text_of_value(op.read) : "?");
             break;
         case OpKind::kWrite:
-            text += " wrote " + text_of(op.to);
+            text += " wrote " + text_of_value(op.to);
             break;
         case OpKind::kCompareAndSet:
-            text += (op.swapped ? " set " : " did not set ") + text_of(op.to) + " if " +
-                    text_of(op.from);
+            text += (op.swapped ? " set " : " did not set ") + text_of_value(op.to) + " if " +
+                    text_of_value(op.from);
             break;
     }
     return fmt::format("{} [{}, {}]", text, op.called,

@@ -15,9 +15,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAnswerTimeout = 2s;
+constexpr time::Duration kSlotsTimeout = 2s;
 constexpr time::Duration kLearnEvery = 1s;
-constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
+constexpr std::size_t kSlotsBytesMax = std::size_t{64} << 10;
 
 Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string endpoint,
                                             base::Bytes login) {
@@ -25,7 +25,7 @@ Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string end
     CO_TRY(co_await stream->write(login + "*2\r\n$7\r\nCLUSTER\r\n$5\r\nSLOTS\r\n"));
     wire::RespReplyDecoder decoder;
     for (bool is_logged_in = login.empty();;) {
-        const base::Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
+        const base::Bytes bytes = CO_TRY(co_await stream->read(kSlotsBytesMax));
         if (bytes.empty()) {
             co_return fail(Errc::kUnknown, "the server closed the connection");
         }
@@ -45,7 +45,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes 
     for (std::size_t i = 0; i < routes.endpoints(); ++i) {
         const std::string endpoint = routes.endpoint(i);
         const auto slots =
-            co_await world::with_deadline(world.scheduler(), world.mono_now() + kAnswerTimeout,
+            co_await world::with_deadline(world.scheduler(), world.mono_now() + kSlotsTimeout,
                                           ask_for_slots(world, endpoint, login));
         if (slots && routes.learn(*slots, i)) {
             co_return Result<void>();

@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kEtcdTimeout = 2s;
-constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
+constexpr std::size_t kStatusBytesMax = std::size_t{64} << 10;
 
 Task<Result<bool>> ask(world::World& world, std::string endpoint) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
@@ -31,7 +31,7 @@ Task<Result<bool>> ask(world::World& world, std::string endpoint) {
         if (!out.empty()) {
             CO_TRY(co_await stream->write(std::exchange(out, {})));
         }
-        const Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
+        const Bytes bytes = CO_TRY(co_await stream->read(kStatusBytesMax));
         if (bytes.empty()) {
             co_return fail(Errc::kUnknown, "the server closed the connection");
         }

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kConnectTimeout = 10s;
+constexpr time::Duration kAllConnectTimeout = 10s;
 constexpr time::Duration kAnswerTimeout = 10s;
 constexpr time::Duration kStopTimeout = 1s;
 constexpr time::Duration kWatchEvery = 1s;
@@ -89,7 +89,7 @@ Task<Result<void>> Run::gather() {
     }
     scope_.spawn("load_stop", pass_on_stop());
     make_clients();
-    co_await wait_for(world_.mono_now() + kConnectTimeout,
+    co_await wait_for(world_.mono_now() + kAllConnectTimeout,
                       [this] { return stage_.tried >= clients_.size() || world_.stopping(); });
     if (stage_.connected == 0) {
         co_return fail(Errc::kRetry, stage_.trouble);

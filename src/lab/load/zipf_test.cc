@@ -8,7 +8,7 @@
 namespace distkv::load {
 namespace {
 
-constexpr int kDraws = 400'000;
+constexpr int kZipfDraws = 400'000;
 
 // Each rank's share of many draws, beside the formula: four standard deviations are allowed, and
 // the test is a pure function of its seed.
@@ -19,7 +19,7 @@ void expect_formula(std::uint64_t ranks, double theta, const Zipf& zipf) {
     }
     base::Rng rng(7);
     std::vector<int> counts(ranks + 1);
-    for (int i = 0; i < kDraws; ++i) {
+    for (int i = 0; i < kZipfDraws; ++i) {
         const std::uint64_t rank = zipf.draw(rng);
         ASSERT_GE(rank, 1U);
         ASSERT_LE(rank, ranks);
@@ -27,7 +27,7 @@ void expect_formula(std::uint64_t ranks, double theta, const Zipf& zipf) {
     }
     for (const std::uint64_t rank : {1UL, 2UL, 3UL, 4UL, 10UL, 37UL, ranks}) {
         if (rank <= ranks) {
-            const double expected = kDraws * std::pow(static_cast<double>(rank), -theta) / sum;
+            const double expected = kZipfDraws * std::pow(static_cast<double>(rank), -theta) / sum;
             EXPECT_NEAR(counts[rank], expected, 4 * std::sqrt(expected)) << rank << " of " << ranks;
         }
     }

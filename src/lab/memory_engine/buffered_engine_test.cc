@@ -21,7 +21,7 @@ Task<std::unique_ptr<Engine>> open_buffered(World& world, MemoryEngineOptions op
                                              {.write_bytes = 1000, .bytes_max = 4000});
 }
 
-base::Result<Sequence> put(Engine& engine, base::ByteView key) {
+base::Result<Sequence> put_into(Engine& engine, base::ByteView key) {
     Batch batch;
     batch.put(key, "value");
     return engine.apply(batch);
@@ -31,11 +31,11 @@ TEST(BufferedEngine, AStallFillsTheBufferUpToItsBoundAndLosesNothing) {
     EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
         const auto engine = co_await open_buffered(world, {.stall_ppm = 1'000'000});
         int taken = 0;
-        while (taken < 1000 && put(*engine, std::to_string(taken))) {
+        while (taken < 1000 && put_into(*engine, std::to_string(taken))) {
             ++taken;
             co_await world.sleep_for(1ms);
         }
-        EXPECT_EQ(put(*engine, "more").error().code, base::Errc::kRetry);
+        EXPECT_EQ(put_into(*engine, "more").error().code, base::Errc::kRetry);
         EXPECT_GT(engine->stats().memory_bytes, 5000U);
         EXPECT_LT(engine->stats().memory_bytes, 5200U);
         for (int i = 0; i < taken; ++i) {
@@ -53,7 +53,7 @@ TEST(BufferedEngine, WritersOfAKeyNeverHoldUpItsReaders) {
         for (int i = 0; i < 200; ++i) {
             const base::Bytes name = rows.from + std::to_string(999 - i);
             EXPECT_EQ(engine->first(name, storage::behind(name))->presence, Presence::kAbsent);
-            EXPECT_TRUE(put(*engine, name));
+            EXPECT_TRUE(put_into(*engine, name));
             const auto cursor = engine->cursor(rows, nullptr).value();
             int seen = 0;
             for (auto at = cursor->seek(rows.from); at.value() == Cursor::Place::kAtKey;
@@ -118,11 +118,11 @@ TEST(BufferedEngine, OnlyReadersOfFoldedRowsWaitAndNotThroughAStall) {
 TEST(BufferedEngine, ASnapshotHasTheFoldedRowsFromBeforeIt) {
     EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
         const auto engine = co_await open_buffered(world, {});
-        EXPECT_TRUE(put(*engine, "shares the buffer"));
+        EXPECT_TRUE(put_into(*engine, "shares the buffer"));
         const auto before = engine->snapshot();
         apply_folded(*engine);
         const auto after = engine->snapshot();
-        EXPECT_TRUE(put(*engine, rows_of("large").from + 'd'));
+        EXPECT_TRUE(put_into(*engine, rows_of("large").from + 'd'));
         EXPECT_TRUE(co_await engine->flush());
         EXPECT_EQ(values_in(*engine, rows_of("large"), before.get()), "");
         EXPECT_EQ(values_in(*engine, rows_of("large"), after.get()), "ac");

@@ -11,7 +11,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 constexpr time::Duration kOfferAgainAfter = 1ms;
 constexpr time::Duration kDuplicateLaterBy = 3s;
 constexpr time::Duration kHeldBackBy = 1s;
@@ -70,8 +69,8 @@ base::Result<void> Fabric::send(world::Address from, world::Address to, base::By
 }
 
 TrueTime Fabric::arrival_of(Link& link, std::size_t bytes) {
-    const auto transmission = time::Duration(static_cast<std::int64_t>(
-        bytes * static_cast<std::uint64_t>(kNanosPerSecond) / link.bytes_per_second()));
+    const auto transmission =
+        time::Duration(static_cast<std::int64_t>(bytes * std::nano::den / link.bytes_per_second()));
     link.busy_until = std::max(link.busy_until, stage_.now()) + transmission;
     TrueTime arrival = link.busy_until + link.shape.delay + stage_.up_to(link.shape.jitter_max);
     if (stage_.strikes(Fault::kNetJitter, stage_.weather.jitter_ppm)) {

@@ -31,8 +31,6 @@ constexpr Duration kTriedAgainAfter = 500ms;  // Over a link that is cut.
 constexpr Duration kGiveUpAfterMin = 1s;
 constexpr Duration kGiveUpAfterMax = 30s;
 
-constexpr std::uint64_t kNanosPerSecond = 1'000'000'000;
-
 }  // namespace
 
 Pipe::Pipe(Stage& stage, Fabric& fabric, Way way)
@@ -158,7 +156,7 @@ void Pipe::send(Kind kind, base::Bytes bytes) {
 TrueTime Pipe::arrival_of(std::size_t bytes) {
     const LinkShape& link = fabric_.link(way_.from, way_.to);
     const auto transmission = Duration(static_cast<std::int64_t>(
-        bytes * kNanosPerSecond / fabric_.bytes_per_second(way_.from, way_.to)));
+        bytes * std::nano::den / fabric_.bytes_per_second(way_.from, way_.to)));
     busy_until_ = std::max(busy_until_, stage_.now()) + transmission;
     TrueTime at = busy_until_ + link.delay + stage_.up_to(link.jitter_max);
     if (stage_.strikes(Fault::kNetJitter, stage_.weather.jitter_ppm)) {

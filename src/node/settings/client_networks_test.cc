@@ -7,7 +7,7 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-std::string error_of(const Texts& texts) {
+std::string error_of_networks(const Texts& texts) {
     const auto networks = parse_client_networks(texts);
     return networks ? "no error" : networks.error().detail;
 }
@@ -58,19 +58,19 @@ TEST(ClientNetworks, AMistakeIsToldWhatWouldBeRight) {
           "10.1.0.0/ a", "10.1.0.0/-1 a", "10.1.0.0/1x a", "10.1.0.0/18446744073709551617 a",
           "10.1.0.0/16/16 a", "2001:db8::/129 a", "10.1.0.0:80 a", "example.org a",
           "10.1.0.0/16 US/EAST", "10.1.0.0/16=us-east"}) {
-        EXPECT_EQ(error_of({"10.0.0.0/8 us-east", wrong}),
+        EXPECT_EQ(error_of_networks({"10.0.0.0/8 us-east", wrong}),
                   "a network and a region like \"10.1.0.0/16 us-east\" instead of \"" +
                       std::string(wrong) + "\"");
     }
-    EXPECT_EQ(error_of({"10.1.2.3/16 US-EAST"}),
+    EXPECT_EQ(error_of_networks({"10.1.2.3/16 US-EAST"}),
               "\"10.1.0.0/16 us-east\" instead of \"10.1.2.3/16 US-EAST\"");
-    EXPECT_EQ(error_of({"2001:db8::7/64 a"}),
+    EXPECT_EQ(error_of_networks({"2001:db8::7/64 a"}),
               "\"2001:db8::/64 a\" instead of \"2001:db8::7/64 a\"");
-    EXPECT_EQ(error_of({"10.1.0.0/16 a", "::ffff:10.1.0.0/112 b"}),
+    EXPECT_EQ(error_of_networks({"10.1.0.0/16 a", "::ffff:10.1.0.0/112 b"}),
               "one region instead of a and b for 10.1.0.0");
-    EXPECT_EQ(error_of({"10.1.0.0/16 a", "10.1.0.0/16 a", "10.1.0.0/17 b"}), "no error");
-    EXPECT_EQ(error_of(Texts(1001, "10.1.0.0/16 a")), "at most 1000 networks");
-    EXPECT_LT(error_of({std::string(10'000, 'x')}).size(), 200U);
+    EXPECT_EQ(error_of_networks({"10.1.0.0/16 a", "10.1.0.0/16 a", "10.1.0.0/17 b"}), "no error");
+    EXPECT_EQ(error_of_networks(Texts(1001, "10.1.0.0/16 a")), "at most 1000 networks");
+    EXPECT_LT(error_of_networks({std::string(10'000, 'x')}).size(), 200U);
 }
 
 }  // namespace

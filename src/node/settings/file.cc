@@ -16,7 +16,7 @@ namespace {
 
 // The parser recurses into tables, and "a.a.a.a" is four tables. With twice this much text, the
 // stack of a sanitized build overflows.
-constexpr std::size_t kFileBytesMax = std::size_t{32} << 10;
+constexpr std::size_t kSettingsBytesMax = std::size_t{32} << 10;
 
 Value value_of(const toml::node& node) {
     if (const auto* text = node.as_string()) {
@@ -60,9 +60,9 @@ void collect(const toml::table& table, const std::string& section, std::vector<S
 
 base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
                                       const Environment& environment) {
-    if (toml_text.size() > kFileBytesMax) {
+    if (toml_text.size() > kSettingsBytesMax) {
         return fail(Errc::kInvalid, fmt::format("{} has {} bytes; the maximum is {}", file,
-                                                toml_text.size(), kFileBytesMax));
+                                                toml_text.size(), kSettingsBytesMax));
     }
     std::vector<Said> said;
     try {

@@ -76,7 +76,7 @@ bool is_nothing_or(std::string_view text) {
 }
 
 constexpr std::string_view kName = R"(a name like "eu-west" (up to 64 of a-z 0-9 _ - .))";
-constexpr std::string_view kFile = R"(the name of a file like "/etc/distkv/secret")";
+constexpr std::string_view kFileName = R"(the name of a file like "/etc/distkv/secret")";
 constexpr std::string_view kPem = R"(the name of a file like "/etc/distkv/node-1.pem")";
 constexpr std::string_view kListen = R"(host:port like "127.0.0.1:6379" or "[::1]:6379")";
 constexpr std::string_view kAdvertise = R"(host:port like "10.0.0.1:6379")";
@@ -98,8 +98,9 @@ constexpr auto kSettings = std::to_array<Setting>({
      Texts{&S::join, is_address, R"(["10.0.0.1:8009", "10.0.0.2:8009"])"}},
     {"cluster.token", When::kNever,
      Text{&S::token, is_nothing_or<is_path>, "the string that `distkv cluster add` prints"}},
-    {"cluster.token_file", When::kNever, Text{&S::token_file, is_nothing_or<is_path>, kFile}},
-    {"cluster.password_file", When::kNever, Text{&S::password_file, is_nothing_or<is_path>, kFile}},
+    {"cluster.token_file", When::kNever, Text{&S::token_file, is_nothing_or<is_path>, kFileName}},
+    {"cluster.password_file", When::kNever,
+     Text{&S::password_file, is_nothing_or<is_path>, kFileName}},
     {"cluster.name", When::kNever,
      Text{&S::cluster_name, is_nothing_or<directory::is_name>, kName}},
     {"cluster.partitions", When::kNever, Whole{&S::partitions, 1, kPartitionsMax}},

@@ -10,7 +10,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kCellVersion = 1;
 constexpr std::uint8_t kKindMask = 3;
 constexpr std::uint8_t kHasClears = 4;
 constexpr std::uint8_t kHasAbsorbed = 8;
@@ -47,7 +47,7 @@ void amount_fields(auto& f, auto& amount, bool has_real) {
 
 // The dot is not among them: it is in the name of the row.
 void fields(auto& f, base::Like<Cell> auto& cell) {
-    f.version(kVersion);
+    f.version(kCellVersion);
     std::uint8_t bits = bits_of(cell);
     f.choice(bits, kKnownBits, "flags");
     const auto kind = static_cast<Kind>(bits & kKindMask);
@@ -83,7 +83,7 @@ void encode_cell(const Cell& cell, base::Encoder& out) {
 }
 
 base::Bytes encode_cell(const Cell& cell) {
-    base::Encoder out(cell.value.size() + sizeof kVersion + 1);
+    base::Encoder out(cell.value.size() + sizeof kCellVersion + 1);
     encode_cell(cell, out);
     return std::move(out).take();
 }
@@ -96,7 +96,7 @@ Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
 }
 
 std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVector* clears) {
-    if (bytes.size() < 2 || bytes[0] != kVersion ||
+    if (bytes.size() < 2 || bytes[0] != kCellVersion ||
         (bytes[1] & ~kHasClears) != static_cast<char>(Kind::kValue)) {
         return std::nullopt;
     }

@@ -7,7 +7,7 @@
 namespace distkv::crdt {
 
 namespace {
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kSummaryVersion = 1;
 constexpr std::uint8_t kUncounted = 1;
 constexpr std::uint8_t kHasBytes = 2;
 constexpr std::uint8_t kHasMerged = 4;
@@ -17,7 +17,7 @@ constexpr std::uint8_t kHasExpiring = 16;
 
 base::Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
-    out.fixed(kVersion);
+    out.fixed(kSummaryVersion);
     out.fixed(static_cast<std::uint8_t>(
         (summary.uncounted ? kUncounted : 0) | (summary.bytes > 0 ? kHasBytes : 0) |
         (summary.merged.word > 0 ? kHasMerged : 0) | (summary.has_strays ? kHasStrays : 0) |
@@ -47,7 +47,7 @@ base::Bytes encode_summary(const Summary& summary) {
 base::Result<Summary> decode_summary(base::ByteView bytes) {
     base::Decoder in(bytes);
     Summary summary;
-    static_cast<void>(TRY(in.version(kVersion)));
+    static_cast<void>(TRY(in.version(kSummaryVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
     if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays | kHasExpiring)) {
         return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");

@@ -21,7 +21,7 @@ rocksdb::WriteOptions without_log() {
 }
 
 // Some keys need more than one byte for their length, and some are prefixes of others.
-std::string key(std::uint64_t number) {
+std::string uneven_key(std::uint64_t number) {
     return std::to_string(number) + std::string(number % 7 == 0 ? 200 : 0, 'x');
 }
 
@@ -57,7 +57,7 @@ using Model = std::map<std::string, std::string>;
 
 Model change_at_random(rocksdb::DB& db, Model model, base::Rng& rng) {
     for (int i = 0; i < 10'000; ++i) {
-        const std::string name = key(rng.below(kKeys));
+        const std::string name = uneven_key(rng.below(kKeys));
         if (rng.below(4) == 0) {
             EXPECT_TRUE(db.Delete(without_log(), name).ok());
             model.erase(name);
@@ -91,12 +91,12 @@ TEST_F(Memtables, AreWalkedBothWaysAndFromAnyKey) {
         }
         ASSERT_FALSE(walk->Valid());
         for (std::uint64_t i = 0; i < kKeys; ++i) {
-            const auto next = model->lower_bound(key(i));
-            walk->Seek(key(i));
+            const auto next = model->lower_bound(uneven_key(i));
+            walk->Seek(uneven_key(i));
             ASSERT_EQ(walk->Valid(), next != model->end());
             ASSERT_TRUE(!walk->Valid() || walk->key() == next->first);
-            const auto behind = model->upper_bound(key(i));
-            walk->SeekForPrev(key(i));
+            const auto behind = model->upper_bound(uneven_key(i));
+            walk->SeekForPrev(uneven_key(i));
             ASSERT_EQ(walk->Valid(), behind != model->begin());
             ASSERT_TRUE(!walk->Valid() || walk->key() == std::prev(behind)->first);
         }
@@ -111,8 +111,8 @@ TEST_F(Memtables, KeepVersionsOfCellsInOrder) {
     for (std::uint64_t stamp = 100; stamp < 30'000; ++stamp) {
         const std::uint64_t age = rng.below(3) == 0 ? rng.below(100) : 0;
         const std::string name = storage::version_key(
-            {.space = {1}, .key = key(rng.below(1 + (stamp / 500)))}, {.tag = crdt::Tag::kRegister},
-            {{stamp - age}, {model::RegionId{1}, 1}});
+            {.space = {1}, .key = uneven_key(rng.below(1 + (stamp / 500)))},
+            {.tag = crdt::Tag::kRegister}, {{stamp - age}, {model::RegionId{1}, 1}});
         if (age % 2 == 1) {
             ASSERT_TRUE(db->Delete(without_log(), name).ok());
             model.erase(name);

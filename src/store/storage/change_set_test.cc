@@ -12,16 +12,16 @@ namespace {
 using base::Bytes;
 using crdt::Tag;
 
-constexpr model::Origin kVirginia{{1}, 0};
+constexpr model::Origin kAuthor{{1}, 0};
 
 ChangeSet example() {
     crdt::KeyState state;
     const model::VersionVector seen;
-    const crdt::Writer writer{{{16}, kVirginia}, seen};
+    const crdt::Writer writer{{{16}, kAuthor}, seen};
     ChangeSet changes;
     changes.keys.push_back(merge_into(state, {{1}, {2}, "k"},
                                       {crdt::set_value(state, Tag::kRegister, {}, writer, "v")}));
-    changes.keys.back().superseded.push_back({{.tag = Tag::kRegister}, {{8}, kVirginia}});
+    changes.keys.back().superseded.push_back({{.tag = Tag::kRegister}, {{8}, kAuthor}});
     crdt::KeyState set;
     changes.keys.push_back(
         merge_into(set, {{1}, {2}, "s"}, {crdt::set_value(set, Tag::kMember, "m", writer, "")}));
@@ -72,7 +72,7 @@ TEST(ChangeSet, AVersionThatLostStandsBeneath) {
     crdt::KeyState state;
     const model::VersionVector seen;
     const model::KeyName name{{1}, {2}, "k"};
-    const crdt::Writer late{{{20}, kVirginia}, seen};
+    const crdt::Writer late{{{20}, kAuthor}, seen};
     const crdt::Writer early{{{10}, {{2}, 0}}, seen};
     const auto lost = crdt::set_value(state, Tag::kRegister, {}, early, "early");
     merge_into(state, name, {crdt::set_value(state, Tag::kRegister, {}, late, "late")});
@@ -85,10 +85,10 @@ TEST(ChangeSet, NamesShareTheirBytesAndGiveTheSameRowsAsCells) {
     ChangeSet set = example();
     KeyChange& change = set.keys.back();
     for (int i = 0; i < 1000; ++i) {
-        const crdt::Field field{Tag::kMember, Bytes(60, '\0') + std::to_string(i), kVirginia};
-        change.effects.push_back({field, {.dot = {{32}, kVirginia}}});
-        change.superseded.push_back({field, {{24}, kVirginia}});
-        change.superseded.push_back({field, {{32}, kVirginia}});
+        const crdt::Field field{Tag::kMember, Bytes(60, '\0') + std::to_string(i), kAuthor};
+        change.effects.push_back({field, {.dot = {{32}, kAuthor}}});
+        change.superseded.push_back({field, {{24}, kAuthor}});
+        change.superseded.push_back({field, {{32}, kAuthor}});
     }
     const Bytes bytes = encode_change_set(set);
     EXPECT_LT(bytes.size(), 15'000U);

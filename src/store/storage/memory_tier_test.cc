@@ -15,7 +15,7 @@ using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;
 
-constexpr model::Origin kVirginia{{1}, 0};
+constexpr model::Origin kWriter{{1}, 0};
 
 KeyName name(int number) {
     return {{1}, {2}, "key" + std::to_string(number)};
@@ -38,7 +38,7 @@ public:
             seen_.raise(effect.cell.dot);
         }
     }
-    crdt::Writer writer() { return {{{++clock_}, kVirginia}, seen_}; }
+    crdt::Writer writer() { return {{{++clock_}, kWriter}, seen_}; }
 
 private:
     MemoryTier& tier_;

@@ -23,22 +23,22 @@ using crdt::KeyState;
 using crdt::Writer;
 
 constexpr model::Origin kHome{{1}, 1};
-const model::KeyName kName{{1}, {7}, "k"};
+const model::KeyName kTrimmedKey{{1}, {7}, "k"};
 
 // One key that one region writes. It keeps the key's full history, its trimmed state, and the rows
 // that the trimmed state leaves in an engine.
 class Key {
 public:
     void write(const Effects& effects) {
-        merge_into(whole_, kName, effects);
-        const KeyChange change = merge_and_trim(trimmed_, kName, effects, seen_);
+        merge_into(whole_, kTrimmedKey, effects);
+        const KeyChange change = merge_and_trim(trimmed_, kTrimmedKey, effects, seen_);
         Batch kept;
         add_to(kept, change);
         conformance::apply_to(with_past_, kept);
         conformance::apply_to(rows_, kept);
         for (const RowName& row : change.superseded) {
-            rows_.erase(version_key(kName, row.field, row.dot));
-            superseded_.push_back({last_, version_key(kName, row.field, row.dot)});
+            rows_.erase(version_key(kTrimmedKey, row.field, row.dot));
+            superseded_.push_back({last_, version_key(kTrimmedKey, row.field, row.dot)});
         }
     }
 

@@ -12,7 +12,7 @@ using crdt::Field;
 using crdt::Tag;
 using model::KeyName;
 
-constexpr model::Origin kIreland{{2}, 3};
+constexpr model::Origin kIrelandLater{{2}, 3};
 
 TEST(VersionKey, GoldenBytes) {
     const KeyName name{{5}, {0x1234}, Bytes("a\0b", 3)};
@@ -22,24 +22,24 @@ TEST(VersionKey, GoldenBytes) {
         "b\x00\x00",
         12);
     EXPECT_EQ(key_prefix(name), prefix);
-    const model::Dot dot{{0x0102030405060708}, kIreland};
+    const model::Dot dot{{0x0102030405060708}, kIrelandLater};
     EXPECT_EQ(
         version_key(name, {.tag = Tag::kRegister}, dot),
         prefix + Bytes("\x40\x02\xfe\xfd\xfc\xfb\xfa\xf9\xf8\xf7\xff\xfd\xff\xff\xff\xfc", 16));
-    EXPECT_EQ(version_key(name, {Tag::kMapField, "f", kIreland}, dot),
+    EXPECT_EQ(version_key(name, {Tag::kMapField, "f", kIrelandLater}, dot),
               prefix + Bytes("\x58"
                              "f\x00\x00\x00\x02\x00\x00\x00\x03\x02"
                              "\xfe\xfd\xfc\xfb\xfa\xf9\xf8\xf7",
                              19));
     EXPECT_EQ(
-        version_key(name, {Tag::kHeader, "", kIreland}, dot),
+        version_key(name, {Tag::kHeader, "", kIrelandLater}, dot),
         prefix + Bytes("\x08\x00\x02\x00\x00\x00\x03\x02\xfe\xfd\xfc\xfb\xfa\xf9\xf8\xf7", 16));
     EXPECT_EQ(summary_key(name), prefix + Bytes("\x10", 1));
     EXPECT_EQ(partition_key({7}), Bytes("\0\0\0\0\x03\0\0\0\0\0\0\0\x07", 13));
     EXPECT_EQ(threshold_key({7}), Bytes("\0\0\0\0\x02\0\0\0\0\0\0\0\x07", 13));
 }
 
-Bytes random_bytes(base::Rng& rng) {
+Bytes random_part(base::Rng& rng) {
     static constexpr char kBytes[] = {'\0', '\1', 'a', '\xfe', '\xff'};
     Bytes out;
     for (auto left = rng.below(4); left > 0; --left) {
@@ -52,12 +52,12 @@ VersionKey random_version(base::Rng& rng) {
     static constexpr Tag kTags[] = {Tag::kHeader,   Tag::kCount,     Tag::kRegister, Tag::kMember,
                                     Tag::kMapField, Tag::kMapAmount, Tag::kListItem};
     VersionKey key;
-    key.name = {{1 + rng.below(2)}, {rng.below(3) * 8191}, random_bytes(rng)};
+    key.name = {{1 + rng.below(2)}, {rng.below(3) * 8191}, random_part(rng)};
     key.field.tag = kTags[rng.below(std::size(kTags))];
     const model::Origin origin{{rng.below(3)}, rng.below(2) * model::kIncarnationMax};
     key.dot = {{rng.below(3) << rng.below(60)}, origin};
     if (crdt::has_element(key.field.tag)) {
-        key.field.element = random_bytes(rng);
+        key.field.element = random_part(rng);
     }
     if (!crdt::is_shared(key.field.tag)) {
         key.field.owner = origin;
@@ -120,9 +120,9 @@ TEST(VersionKey, VersionsBeginAtAStamp) {
     const KeyName name{{1}, {0}, "k"};
     const Field field{.tag = Tag::kRegister};
     const Bytes from = versions_from(field_prefix(name, field), {100});
-    EXPECT_LT(from, version_key(name, field, {{100}, kIreland}));
-    EXPECT_LT(from, version_key(name, field, {{99}, kIreland}));
-    EXPECT_GT(from, version_key(name, field, {{101}, kIreland}));
+    EXPECT_LT(from, version_key(name, field, {{100}, kIrelandLater}));
+    EXPECT_LT(from, version_key(name, field, {{99}, kIrelandLater}));
+    EXPECT_GT(from, version_key(name, field, {{101}, kIrelandLater}));
 }
 
 TEST(VersionKey, BehindAPrefixStandsNothingOfIt) {

@@ -29,12 +29,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr int kTriesMax = 400;
+constexpr int kModelTriesMax = 400;
 constexpr GroupId kGroup{7};
 
-class Life {
+class ModelLife {
 public:
-    Life(World& world, conformance::Stores& stores, Ledger& ledger)
+    ModelLife(World& world, conformance::Stores& stores, Ledger& ledger)
         : world_(world),
           stores_(stores),
           ledger_(ledger),
@@ -94,7 +94,7 @@ private:
 
     // Calls `ask`, and prefetches the range that it reports missing, until nothing is missing.
     Task<void> until_there(std::function<Result<Range>()> ask) {
-        for (int tries = 0; tries < kTriesMax && well(); ++tries) {
+        for (int tries = 0; tries < kModelTriesMax && well(); ++tries) {
             const Result<Range> missing = ask();
             if (!missing) {
                 problem(to_string(missing.error()));
@@ -223,7 +223,7 @@ private:
     // Writes the batch with the mark of the next arrival.
     Task<bool> write(Batch batch) {
         batch.put(partition_key(kGroup), std::to_string(applied_ + 1));
-        for (int tries = 0; tries < kTriesMax; ++tries) {
+        for (int tries = 0; tries < kModelTriesMax; ++tries) {
             const auto done = engine_->apply(batch);
             if (done) {
                 ++applied_;
@@ -234,7 +234,7 @@ private:
                 co_return false;
             }
             co_await world_.sleep_for(1ms);
-            if (tries == kTriesMax / 2) {
+            if (tries == kModelTriesMax / 2) {
                 static_cast<void>(co_await engine_->flush());
             }
         }
@@ -389,7 +389,7 @@ private:
 }  // namespace
 
 Task<void> live(World& world, conformance::Stores& stores, Ledger& ledger, std::size_t steps) {
-    Life life(world, stores, ledger);
+    ModelLife life(world, stores, ledger);
     co_await life.run(steps);
 }
 

@@ -24,7 +24,7 @@ namespace {
 // The version of questions and of the way sums are made. Sums of different versions differ although
 // the data is the same, so they are never compared.
 constexpr std::uint8_t kVersion = 1;
-constexpr time::Duration kCallTimeout = 2s;
+constexpr time::Duration kPeerCallTimeout = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
 constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
 
@@ -112,7 +112,7 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
     question.varint(index);
     const auto answer =
         co_await calls_.ask(world::replica_address(client_.state(), group, node),
-                            peer::Service::kAudits, std::move(question).take(), kCallTimeout);
+                            peer::Service::kAudits, std::move(question).take(), kPeerCallTimeout);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.
         co_return base::fail(Errc::kUnknown, answer.error().detail);
@@ -194,7 +194,7 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
                                                {"is_replaced", is_decided}});
         if (is_decided) {
             static_cast<void>(CO_TRY(co_await client_.submit(
-                one, time::Budget::starting(world_.mono_now(), kCallTimeout))));
+                one, time::Budget::starting(world_.mono_now(), kPeerCallTimeout))));
             ++counts_.replaced;
         }
     }

@@ -6,7 +6,7 @@
 
 namespace distkv::directory::test {
 
-constexpr std::uint32_t kSometimes = 100'000;
+constexpr std::uint32_t kNowAndThen = 100'000;
 constexpr std::size_t kEnoughNodes = 9;
 constexpr std::size_t kKeyspaces = 4;
 
@@ -29,7 +29,7 @@ NodeId Planet::some_node(const State& copy) {
 
 GroupId Planet::some_group(const State& copy) {
     const auto& partitions = copy.contents().branches;
-    if (partitions.empty() || rng_.chance(kSometimes)) {
+    if (partitions.empty() || rng_.chance(kNowAndThen)) {
         return GroupId{any(copy.cluster().next_group.value + 1)};
     }
     return std::next(partitions.begin(), static_cast<std::ptrdiff_t>(any(partitions.size())))
@@ -37,7 +37,7 @@ GroupId Planet::some_group(const State& copy) {
 }
 
 ReplicaId Planet::some_replica(const Branch& branch) {
-    if (rng_.chance(kSometimes)) {
+    if (rng_.chance(kNowAndThen)) {
         return ReplicaId{any(history_.now().cluster().next_replica.value + 1)};
     }
     const auto& replicas = branch.replicas;

@@ -29,7 +29,7 @@ void apply(StoreMachine& machine, std::uint64_t index, decltype(Entry::what) wha
 }
 
 // Returns changes that set the key, stamped with `index`.
-Changes set(std::uint64_t index, Bytes key) {
+Changes changes_that_set(std::uint64_t index, Bytes key) {
     crdt::Effect effect{{.tag = crdt::Tag::kRegister}, {}};
     effect.cell.dot = {{index}, {{1}, 1}};
     effect.cell.kind = crdt::Kind::kValue;
@@ -73,12 +73,12 @@ private:
 constexpr std::uint64_t kKeys = 30'000;
 
 // Writes kKeys keys, one per entry, and saves the state to `pieces`.
-Task<Mark> fill(Store& store, SlowPieces& pieces) {
+Task<Mark> fill_store(Store& store, SlowPieces& pieces) {
     StoreMachine machine(store, {3});
     EXPECT_TRUE((co_await machine.open()).has_value());
     apply(machine, 1, Configure{state_of(0, 100)});
     for (std::uint64_t i = 2; i <= kKeys; ++i) {
-        apply(machine, i, set(i, std::to_string(i)));
+        apply(machine, i, changes_that_set(i, std::to_string(i)));
     }
     const auto mark = co_await machine.save(pieces);
     EXPECT_TRUE(mark.has_value());
@@ -94,7 +94,7 @@ TEST(StoreMachine, IsDestroyedWholeThoughNobodyHasOpenedIt) {
             StoreMachine machine(*store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
             apply(machine, 1, Configure{state_of(0, 100)});
-            apply(machine, 2, set(2, "k"));
+            apply(machine, 2, changes_that_set(2, "k"));
             EXPECT_EQ(rows(*store), 1U);
         }
         // A host destroys the remains of an earlier or lost replica in this way.
@@ -128,7 +128,7 @@ TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
             apply(machine, 1, Configure{narrow});
             EXPECT_TRUE((co_await machine.flush()).has_value());
             apply(machine, 2, Configure{state_of(0, 100)});
-            apply(machine, 3, set(3, "k"));
+            apply(machine, 3, changes_that_set(3, "k"));
         }
         StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
@@ -161,7 +161,7 @@ TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
     on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_store(world);
         SlowPieces pieces(world);
-        const Mark mark = co_await fill(*store, pieces);
+        const Mark mark = co_await fill_store(*store, pieces);
         pieces.stops_at = std::size_t{3} << 20;
         StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.open()).has_value());

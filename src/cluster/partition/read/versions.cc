@@ -20,7 +20,7 @@ using world::Task;
 
 namespace {
 
-constexpr storage::PageLimit kRowsAtOnce{.items = 1000, .looked_at = 1000};
+constexpr storage::PageLimit kVersionsAtOnce{.items = 1000, .looked_at = 1000};
 
 }  // namespace
 
@@ -33,7 +33,7 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
     for (bool ended = false; !ended;) {
         const LocalReplica replica = CO_TRY(replicas_.here(id));
         const time::Hlc kept_from = replica.machine.past_kept_from();
-        auto rows = CO_TRY(storage::history(store_.engine(), name, from, kRowsAtOnce, nullptr));
+        auto rows = CO_TRY(storage::history(store_.engine(), name, from, kVersionsAtOnce, nullptr));
         for (const crdt::Effect& row : rows.items) {
             if (const time::Hlc at = replica.machine.now().spans.moment_for(row.cell.dot.hlc);
                 at <= until) {

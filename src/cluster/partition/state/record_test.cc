@@ -8,7 +8,7 @@ namespace {
 using base::Bytes;
 using base::Errc;
 
-Record example() {
+Record example_record() {
     Record record{
         .mark = {.at = {300, 3}, .membership = {}},
         .state = {.keyspace = {1}, .slots = {{0}, {1}}},
@@ -37,13 +37,13 @@ TEST(Record, GoldenBytes) {
         "\0\1\3\1\7\1\2"                                          // Retries.
         "\4\11\1\3\5"                                             // Cuts.
         "\xad\x02\x04"s;                                          // Rows until.
-    EXPECT_EQ(encode(example()), bytes);
-    EXPECT_EQ(decode_record(bytes).value(), example());
+    EXPECT_EQ(encode(example_record()), bytes);
+    EXPECT_EQ(decode_record(bytes).value(), example_record());
     EXPECT_EQ(decode_record(encode(Record{})).value(), Record{});
 }
 
 TEST(Record, TruncationsAndTailsAreCorrupt) {
-    const Bytes whole = encode(example());
+    const Bytes whole = encode(example_record());
     for (std::size_t size = 0; size < whole.size(); ++size) {
         const auto record = decode_record(base::ByteView(whole).substr(0, size));
         ASSERT_FALSE(record.has_value()) << size;

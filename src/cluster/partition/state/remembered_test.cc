@@ -17,13 +17,13 @@ time::Hlc at(time::Duration since_1970) {
     return time::Hlc::at(time::WallTime(since_1970));
 }
 
-Bytes encoded(const Remembered& remembered) {
+Bytes to_stored(const Remembered& remembered) {
     base::Encoder out;
     remembered.encode(out);
     return std::move(out).take();
 }
 
-base::Result<Remembered> decoded(base::ByteView bytes, RememberedLimits limits = {}) {
+base::Result<Remembered> from_stored(base::ByteView bytes, RememberedLimits limits = {}) {
     base::Decoder in(bytes);
     auto found = Remembered::decode(in, limits);
     if (found) {
@@ -111,7 +111,7 @@ TEST(Remembered, ARequestThatWasOvertakenIsNotKeptBelowWhatHasGone) {
     all.add({1, 1, 5}, 4, at(1s), "five");
     EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
     EXPECT_EQ(told(all, {1, 1, 8}), "eight");
-    EXPECT_EQ(decoded(encoded(all)).value(), all);
+    EXPECT_EQ(from_stored(to_stored(all)).value(), all);
 }
 
 TEST(Remembered, TheSameWhereBytesAreShort) {
@@ -120,7 +120,7 @@ TEST(Remembered, TheSameWhereBytesAreShort) {
         all.add({1, 1, sequence}, 0, at(1s), Bytes(40, 'x'));
     }
     all.add({1, 1, 5}, 0, at(1s), "late");
-    EXPECT_EQ(decoded(encoded(all)).value(), all);
+    EXPECT_EQ(from_stored(to_stored(all)).value(), all);
 }
 
 TEST(Remembered, ForgetsWhoWasSilentForLongWhenSomebodyNewComes) {
@@ -161,7 +161,7 @@ TEST(Remembered, WhoComesBackAfterItWasForgottenRepeatsNothing) {
     const Remembered all = one_that_came_back();
     EXPECT_EQ(told(all, {1, 1, 5}), "unknown");
     EXPECT_EQ(told(all, {1, 1, 9}), "nine");
-    EXPECT_EQ(decoded(encoded(all)).value(), all);
+    EXPECT_EQ(from_stored(to_stored(all)).value(), all);
 }
 
 // A record must fit into one piece of a saved state.
@@ -173,16 +173,16 @@ TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
                     base::Bytes(4000, 'x'));
         }
     }
-    EXPECT_LT(encoded(all).size(), std::size_t{5} << 20);
-    EXPECT_GT(encoded(all).size(), std::size_t{3} << 20);
-    EXPECT_EQ(decoded(encoded(all)).value(), all);
+    EXPECT_LT(to_stored(all).size(), std::size_t{5} << 20);
+    EXPECT_GT(to_stored(all).size(), std::size_t{3} << 20);
+    EXPECT_EQ(from_stored(to_stored(all)).value(), all);
     EXPECT_EQ(told(all, {1, 1, 60}), "unknown");
     EXPECT_EQ(told(all, {1, 1, 61}), "new");
     EXPECT_EQ(told(all, {200, 1, 1}), Bytes(4000, 'x'));
 }
 
 TEST(Remembered, GoldenBytes) {
-    EXPECT_EQ(encoded({}), Bytes("\x01\0\0", 3));
+    EXPECT_EQ(to_stored({}), Bytes("\x01\0\0", 3));
     Remembered all({.answers_max = 2, .coordinators_max = 2});
     all.add({9, 1, 4}, 0, time::Hlc{0x100}, "");
     all.add({1, 2, 6}, 0, time::Hlc{0x200}, "a");
@@ -198,16 +198,16 @@ TEST(Remembered, GoldenBytes) {
         "\x01\x05\x01"
         "d\x04",
         2 + 11 + 3 + 5 + 11 + 3 + 2);
-    EXPECT_EQ(encoded(all), golden);
-    EXPECT_EQ(decoded(golden).value(), all);
+    EXPECT_EQ(to_stored(all), golden);
+    EXPECT_EQ(from_stored(golden).value(), all);
     for (std::size_t size = 0; size < golden.size(); ++size) {
-        EXPECT_FALSE(decoded(base::ByteView(golden).substr(0, size)).has_value()) << size;
+        EXPECT_FALSE(from_stored(base::ByteView(golden).substr(0, size)).has_value()) << size;
     }
 }
 
 TEST(Remembered, DisorderIsCorrupt) {
     const auto why = [](const Bytes& bytes) {
-        const auto found = decoded(bytes);
+        const auto found = from_stored(bytes);
         return found ? "" : found.error().detail;
     };
     const Bytes life("\0\0\0\0\0\0\0\0\0\0", 10);  // All fields are zero.
@@ -253,7 +253,7 @@ void replicas_agree(std::uint64_t seed) {
         applied.push_back(id);
         ASSERT_EQ(one, other) << "seed " << seed << ", step " << step;
         if (rng.below(8) == 0) {
-            auto again = decoded(encoded(one), limits);
+            auto again = from_stored(to_stored(one), limits);
             ASSERT_TRUE(again.has_value()) << "seed " << seed << ": " << again.error().detail;
             other = *std::move(again);
             ASSERT_EQ(one, other) << "seed " << seed << ", step " << step;

@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kReapEvery = 1s;
-constexpr storage::PageLimit kLookAtOnce{.items = 200, .looked_at = 400};
-constexpr std::size_t kAtOnce = 100;  // Keys per entry.
+constexpr storage::PageLimit kReapPage{.items = 200, .looked_at = 400};
+constexpr std::size_t kReapedAtOnce = 100;  // Keys per entry.
 
 // The pause between two walks through a partition is this many times as long as a walk.
 constexpr std::int64_t kRestFactor = 20;
@@ -76,7 +76,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     for (bool ended = false; !ended;) {
         leading = CO_TRY(replicas_.lead_now(id));
         const time::Hlc until = reaped_until();
-        auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kLookAtOnce, nullptr));
+        auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kReapPage, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
             const bool is_due =
@@ -123,7 +123,7 @@ Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
 }
 
 Task<Result<void>> Upkeep::reap_each(GroupId id, GroupState state, std::vector<model::Op> ops) {
-    std::size_t at_once = kAtOnce;
+    std::size_t at_once = kReapedAtOnce;
     while (!ops.empty()) {
         model::Request request{.context = {.keyspace = state.keyspace},
                                .policy_version = state.policy_version,

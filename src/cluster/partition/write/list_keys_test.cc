@@ -58,18 +58,18 @@ TEST(ListedKeys, IncludePendingAndOwnWrites) {
 }
 
 TEST(ListedKeys, ComeFromTheDisk) {
-    static constexpr std::size_t kKeys = 700;
+    static constexpr std::size_t kListedKeys = 700;
     on_one_node([](World& world) -> Task<void> {
         co_await lead(world, [](Leader& leader) -> Task<void> {
             std::vector<std::string> sets;
-            for (std::size_t i = 0; i < kKeys; ++i) {
+            for (std::size_t i = 0; i < kListedKeys; ++i) {
                 sets.push_back("SET key" + std::to_string(i) + " " + std::string(5000, 'v'));
             }
             co_await served(leader, request_with(sets));
         });
         const auto again = [](Leader& leader) -> Task<void> {
             const Request all = request_with({"KEYS key*"});
-            EXPECT_EQ((co_await last_of(leader, all)).items.size(), kKeys);
+            EXPECT_EQ((co_await last_of(leader, all)).items.size(), kListedKeys);
             std::multiset<std::string> found;
             std::string cursor = "0";
             do {
@@ -82,7 +82,7 @@ TEST(ListedKeys, ComeFromTheDisk) {
                 }
                 cursor = page.items.at(0).text;
             } while (cursor != "0");
-            EXPECT_EQ(found.size(), kKeys);
+            EXPECT_EQ(found.size(), kListedKeys);
         };
         co_await lead(world, again, {.would_block_ppm = 1'000'000});
     });

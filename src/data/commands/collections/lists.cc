@@ -196,7 +196,7 @@ Result<void> ltrim(Invocation& call) {
 
 // ---- By value
 
-struct Search {
+struct ListSearch {
     ByteView value;
     End from = kLeft;
     std::uint64_t skipped = 0;      // Matches that do not count.
@@ -204,17 +204,17 @@ struct Search {
     std::uint64_t walked_max = 0;   // 0: all.
 };
 
-struct Match {
+struct ListMatch {
     std::uint64_t rank = 0;
     Bytes element;
 };
 
-Result<std::vector<Match>> find(Collection& list, Search search) {
+Result<std::vector<ListMatch>> find_in_list(Collection& list, ListSearch search) {
     Ranks ranks{.count = list.size()};
     if (search.walked_max > 0) {
         ranks = ranks.take(search.from, search.walked_max);
     }
-    std::vector<Match> found;
+    std::vector<ListMatch> found;
     for (Walk walk(list, ranks, search.from); !walk.is_over();) {
         for (Item& item : TRY(walk.next_page())) {
             const std::uint64_t rank = ranks.take(search.from, 1).from;
@@ -235,7 +235,7 @@ Result<std::vector<Match>> find(Collection& list, Search search) {
 }
 
 Result<void> lpos(Invocation& call) {
-    Search search{.value = call.words[2]};
+    ListSearch search{.value = call.words[2]};
     bool has_count = false;
     for (RespArguments rest = call.words.subspan(3); !rest.empty(); rest = rest.subspan(2)) {
         const ByteView option = rest.size() >= 2 ? rest[0] : ByteView();
@@ -258,13 +258,13 @@ Result<void> lpos(Invocation& call) {
         }
     }
     Collection list = TRY(kList.open(call, call.words[1]));
-    const std::vector<Match> found = TRY(find(list, search));
+    const std::vector<ListMatch> found = TRY(find_in_list(list, search));
     if (has_count) {
         call.out.array(found.size());
     } else if (found.empty()) {
         call.out.null();
     }
-    for (const Match& match : found) {
+    for (const ListMatch& match : found) {
         call.out.integer(static_cast<std::int64_t>(match.rank));
     }
     return {};
@@ -273,10 +273,11 @@ Result<void> lpos(Invocation& call) {
 Result<void> lrem(Invocation& call) {
     const std::int64_t count = TRY(integer_in(call.words[2]));
     Collection list = TRY(kList.open(call, call.words[1]));
-    const std::vector<Match> found = TRY(find(list, {.value = call.words[3],
-                                                     .from = count < 0 ? kRight : kLeft,
-                                                     .matches_max = magnitude_of(count)}));
-    for (const Match& match : found) {
+    const std::vector<ListMatch> found =
+        TRY(find_in_list(list, {.value = call.words[3],
+                                .from = count < 0 ? kRight : kLeft,
+                                .matches_max = magnitude_of(count)}));
+    for (const ListMatch& match : found) {
         static_cast<void>(TRY(list.remove(match.element)));
     }
     call.out.integer(std::ssize(found));
@@ -289,7 +290,7 @@ Result<void> linsert(Invocation& call) {
         return refuse(kSyntaxError);
     }
     Collection list = TRY(kList.open(call, call.words[1]));
-    const std::vector<Match> pivot = TRY(find(list, {.value = call.words[3]}));
+    const std::vector<ListMatch> pivot = TRY(find_in_list(list, {.value = call.words[3]}));
     if (pivot.empty()) {
         call.out.integer(list.empty() ? 0 : -1);
         return {};

@@ -19,7 +19,8 @@ std::optional<std::uint64_t> moment_of(const Lifetime& lifetime, std::uint64_t n
 
 namespace {
 
-bool holds(Expire::When when, std::uint64_t moment_ms, std::optional<std::uint64_t> present_ms) {
+bool may_expire(Expire::When when, std::uint64_t moment_ms,
+                std::optional<std::uint64_t> present_ms) {
     switch (when) {
         case Expire::When::kAlways:
             break;
@@ -84,7 +85,8 @@ StepResult write(const Expire& action, const KeyView& key_view, const crdt::Writ
         return Step{.answer = error("ERR invalid expire time in 'expire' command")};
     }
     const bool sets = action.lifetime.kind != Lifetime::Kind::kStays;
-    if (!key_view.exists() || (sets && !holds(action.when, *moment, key_view.header.expires_ms))) {
+    if (!key_view.exists() ||
+        (sets && !may_expire(action.when, *moment, key_view.header.expires_ms))) {
         return Step{.answer = std::int64_t{0}, .did_nothing = true};
     }
     Step step = TRY(set_lifetime(action.lifetime, *moment, key_view, writer));

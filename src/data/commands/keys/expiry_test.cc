@@ -4,7 +4,7 @@ namespace distkv::commands {
 namespace {
 
 using namespace model;
-using When = Expire::When;
+using ExpireWhen = Expire::When;
 
 std::string string_until(std::uint64_t after_ms) {
     return "type 1 until " + std::to_string(kStartMs + after_ms);
@@ -37,8 +37,9 @@ TEST(Expiry, ATimeThatHasComeDeletes) {
 
 // The conditions are, in order: none, NX, XX, GT, LT, and XX with LT.
 TEST(Expiry, OnACondition) {
-    constexpr When kAll[] = {When::kAlways,  When::kHasNone, When::kHasOne,
-                             When::kGreater, When::kLess,    When::kHasOneAndLess};
+    constexpr ExpireWhen kAll[] = {ExpireWhen::kAlways, ExpireWhen::kHasNone,
+                                   ExpireWhen::kHasOne, ExpireWhen::kGreater,
+                                   ExpireWhen::kLess,   ExpireWhen::kHasOneAndLess};
     struct Row {
         std::int64_t had;  // 0: no expiry.
         std::int64_t wanted;
@@ -66,12 +67,13 @@ TEST(Expiry, OnACondition) {
 }
 
 TEST(Expiry, ToDeleteIsAskedOnTheSameConditions) {
-    expect_story({{Set{.value = "a"}, "nil"},
-                  {Expire{.lifetime = lasting(-1), .when = When::kGreater}, ":0 (nothing done)"},
-                  {Expire{.lifetime = lasting(-1), .when = When::kHasOne}, ":0 (nothing done)"},
-                  {Get{}, "'a'"},
-                  {Expire{.lifetime = lasting(-1), .when = When::kLess}, ":1"},
-                  {Get{}, "nil"}});
+    expect_story(
+        {{Set{.value = "a"}, "nil"},
+         {Expire{.lifetime = lasting(-1), .when = ExpireWhen::kGreater}, ":0 (nothing done)"},
+         {Expire{.lifetime = lasting(-1), .when = ExpireWhen::kHasOne}, ":0 (nothing done)"},
+         {Get{}, "'a'"},
+         {Expire{.lifetime = lasting(-1), .when = ExpireWhen::kLess}, ":1"},
+         {Get{}, "nil"}});
 }
 
 TEST(Expiry, Persist) {
@@ -80,9 +82,9 @@ TEST(Expiry, Persist) {
         {Set{.value = "a"}, "nil"},
         {Expire{.lifetime = kForEver}, ":0 (nothing done)"},
         {Expire{.lifetime = lasting(10)}, ":1"},
-        {Expire{.lifetime = kForEver, .when = When::kHasNone}, ":1"},
+        {Expire{.lifetime = kForEver, .when = ExpireWhen::kHasNone}, ":1"},
         {Look{}, "type 1"},
-        {Expire{.lifetime = lasting(10), .when = When::kHasNone}, ":1"},
+        {Expire{.lifetime = lasting(10), .when = ExpireWhen::kHasNone}, ":1"},
         {Look{}, string_until(10)},
         {Expire{.lifetime = kKept}, ":0 (nothing done)"},
         {Look{}, string_until(10)},

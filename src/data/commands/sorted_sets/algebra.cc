@@ -43,7 +43,7 @@ struct Input {
     }
 };
 
-struct Query {
+struct AlgebraQuery {
     Operation operation;
     Outcome outcome;
     std::vector<Input> inputs = {};
@@ -71,7 +71,7 @@ Result<Aggregate> aggregate_in(ByteView word) {
     return refuse(kSyntaxError);
 }
 
-Result<void> read_algebra_options(RespArguments words, Query& query) {
+Result<void> read_algebra_options(RespArguments words, AlgebraQuery& query) {
     const bool counts = query.outcome == Outcome::kCount;
     const bool combines = query.operation != Operation::kDifference && !counts;
     for (std::size_t i = 0; i < words.size(); ++i) {
@@ -93,7 +93,7 @@ Result<void> read_algebra_options(RespArguments words, Query& query) {
     return {};
 }
 
-Result<void> read_words(Invocation& call, Query& query) {
+Result<void> read_words(Invocation& call, AlgebraQuery& query) {
     const RespArguments words = call.words.subspan(query.outcome == Outcome::kStored ? 2 : 1);
     const std::int64_t keys = TRY(integer_in(words[0]));
     if (keys < 1) {
@@ -114,7 +114,7 @@ Result<void> read_words(Invocation& call, Query& query) {
 
 // ---- Combining
 
-Result<std::vector<Item>> unite(Query& query) {
+Result<std::vector<Item>> unite(AlgebraQuery& query) {
     std::map<Bytes, double> scores;
     for (Input& input : query.inputs) {
         for (Item& member : TRY(input.set.elements(0, input.set.size()))) {
@@ -132,7 +132,8 @@ Result<std::vector<Item>> unite(Query& query) {
 }
 
 // Keeps the members that `other` has, or for a difference those that it has not.
-Result<std::vector<Item>> sift(const Query& query, Input& other, std::vector<Item> members) {
+Result<std::vector<Item>> sift_items(const AlgebraQuery& query, Input& other,
+                                     std::vector<Item> members) {
     for (const Item& member : members) {
         other.set.want(member.element);
     }
@@ -150,7 +151,7 @@ Result<std::vector<Item>> sift(const Query& query, Input& other, std::vector<Ite
 }
 
 // Walks the first input, and looks its members up in the others.
-Result<std::vector<Item>> sift_first(Workspace& keys, Query& query) {
+Result<std::vector<Item>> sift_first(Workspace& keys, AlgebraQuery& query) {
     const Input& first = query.inputs.front();
     const std::uint64_t most = query.limit == 0 ? first.set.size() : query.limit;
     std::vector<Item> found;
@@ -162,7 +163,7 @@ Result<std::vector<Item>> sift_first(Workspace& keys, Query& query) {
         }
         for (std::size_t i = 1; i < query.inputs.size() && !page.empty(); ++i) {
             TRY(keys.count_walked(page.size()));
-            page = TRY(sift(query, query.inputs[i], std::move(page)));
+            page = TRY(sift_items(query, query.inputs[i], std::move(page)));
         }
         std::ranges::move(page, std::back_inserter(found));
     }
@@ -170,7 +171,7 @@ Result<std::vector<Item>> sift_first(Workspace& keys, Query& query) {
     return found;
 }
 
-Result<void> answer_algebra(Invocation& call, Query query) {
+Result<void> answer_algebra(Invocation& call, AlgebraQuery query) {
     TRY(read_words(call, query));
     if (query.operation != Operation::kDifference) {
         // Redis adds in this order too, so the sums are rounded alike.

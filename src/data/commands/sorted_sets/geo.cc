@@ -133,7 +133,7 @@ Result<void> geodist(Invocation& call) {
 // GEORADIUS and its relatives begin with the area. GEOSEARCH has it among its options.
 enum class Form : std::uint8_t { kAroundPlace, kAroundMember, kOptions };
 
-struct Search {
+struct GeoSearch {
     Collection set;
     Form form;
     bool may_store = false;
@@ -151,7 +151,7 @@ struct Search {
     bool stores_distance = false;
 };
 
-Result<void> read_member(ByteView member, Search& search) {
+Result<void> read_member(ByteView member, GeoSearch& search) {
     const std::optional<double> score = TRY(search.set.score(member));
     if (!score && !search.set.empty()) {
         return refuse("ERR could not decode requested zset member");
@@ -160,7 +160,7 @@ Result<void> read_member(ByteView member, Search& search) {
     return {};
 }
 
-Result<void> read_circle(RespArguments words, Search& search) {
+Result<void> read_circle(RespArguments words, GeoSearch& search) {
     const double radius = TRY(double_in(words[0], "ERR need numeric radius"));
     if (radius < 0) {
         return refuse("ERR radius cannot be negative");
@@ -170,7 +170,7 @@ Result<void> read_circle(RespArguments words, Search& search) {
     return {};
 }
 
-Result<void> read_box(RespArguments words, Search& search) {
+Result<void> read_box(RespArguments words, GeoSearch& search) {
     const double width = TRY(double_in(words[0], "ERR need numeric width"));
     const double height = TRY(double_in(words[1], "ERR need numeric height"));
     if (width < 0 || height < 0) {
@@ -184,7 +184,7 @@ Result<void> read_box(RespArguments words, Search& search) {
 }
 
 // This and the next return how many words the option has.
-Result<std::size_t> read_area_option(RespArguments words, Search& search) {
+Result<std::size_t> read_area_option(RespArguments words, GeoSearch& search) {
     // An option may be repeated, but not combined with its rival.
     const auto is = [&](ByteView name, std::size_t length, ByteView& chosen) {
         if (!says(words[0], name) || words.size() < length || (!chosen.empty() && chosen != name)) {
@@ -216,7 +216,7 @@ bool names_destination(RespArguments words) {
     return words.size() >= 2 && (says(words[0], "STORE") || says(words[0], "STOREDIST"));
 }
 
-Result<std::size_t> read_option(RespArguments words, Search& search) {
+Result<std::size_t> read_option(RespArguments words, GeoSearch& search) {
     const ByteView name = words[0];
     const bool is_old = search.form != Form::kOptions;
     if (says(name, "WITHDIST")) {
@@ -248,7 +248,7 @@ Result<std::size_t> read_option(RespArguments words, Search& search) {
 }
 
 // `words` are those after the key.
-Result<void> read_search(RespArguments words, Search& search) {
+Result<void> read_search(RespArguments words, GeoSearch& search) {
     if (search.form == Form::kAroundPlace) {
         search.area.center = TRY(place_in(words));
         TRY(read_circle(words.subspan(2), search));
@@ -266,7 +266,7 @@ Result<void> read_search(RespArguments words, Search& search) {
     return {};
 }
 
-Result<void> check(const Search& search, ByteView command) {
+Result<void> check(const GeoSearch& search, ByteView command) {
     const bool is_old = search.form != Form::kOptions;
     if (search.destination && (search.with_distance || search.with_score || search.with_place)) {
         return refuse(Bytes(is_old ? "ERR STORE option in GEORADIUS" : "ERR GEOSEARCHSTORE") +
@@ -293,7 +293,7 @@ struct Found {
     double meters = 0;
 };
 
-Result<std::vector<Found>> find(Search& search) {
+Result<std::vector<Found>> find_in_area(GeoSearch& search) {
     std::vector<Found> found;
     for (const Square& square : squares_over(search.area)) {
         const std::uint64_t from = TRY(search.set.rank(score_prefix(square.first_score)));
@@ -312,7 +312,7 @@ Result<std::vector<Found>> find(Search& search) {
     return found;
 }
 
-void say_found(wire::RespWriter& out, const Search& search, const Found& found) {
+void say_found(wire::RespWriter& out, const GeoSearch& search, const Found& found) {
     const int extras = int{search.with_distance} + int{search.with_score} + int{search.with_place};
     if (extras > 0) {
         out.array(1 + extras);
@@ -329,7 +329,7 @@ void say_found(wire::RespWriter& out, const Search& search, const Found& found) 
     }
 }
 
-Result<void> store(Invocation& call, const Search& search, std::vector<Found> found) {
+Result<void> store(Invocation& call, const GeoSearch& search, std::vector<Found> found) {
     std::vector<Item> members;
     for (Found& each : found) {
         members.push_back(std::move(each.member));
@@ -344,14 +344,14 @@ Result<void> store(Invocation& call, const Search& search, std::vector<Found> fo
 Result<void> answer_search(Invocation& call, Form form, bool may_store) {
     const bool begins_with_destination = form == Form::kOptions && may_store;
     const RespArguments words = call.words.subspan(begins_with_destination ? 2 : 1);
-    Search search{
+    GeoSearch search{
         .set = TRY(kSortedSet.open(call, words[0])), .form = form, .may_store = may_store};
     if (begins_with_destination) {
         search.destination = call.words[1];
     }
     TRY(read_search(words.subspan(1), search));
     TRY(check(search, call.words[0]));
-    std::vector<Found> found = TRY(find(search));
+    std::vector<Found> found = TRY(find_in_area(search));
     if (search.order || (search.count > 0 && !search.takes_any)) {
         std::ranges::sort(found, {}, [&](const Found& each) {
             return std::pair(search.order == End::kLast ? -each.meters : each.meters,

@@ -17,7 +17,7 @@ constexpr double kRadiansOfDegree = std::numbers::pi / 180;
 // Each square costs two look-ups in the index. With fewer, more members outside the area are read.
 constexpr std::uint64_t kSquaresMax = 16;
 
-struct Cell {
+struct GridCell {
     std::uint64_t column = 0;
     std::uint64_t row = 0;
 };
@@ -34,7 +34,7 @@ double middle_of(std::uint64_t cell, double most) {
     return std::min((edge(cell) + edge(cell + 1)) / 2, most);
 }
 
-std::uint64_t interleaved(Cell cell) {
+std::uint64_t interleaved(GridCell cell) {
     std::uint64_t bits = 0;
     for (unsigned i = 0; i <= kBits; ++i) {
         bits |= ((cell.column >> i & 1) << 1 | (cell.row >> i & 1)) << (2 * i);
@@ -57,7 +57,7 @@ double longitudes_of(const Area& area, double latitudes) {
     return sine >= 1 ? kLongitudeMax : 2 * std::asin(sine) / kRadiansOfDegree;
 }
 
-struct Span {  // Columns or rows; both ends are included.
+struct GridSpan {  // Columns or rows; both ends are included.
     std::uint64_t first = 0;
     std::uint64_t last = 0;
 
@@ -66,7 +66,7 @@ struct Span {  // Columns or rows; both ends are included.
     }
 };
 
-Span span_around(double middle, double reach, double most) {
+GridSpan span_around(double middle, double reach, double most) {
     return {.first = cell_at(middle - reach, most), .last = cell_at(middle + reach, most)};
 }
 
@@ -79,7 +79,7 @@ double score_of(Place place) {
 
 Place place_of(double score) {
     const auto bits = static_cast<std::uint64_t>(std::clamp(score, 0.0, 4 * kCells * kCells));
-    Cell cell;
+    GridCell cell;
     for (unsigned i = 0; i <= kBits; ++i) {
         cell.column |= (bits >> ((2 * i) + 1) & 1) << i;
         cell.row |= (bits >> (2 * i) & 1) << i;
@@ -131,20 +131,20 @@ std::vector<Square> squares_over(const Area& area) {
         (area.half_height_meters / kEarthRadiusMeters / kRadiansOfDegree) + kSlack;
     const double longitudes = longitudes_of(area, latitudes) + kSlack;
     const double longitude = area.center.longitude;
-    const Span rows = span_around(area.center.latitude, latitudes, kLatitudeMax);
-    std::vector<Span> columns{span_around(longitude, longitudes, kLongitudeMax)};
+    const GridSpan rows = span_around(area.center.latitude, latitudes, kLatitudeMax);
+    std::vector<GridSpan> columns{span_around(longitude, longitudes, kLongitudeMax)};
     if (std::abs(longitude) + longitudes >= kLongitudeMax) {  // It wraps around the map.
         columns.push_back(
             span_around(longitude - std::copysign(360, longitude), longitudes, kLongitudeMax));
     }
     unsigned level = 1;  // At the far edge, doubles do not tell single cells apart.
-    while (std::ranges::any_of(columns, [&](const Span& span) {
+    while (std::ranges::any_of(columns, [&](const GridSpan& span) {
         return span.squares(level) * rows.squares(level) > kSquaresMax;
     })) {
         ++level;
     }
     std::set<std::uint64_t> numbers;
-    for (const Span& span : columns) {
+    for (const GridSpan& span : columns) {
         for (std::uint64_t column = span.first >> level; column <= span.last >> level; ++column) {
             for (std::uint64_t row = rows.first >> level; row <= rows.last >> level; ++row) {
                 numbers.insert(interleaved({column, row}));

@@ -133,7 +133,7 @@ Result<Selection> select(Invocation& call, RespArguments words, By by, End from 
     return Selection{set, {.from = first, .count = std::max(first, end) - first}};
 }
 
-struct Query {
+struct RangeQuery {
     std::optional<By> by;  // These two stay unset while an option may still set them.
     std::optional<End> from;
     bool stores = false;
@@ -142,7 +142,7 @@ struct Query {
     std::int64_t count = -1;
 };
 
-Result<void> read_options(RespArguments words, Query& query) {
+Result<void> read_options(RespArguments words, RangeQuery& query) {
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (!query.stores && says(words[i], "WITHSCORES")) {
             query.with_scores = true;
@@ -162,7 +162,7 @@ Result<void> read_options(RespArguments words, Query& query) {
     return {};
 }
 
-Result<void> answer(Invocation& call, Query query) {
+Result<void> answer(Invocation& call, RangeQuery query) {
     const RespArguments words = call.words.subspan(query.stores ? 2 : 1);
     TRY(read_options(words.subspan(3), query));
     const By by = query.by.value_or(By::kRank);

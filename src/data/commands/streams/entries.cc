@@ -39,7 +39,7 @@ Result<std::uint64_t> not_negative_in(ByteView word, const std::string& option) 
 }
 
 // Takes one option off the front of the words. Returns false if none is there.
-Result<bool> take_option(RespArguments& words, Trimming& trimming) {
+Result<bool> take_trim_option(RespArguments& words, Trimming& trimming) {
     if (says(words[0], "DELREF") || says(words[0], "ACKED")) {
         return refuse("ERR trimming with " + upper_case(words[0]) +
                       " is not implemented yet; XDELEX and XACKDEL have that option");
@@ -178,7 +178,7 @@ Result<void> xadd(Invocation& call) {
         if (says(rest[0], "NOMKSTREAM")) {
             may_create = false;
             rest = rest.subspan(1);
-        } else if (!TRY(take_option(rest, trimming))) {
+        } else if (!TRY(take_trim_option(rest, trimming))) {
             break;
         }
     }
@@ -215,7 +215,7 @@ Result<void> xadd(Invocation& call) {
 Result<void> xtrim(Invocation& call) {
     Trimming trimming;
     for (RespArguments rest = call.words.subspan(2); !rest.empty();) {
-        if (!TRY(take_option(rest, trimming))) {
+        if (!TRY(take_trim_option(rest, trimming))) {
             return refuse(kSyntaxError);
         }
     }

@@ -26,7 +26,7 @@ struct Field {
     }
 };
 
-struct Operation {
+struct FieldOperation {
     Verb verb = Verb::kGet;
     Field field;
     std::int64_t number = 0;
@@ -36,7 +36,7 @@ struct Operation {
 // ---- The words
 
 // Reads "u8" and "100"; or "u8" and "#2", the third field of that width.
-Result<Field> field_in(ByteView type, ByteView place) {
+Result<Field> parse_field(ByteView type, ByteView place) {
     const bool is_signed = type.starts_with('i');
     const std::int64_t width =
         is_signed || type.starts_with('u') ? integer_in(type.substr(1)).value_or(0) : 0;
@@ -67,19 +67,19 @@ Result<Overflow> overflow_in(ByteView word) {
     return refuse("ERR Invalid OVERFLOW type specified");
 }
 
-Result<std::vector<Operation>> operations_in(wire::RespArguments words) {
-    std::vector<Operation> operations;
+Result<std::vector<FieldOperation>> operations_in(wire::RespArguments words) {
+    std::vector<FieldOperation> operations;
     Overflow overflow = Overflow::kWrap;
     while (!words.empty()) {
         if (says(words[0], "OVERFLOW") && words.size() >= 2) {
             overflow = TRY(overflow_in(words[1]));
             words = words.subspan(2);
         } else if (says(words[0], "GET") && words.size() >= 3) {
-            operations.push_back({.field = TRY(field_in(words[1], words[2]))});
+            operations.push_back({.field = TRY(parse_field(words[1], words[2]))});
             words = words.subspan(3);
         } else if ((says(words[0], "SET") || says(words[0], "INCRBY")) && words.size() >= 4) {
             operations.push_back({.verb = says(words[0], "SET") ? Verb::kSet : Verb::kAdd,
-                                  .field = TRY(field_in(words[1], words[2])),
+                                  .field = TRY(parse_field(words[1], words[2])),
                                   .number = TRY(integer_in(words[3])),
                                   .overflow = overflow});
             words = words.subspan(4);
@@ -101,7 +101,7 @@ Wide number_in(const Bits& bits, const Field& field) {
 }
 
 // Returns what a writing operation makes of the field; nullopt if it fails.
-std::optional<Wide> number_after(const Operation& operation, Wide before) {
+std::optional<Wide> number_after(const FieldOperation& operation, Wide before) {
     const Field& field = operation.field;
     Wide number = operation.number;
     if (operation.verb == Verb::kAdd) {
@@ -119,7 +119,7 @@ std::optional<Wide> number_after(const Operation& operation, Wide before) {
 }
 
 // Returns the answer of the operation.
-std::optional<Wide> carry_out(const Operation& operation, Bits& bits) {
+std::optional<Wide> carry_out(const FieldOperation& operation, Bits& bits) {
     const Field& field = operation.field;
     const Wide before = number_in(bits, field);
     if (operation.verb == Verb::kGet) {
@@ -135,14 +135,14 @@ std::optional<Wide> carry_out(const Operation& operation, Bits& bits) {
 }  // namespace
 
 Result<void> bitfield(Invocation& call) {
-    const std::vector<Operation> operations = TRY(operations_in(call.words.subspan(2)));
-    const auto writes = [](const Operation& each) { return each.verb != Verb::kGet; };
+    const std::vector<FieldOperation> operations = TRY(operations_in(call.words.subspan(2)));
+    const auto writes = [](const FieldOperation& each) { return each.verb != Verb::kGet; };
     if (says(call.words[0], "BITFIELD_RO") && std::ranges::any_of(operations, writes)) {
         return refuse("ERR BITFIELD_RO only supports the GET subcommand");
     }
     Bits bits = TRY(Bits::open(call));
     call.out.array(operations.size());
-    for (const Operation& operation : operations) {
+    for (const FieldOperation& operation : operations) {
         if (writes(operation)) {
             TRY(bits.reach(operation.field.offset + operation.field.width - 1));
         }

@@ -94,8 +94,8 @@ Task<Result<FailoverList>> list_failovers(const Parts& parts, NoFields /*request
 }
 
 // Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
-Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced,
-                           Call& call) {
+Result<void> check_may_fail_over(const directory::State& state, const KeyspacePlan& plan,
+                                 bool forced, Call& call) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";
     if (plan.way == FailoverWay::kUndecided) {
         return base::fail(Errc::kRetry,
@@ -117,7 +117,7 @@ Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
     const directory::State& state = parts.state();
     const RegionPlan plan = TRY(plan_for(parts, {request.region, request.keyspace}, survivors));
     for (const KeyspacePlan& each : plan.keyspaces) {
-        TRY(check_may_run(state, each, request.forced, call));
+        TRY(check_may_fail_over(state, each, request.forced, call));
     }
     Commands commands;
     for (directory::FailOver& command : commands_for(state, plan.keyspaces)) {

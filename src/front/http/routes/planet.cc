@@ -96,7 +96,7 @@ Json source_of(const model::Explanation& how) {
 }
 
 // A missing key is also answered with the region and the age, for programs that look for them.
-HttpReply no_such_key(const Json::Object& facts) {
+HttpReply no_such_key_with(const Json::Object& facts) {
     HttpReply reply = http_problem(Problem::kNoSuchKey, {});
     Json::Object members = *wire::parse_json(reply.body)->members();
     members.insert(members.end(), facts.begin(), facts.end());
@@ -104,11 +104,11 @@ HttpReply no_such_key(const Json::Object& facts) {
     return reply;
 }
 
-HttpReply say_value(const Reply& found, Json::Object facts) {
+HttpReply say_value_with(const Reply& found, Json::Object facts) {
     CHECK(found.answers.size() == 2);
     const auto info = std::get<model::KeyInfo>(found.answers[0].answer);
     if (info.type == 0) {
-        return no_such_key(facts);
+        return no_such_key_with(facts);
     }
     const auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {
@@ -209,7 +209,7 @@ public:
         if (view->certificate) {
             facts.emplace_back("certificate", json_of(certificate, service_, *context));
         }
-        HttpReply reply = say_value(*found, std::move(facts));
+        HttpReply reply = say_value_with(*found, std::move(facts));
         add_session(reply, service_, *context);
         co_return reply;
     }

@@ -12,7 +12,7 @@ using base::Bytes;
 using base::ByteView;
 using model::KeyspaceId;
 using service::Keyspace;
-using Kind = Channels::Kind;
+using Kind = Subscriptions::Kind;
 
 namespace {
 

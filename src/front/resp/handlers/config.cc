@@ -18,7 +18,7 @@ using base::Result;
 namespace {
 
 // What one CONFIG SET asks for. Nothing is done unless all its words are right.
-struct Changes {
+struct ConfigChanges {
     std::optional<std::string> events;
     service::LimitChange limit;
     std::optional<std::int64_t> slower_than_us;
@@ -29,12 +29,12 @@ struct Changes {
 struct Setting {
     ByteView name;
     std::string value;
-    Result<void> (*parse)(ByteView value, Changes& changes) = nullptr;
+    Result<void> (*parse)(ByteView value, ConfigChanges& changes) = nullptr;
     ByteView why_fixed = {};
 };
 
 // Stores the letters in the order in which Redis prints them.
-Result<void> parse_events(ByteView value, Changes& changes) {
+Result<void> parse_events(ByteView value, ConfigChanges& changes) {
     constexpr ByteView kInAll = "g$lshzxetd";
     if (value.find_first_not_of("Ag$lshzxeKEtmdn") != ByteView::npos) {
         return refuse("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
@@ -50,18 +50,18 @@ Result<void> parse_events(ByteView value, Changes& changes) {
     return {};
 }
 
-Result<void> parse_bytes(ByteView value, Changes& changes) {
+Result<void> parse_bytes(ByteView value, ConfigChanges& changes) {
     changes.limit.bytes = TRY(model::parse_memory(value));
     return {};
 }
 
-Result<void> parse_policy(ByteView value, Changes& changes) {
+Result<void> parse_policy(ByteView value, ConfigChanges& changes) {
     changes.limit.eviction = TRY(model::parse_eviction(value));
     return {};
 }
 
 template <auto Field, std::int64_t Least, std::int64_t Most>
-Result<void> parse_number(ByteView value, Changes& changes) {
+Result<void> parse_number(ByteView value, ConfigChanges& changes) {
     const auto number = integer_in(value);
     if (!number) {
         return refuse("argument couldn't be parsed into an integer");
@@ -86,7 +86,7 @@ constexpr std::pair<ByteView, int> kEncodingSettings[] = {
     {"zset-max-listpack-value", 64},    {"zset-max-ziplist-entries", 128},
     {"zset-max-ziplist-value", 64}};
 
-Result<void> parse_and_ignore(ByteView value, Changes& /*changes*/) {
+Result<void> parse_and_ignore(ByteView value, ConfigChanges& /*changes*/) {
     if (!integer_in(value) && !model::parse_memory(value)) {
         return refuse("argument couldn't be parsed into an integer");
     }
@@ -108,7 +108,7 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"databases", std::to_string(service::kDatabases), nullptr,
          "create more with `distkv keyspace create`"},
         {"latency-monitor-threshold", std::to_string(turn.service.statistics().spikes.threshold_ms),
-         parse_number<&Changes::spike_threshold_ms, 0, INT64_MAX>},
+         parse_number<&ConfigChanges::spike_threshold_ms, 0, INT64_MAX>},
         {"maxclients", std::to_string(counters.connections_max), nullptr,
          "set limits.connections in the node's settings file"},
         {"maxmemory", std::to_string(limit.bytes), parse_bytes},
@@ -117,9 +117,9 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"proto-max-bulk-len", std::to_string(base::limits::kValueBytesMax), nullptr, kBuiltIn},
         {"save", "", nullptr, kLogged},
         {"slowlog-log-slower-than", std::to_string(slow.slower_than_us),
-         parse_number<&Changes::slower_than_us, -1, INT64_MAX>},
+         parse_number<&ConfigChanges::slower_than_us, -1, INT64_MAX>},
         {"slowlog-max-len", std::to_string(slow.entries_max),
-         parse_number<&Changes::slow_entries_max, 0, SlowLog::kEntriesMax>},
+         parse_number<&ConfigChanges::slow_entries_max, 0, SlowLog::kEntriesMax>},
         {"timeout", std::to_string(counters.silence_max / std::chrono::seconds(1)), nullptr,
          "set limits.idle_seconds in the node's settings file"},
     };
@@ -135,7 +135,7 @@ std::unexpected<base::Error> failed(ByteView name, ByteView why) {
 }
 
 // A fixed setting may be set to its current value.
-Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>& settings) {
+Result<ConfigChanges> changes_in(wire::RespArguments words, const std::vector<Setting>& settings) {
     if (words.size() % 2 != 0) {
         return refuse(kSyntaxError);
     }
@@ -153,7 +153,7 @@ Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>
         }
         named.push_back(&*setting);
     }
-    Changes changes;
+    ConfigChanges changes;
     for (std::size_t i = 0; i < named.size(); ++i) {
         const auto& [name, value, parse, why_fixed] = *named[i];
         const ByteView wanted = words[(2 * i) + 1];
@@ -169,7 +169,7 @@ Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>
 }
 
 Task<Result<void>> carry_out(Turn& turn) {
-    const Changes changes = CO_TRY(changes_in(turn.words.subspan(2), settings_of(turn)));
+    const ConfigChanges changes = CO_TRY(changes_in(turn.words.subspan(2), settings_of(turn)));
     service::Cluster& cluster = turn.service.cluster();
     const distkv::time::Budget budget = turn.service.budget();
     if (changes.limit.bytes || changes.limit.eviction) {

@@ -60,7 +60,7 @@ Result<FeedWords> feed_words(wire::RespArguments words) {
     return feed;
 }
 
-void say_texts(wire::RespWriter& out, std::initializer_list<ByteView> texts) {
+void say_each(wire::RespWriter& out, std::initializer_list<ByteView> texts) {
     for (const ByteView text : texts) {
         out.bulk(text);
     }
@@ -80,7 +80,7 @@ void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
 
 void say_change(const model::Change& change, wire::RespWriter& out) {
     out.map(change.is_flush() ? 3 : 9);
-    say_texts(out, {"time", to_string(change.at), "event", change.event});
+    say_each(out, {"time", to_string(change.at), "event", change.event});
     if (change.is_flush()) {
         out.bulk("slots");
         out.array(2);
@@ -88,7 +88,7 @@ void say_change(const model::Change& change, wire::RespWriter& out) {
         out.integer(static_cast<std::int64_t>(change.flushed_until.value - 1));
         return;
     }
-    say_texts(out, {"key", change.key, "type", commands::shown_type(change), "whole"});
+    say_each(out, {"key", change.key, "type", commands::shown_type(change), "whole"});
     out.integer(change.is_whole ? 1 : 0);
     out.bulk("value");
     change.value ? out.bulk(*change.value) : out.null();
@@ -100,7 +100,7 @@ void say_change(const model::Change& change, wire::RespWriter& out) {
     }
     out.bulk("expires_ms");
     change.expires_ms ? out.integer(static_cast<std::int64_t>(*change.expires_ms)) : out.null();
-    say_texts(out, {"client", change.client});
+    say_each(out, {"client", change.client});
 }
 
 Task<Result<void>> say_feed(Turn& turn) {
@@ -118,7 +118,7 @@ Task<Result<void>> say_feed(Turn& turn) {
         CO_TRY(co_await feed.next(words.count, std::chrono::milliseconds(words.block_ms)));
     turn.out.map(3);
     const auto mark = feed.cursor().mark();
-    say_texts(turn.out, {"cursor", feed.cursor().text(), "mark"});
+    say_each(turn.out, {"cursor", feed.cursor().text(), "mark"});
     mark ? turn.out.bulk(to_string(*mark)) : turn.out.null();
     turn.out.bulk("changes");
     turn.out.array(items.size());

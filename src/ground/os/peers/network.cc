@@ -14,7 +14,7 @@ namespace distkv::os {
 namespace {
 
 // Retry delay when out of descriptors. The peers wait in the backlog.
-constexpr time::Duration kAcceptPause = 100ms;
+constexpr time::Duration kPeerAcceptPause = 100ms;
 
 }  // namespace
 
@@ -46,7 +46,7 @@ private:
             } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
                 network_.peering_.world.log().error("accept_failed",
                                                     {{"why", errno_text("accept", errno)}});
-                again_.set(network_.peering_.world.mono_now() + kAcceptPause);
+                again_.set(network_.peering_.world.mono_now() + kPeerAcceptPause);
                 return;
             }
             // Otherwise that one connection broke before we took it.

@@ -12,10 +12,6 @@
 namespace distkv::os {
 namespace {
 
-bool would_block(int error) {
-    return error == EAGAIN || error == EWOULDBLOCK;
-}
-
 class PlainTransport final : public Transport {
 public:
     using Transport::Transport;

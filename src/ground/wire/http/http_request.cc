@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/digits.h"
+
 namespace distkv::wire {
 namespace {
 
@@ -13,14 +15,10 @@ bool is_target_byte(char byte) {
     return value > ' ' && value != 0x7f;
 }
 
-bool is_digit(char byte) {
-    return byte >= '0' && byte <= '9';
-}
-
 // "HTTP/1.1"
 bool is_version(base::ByteView text) {
-    return text.size() == 8 && text.starts_with("HTTP/") && is_digit(text[5]) && text[6] == '.' &&
-           is_digit(text[7]);
+    return text.size() == 8 && text.starts_with("HTTP/") && base::is_digit(text[5]) &&
+           text[6] == '.' && base::is_digit(text[7]);
 }
 
 }  // namespace

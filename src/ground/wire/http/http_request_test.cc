@@ -278,7 +278,7 @@ TEST(HttpRequest, TinyChunksTakeNoMoreMemoryThanTheirBody) {
     EXPECT_EQ(request.body, Bytes(kChunks, 'y'));
 }
 
-Bytes random_request(base::Rng& rng, std::string& expected) {
+Bytes random_http_request(base::Rng& rng, std::string& expected) {
     const Bytes body = base::random_bytes(rng, rng.below(rng.chance(100'000) ? 20'000 : 50));
     const std::string target = "/" + std::string(rng.below(50), 'a');
     if (rng.chance(500'000)) {
@@ -308,7 +308,7 @@ TEST(HttpRequest, RandomPipelinesInRandomPieces) {
         std::vector<std::string> expected(50);
         Bytes stream;
         for (std::string& line : expected) {
-            stream += random_request(rng, line);
+            stream += random_http_request(rng, line);
         }
         HttpRequestDecoder decoder;
         std::vector<std::string> got;

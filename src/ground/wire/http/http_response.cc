@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/digits.h"
+
 namespace distkv::wire {
 namespace {
 
 constexpr std::size_t kVersionBytes = 8;  // "HTTP/1.1"
 constexpr std::size_t kStatusBytes = 3;
-
-bool is_digit(char byte) {
-    return byte >= '0' && byte <= '9';
-}
 
 bool is_interim(int status) {
     return status < 200;
@@ -55,8 +53,8 @@ void HttpResponseDecoder::judge_line() {
     const base::ByteView line = reader_.start_line();
     const base::ByteView status = line.substr(std::min(line.size(), kVersionBytes + 1));
     const bool good = line.starts_with("HTTP/1.") && status.size() >= kStatusBytes &&
-                      is_digit(line[kVersionBytes - 1]) && line[kVersionBytes] == ' ' &&
-                      std::ranges::all_of(status.substr(0, kStatusBytes), is_digit) &&
+                      base::is_digit(line[kVersionBytes - 1]) && line[kVersionBytes] == ' ' &&
+                      std::ranges::all_of(status.substr(0, kStatusBytes), base::is_digit) &&
                       status[0] != '0' &&
                       (status.size() == kStatusBytes || status[kStatusBytes] == ' ');
     if (!good) {

@@ -18,7 +18,8 @@ using base::Bytes;
 using base::ByteView;
 
 // Decodes the stream and returns a line for each response. An error is the last line.
-std::vector<std::string> told(ByteView stream, std::size_t piece, bool closes, bool head_only) {
+std::vector<std::string> responses_in(ByteView stream, std::size_t piece, bool closes,
+                                      bool head_only) {
     HttpResponseDecoder decoder;
     if (head_only) {
         decoder.expect_head_only();
@@ -46,51 +47,57 @@ std::vector<std::string> told(ByteView stream, std::size_t piece, bool closes, b
     }
 }
 
-std::vector<std::string> told(ByteView stream, bool closes = false, bool head_only = false) {
-    std::vector<std::string> whole = told(stream, stream.size() + 1, closes, head_only);
-    EXPECT_EQ(whole, told(stream, 1, closes, head_only)) << stream;
+std::vector<std::string> responses_in(ByteView stream, bool closes = false,
+                                      bool head_only = false) {
+    std::vector<std::string> whole = responses_in(stream, stream.size() + 1, closes, head_only);
+    EXPECT_EQ(whole, responses_in(stream, 1, closes, head_only)) << stream;
     return whole;
 }
 
 using Lines = std::vector<std::string>;
 
 TEST(HttpResponse, WhatIsAnswered) {
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab"), Lines{"200 ab"});
-    EXPECT_EQ(told("HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n"), Lines{"200 "});
-    EXPECT_EQ(told("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 \r\nContent-Length: 1\r\n\r\na"),
-              Lines{"201 a"});
-    EXPECT_EQ(told("HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 304 X\r\nContent-Length: 9\r\n\r\n"),
-              (Lines{"204 ", "304 "}));
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n"),
-              Lines{"200 ab"});
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 1\r\n\r\na"),
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab"), Lines{"200 ab"});
+    EXPECT_EQ(responses_in("HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n"), Lines{"200 "});
+    EXPECT_EQ(
+        responses_in("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 \r\nContent-Length: 1\r\n\r\na"),
+        Lines{"201 a"});
+    EXPECT_EQ(
+        responses_in("HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 304 X\r\nContent-Length: 9\r\n\r\n"),
+        (Lines{"204 ", "304 "}));
+    EXPECT_EQ(
+        responses_in("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n"),
+        Lines{"200 ab"});
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 1\r\n\r\na"),
               Lines{"200 ends a"});
-    EXPECT_EQ(told("HTTP/1.0 200 OK\r\nContent-Length: 1\r\n\r\na"), Lines{"200 ends a"});
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", false, true), Lines{"200 "});
+    EXPECT_EQ(responses_in("HTTP/1.0 200 OK\r\nContent-Length: 1\r\n\r\na"), Lines{"200 ends a"});
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", false, true),
+              Lines{"200 "});
 }
 
 TEST(HttpResponse, WithoutALengthTheEndOfTheConnectionIsTheEnd) {
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\n\r\nab"), Lines{});
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\n\r\nab", true), Lines{"200 ends ab"});
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\n\r\n", true), Lines{"200 ends "});
-    EXPECT_EQ(told("", true), Lines{});
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\n\r\nab"), Lines{});
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\n\r\nab", true), Lines{"200 ends ab"});
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\n\r\n", true), Lines{"200 ends "});
+    EXPECT_EQ(responses_in("", true), Lines{});
     const Lines broken{"a response: The connection ended in the middle of a message."};
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\n", true), broken);
-    EXPECT_EQ(told("HTTP", true), broken);
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nab", true), broken);
-    EXPECT_EQ(told("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n", true),
-              broken);
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\n", true), broken);
+    EXPECT_EQ(responses_in("HTTP", true), broken);
+    EXPECT_EQ(responses_in("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nab", true), broken);
+    EXPECT_EQ(
+        responses_in("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n", true),
+        broken);
 }
 
 TEST(HttpResponse, WhatIsNoResponse) {
     for (const ByteView line :
          {"HTTP/2.0 200 OK", "HTTP/1.x 200 OK", "HTTP/1.1 20 OK", "HTTP/1.1 2000", "HTTP/1.1",
           "HTTP/1.1 ", "HTTP/1.1200 OK", "HTTP/1.1 099 X", "+OK", "GET / HTTP/1.1"}) {
-        EXPECT_EQ(told(std::string(line) + "\r\n\r\n"),
+        EXPECT_EQ(responses_in(std::string(line) + "\r\n\r\n"),
                   Lines{"a response: The status line must be an HTTP/1 version and a status."})
             << line;
     }
-    EXPECT_EQ(told("HTTP/1.1 101 X\r\n\r\n"),
+    EXPECT_EQ(responses_in("HTTP/1.1 101 X\r\n\r\n"),
               Lines{"a response: The server switched protocols without being asked."});
 }
 
@@ -164,7 +171,7 @@ TEST(HttpResponse, WhatIsWrittenIsReadInRandomPieces) {
             }
             expected.push_back((chunked ? "201 " : "200 ") + body);
         }
-        ASSERT_EQ(told(stream, 1 + rng.below(3000), false, false), expected);
+        ASSERT_EQ(responses_in(stream, 1 + rng.below(3000), false, false), expected);
     }
 }
 

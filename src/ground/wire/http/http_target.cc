@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kUpperHex = "0123456789ABCDEF";
 
-int hex_digit(char byte) {
+int hex_value(char byte) {
     if (byte >= '0' && byte <= '9') {
         return byte - '0';
     }
@@ -27,8 +27,8 @@ base::Result<base::Bytes> decoded(base::ByteView text, bool plus_is_blank) {
             out += plus_is_blank && text[i] == '+' ? ' ' : text[i];
             continue;
         }
-        const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-        const int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
+        const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
+        const int low = high >= 0 ? hex_value(text[i + 2]) : -1;
         if (low < 0) {
             return base::fail(base::Errc::kInvalid,
                               "a '%' in a target must be followed by two hexadecimal digits");

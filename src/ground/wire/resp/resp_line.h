@@ -14,6 +14,8 @@
 
 namespace distkv::wire {
 
+inline constexpr std::size_t kEndBytes = 2;  // CR LF
+
 enum class RespLine : std::uint8_t {
     kWhole,
     kNothingYet,

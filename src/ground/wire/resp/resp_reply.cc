@@ -12,7 +12,6 @@ namespace {
 
 using Kind = RespValue::Kind;
 
-constexpr std::size_t kEndBytes = 2;             // CR LF
 constexpr std::size_t kVerbatimFormatBytes = 4;  // "txt:"
 
 std::unexpected<base::Error> corrupt(std::string what) {

@@ -14,8 +14,6 @@
 namespace distkv::wire {
 namespace {
 
-constexpr std::size_t kEndBytes = 2;  // CR LF
-
 // Places and views for this many arguments stay with an idle connection.
 constexpr std::size_t kKeptArgumentsMax = 1024;
 
@@ -53,7 +51,7 @@ std::string quoted(char byte) {
     return "'\\x" + base::hex({&byte, 1}) + "'";
 }
 
-void append_header(base::Bytes& out, char type, std::size_t count) {
+void append_count(base::Bytes& out, char type, std::size_t count) {
     out += type;
     out += std::to_string(count);
     out += "\r\n";
@@ -62,9 +60,9 @@ void append_header(base::Bytes& out, char type, std::size_t count) {
 }  // namespace
 
 void append_resp_request(base::Bytes& out, std::span<const base::ByteView> arguments) {
-    append_header(out, '*', arguments.size());
+    append_count(out, '*', arguments.size());
     for (const base::ByteView argument : arguments) {
-        append_header(out, '$', argument.size());
+        append_count(out, '$', argument.size());
         out += argument;
         out += "\r\n";
     }

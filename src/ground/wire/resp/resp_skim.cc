@@ -15,7 +15,6 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kEndBytes = 2;  // CR LF
 constexpr std::size_t kLineBytesMax = base::limits::kRespReplyLineBytesMax;
 constexpr ByteView kTypes = "+-:$*";
 

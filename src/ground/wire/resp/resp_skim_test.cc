@@ -14,7 +14,7 @@ using base::Bytes;
 using base::ByteView;
 
 // A line for each reply, and the error that ended it.
-std::vector<std::string> told(ByteView stream, std::size_t piece) {
+std::vector<std::string> skimmed(ByteView stream, std::size_t piece) {
     RespSkimmer skimmer;
     std::vector<std::string> lines;
     for (; !stream.empty(); stream.remove_prefix(std::min(piece, stream.size()))) {
@@ -38,10 +38,10 @@ std::vector<std::string> told(ByteView stream, std::size_t piece) {
     return lines;
 }
 
-std::vector<std::string> told(ByteView stream) {
-    std::vector<std::string> whole = told(stream, stream.size() + 1);
+std::vector<std::string> skimmed(ByteView stream) {
+    std::vector<std::string> whole = skimmed(stream, stream.size() + 1);
     for (const std::size_t piece : {1U, 2U, 3U, 7U}) {
-        EXPECT_EQ(whole, told(stream, piece)) << stream << " in pieces of " << piece;
+        EXPECT_EQ(whole, skimmed(stream, piece)) << stream << " in pieces of " << piece;
     }
     return whole;
 }
@@ -62,7 +62,7 @@ TEST(RespSkimmer, PassesOverWhatComesAndTellsHowItBegan) {
         {"+a\nb\r\n", {"+a\nb"}},
     };
     for (const Row& row : rows) {
-        EXPECT_EQ(told(row.stream), row.lines) << row.stream;
+        EXPECT_EQ(skimmed(row.stream), row.lines) << row.stream;
     }
 }
 
@@ -70,7 +70,7 @@ TEST(RespSkimmer, WhatIsNoReplyIsRefusedForGood) {
     for (const char* stream :
          {"\r\n", "OK\r\n", "%1\r\n", "$\r\n", "$-2\r\n", "$1x\r\n", "$999999999999\r\n", "*-2\r\n",
           "*99999999999\r\n", "$1\r\nab\r\n", "$1\r\na\rb", "+a\rb\r\n"}) {
-        const std::vector<std::string> lines = told(Bytes(stream) + "+OK\r\n");
+        const std::vector<std::string> lines = skimmed(Bytes(stream) + "+OK\r\n");
         ASSERT_EQ(lines.size(), 1U) << stream;
         EXPECT_TRUE(lines[0].starts_with("a reply ")) << stream;
     }
@@ -78,15 +78,15 @@ TEST(RespSkimmer, WhatIsNoReplyIsRefusedForGood) {
 
 TEST(RespSkimmer, LongLinesAreRefused) {
     const Bytes longest(base::limits::kRespReplyLineBytesMax - 3, 'x');
-    EXPECT_EQ(told("+" + longest + "\r\n", 1000), std::vector<std::string>{"+" + longest});
-    EXPECT_EQ(told("+" + longest + "xxxx\r\n", 1000),
+    EXPECT_EQ(skimmed("+" + longest + "\r\n", 1000), std::vector<std::string>{"+" + longest});
+    EXPECT_EQ(skimmed("+" + longest + "xxxx\r\n", 1000),
               std::vector<std::string>{"a reply with a line that is too long"});
 }
 
 TEST(RespSkimmer, ArraysInArraysHaveALimitTogether) {
     const Bytes half = "*" + std::to_string((base::limits::kRespReplyItemsMax / 2) + 1) + "\r\n";
-    EXPECT_EQ(told(half), std::vector<std::string>());
-    EXPECT_EQ(told(half + half), std::vector<std::string>{"a reply with an invalid length"});
+    EXPECT_EQ(skimmed(half), std::vector<std::string>());
+    EXPECT_EQ(skimmed(half + half), std::vector<std::string>{"a reply with an invalid length"});
 }
 
 }  // namespace

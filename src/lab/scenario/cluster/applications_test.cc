@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-ClusterRun run_of(std::uint64_t seed) {
+ClusterRun applications_run(std::uint64_t seed) {
     return {.seed = seed, .nodes = cluster_nodes(seed), .applications = true};
 }
 
@@ -33,12 +33,12 @@ void expect_all_to_be_checked(const std::function<ClusterRun(std::uint64_t seed)
 }
 
 TEST(ApplicationsLong, AreCheckedInOneRegion) {
-    expect_all_to_be_checked(run_of);
+    expect_all_to_be_checked(applications_run);
 }
 
 TEST(ApplicationsLong, AreCheckedWhileRegionsDie) {
     expect_all_to_be_checked([](std::uint64_t seed) {
-        ClusterRun run = run_of(seed);
+        ClusterRun run = applications_run(seed);
         run.nodes = 3;
         run.regions = three_continents();
         run.branches = true;
@@ -50,7 +50,8 @@ TEST(ApplicationsLong, AreCheckedWhileRegionsDie) {
 #if DISTKV_MUTANTS
 
 void expect_found(const char* bug, std::string_view words) {
-    expect_caught(bug, words, 40, [](std::uint64_t seed) { return run_cluster(run_of(seed)); });
+    expect_caught(bug, words, 40,
+                  [](std::uint64_t seed) { return run_cluster(applications_run(seed)); });
 }
 
 TEST(PlantedBugs, AnElementOnItsWayThatIsNotSeenIsNoticed) {

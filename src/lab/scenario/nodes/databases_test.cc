@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t kServers = 3;
 constexpr time::Duration kTimeout = 40s;  // Longer than a node's budget for a request.
 
-node::AssemblyOptions options_of(const World& world) {
+node::AssemblyOptions database_node(const World& world) {
     return simulated_node(
         world.node(), "here", 1,
         {.cluster = {7}, .name = "small", .partitions = 4, .replication_factor = 3});
@@ -75,7 +75,7 @@ void play(const std::function<Task<void>(Stage)>& story) {
                 // Start one by one, so that the directory gives each node its simulated id.
                 co_await world.sleep_for(3s * world.node().value);
                 static_cast<void>(co_await node::run(
-                    world, options_of(world), [&](node::Running& running) -> Task<void> {
+                    world, database_node(world), [&](node::Running& running) -> Task<void> {
                         servers.at(running.world.node().value - 1) = &running;
                         co_await running.world.sleep_for(1h);
                     }));

@@ -22,7 +22,7 @@ namespace {
 constexpr std::uint64_t kWritersEach = 2;  // Per node.
 constexpr time::Duration kPause = 15ms;
 constexpr time::Duration kBegins = 8s;  // The cluster has formed by then.
-constexpr time::Duration kTimeout = 35s;
+constexpr time::Duration kRequestTimeout = 35s;
 constexpr std::size_t kFlushEntries = 100;
 
 std::string host_of(std::uint64_t node) {
@@ -30,8 +30,8 @@ std::string host_of(std::uint64_t node) {
 }
 
 // Clients of each node stand beside it.
-sim::PlanetOptions planet_of(std::uint64_t seed, time::Duration length, const Regions& regions,
-                             std::uint64_t servers) {
+sim::PlanetOptions planet_options(std::uint64_t seed, time::Duration length, const Regions& regions,
+                                  std::uint64_t servers) {
     return {.seed = seed,
             .sites = sites_in(regions, 2 * servers),
             .length = length,
@@ -76,7 +76,7 @@ ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions region
       regions_(std::move(regions)),
       servers_(regions_.empty() ? kServers : regions_.size()),
       branches_(branches),
-      planet_(planet_of(seed, length, regions_, servers_), [this](World& world) {
+      planet_(planet_options(seed, length, regions_, servers_), [this](World& world) {
           return world.node().value <= servers_ ? serve(world) : use(world);
       }) {
     if (std::getenv("DISTKV_DIARY") != nullptr) {  // Prints the logs of the nodes.
@@ -193,7 +193,7 @@ Task<void> ThreeNodes::open_branches(node::Running& running) {
         co_await running.world.sleep_for(1ms);
     }
     if (state.contents().keyspaces.begin()->second.spreads) {
-        co_await protect(running, directory::Acknowledge::kAsync, kTimeout);
+        co_await protect(running, directory::Acknowledge::kAsync, kRequestTimeout);
         co_await set_regions(running, Regions(1, regions.front()));
     }
     while (state.cluster().regions.size() < regions.size()) {
@@ -211,7 +211,7 @@ Task<void> ThreeNodes::set_regions(node::Running& running, Regions regions) {
     for (const std::string_view name : regions) {
         set.regions.push_back(state.region_named(name).value());
     }
-    co_await submit(running, std::move(set), kTimeout);
+    co_await submit(running, std::move(set), kRequestTimeout);
 }
 
 Task<void> ThreeNodes::submit(node::Running& running, directory::Command command,
@@ -257,7 +257,7 @@ Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint
         const std::size_t place = writes_.size();
         writes_.push_back(
             {.through = {node}, .begun = now(), .ended = planet_.ends_at(), .problem = {}});
-        const auto said = co_await connection.ask({"SET", key, "v"}, kTimeout);
+        const auto said = co_await connection.ask({"SET", key, "v"}, kRequestTimeout);
         writes_[place].ended = now();
         writes_[place].problem = said ? "" : said.error().detail;
     }

@@ -22,6 +22,11 @@ using namespace std::chrono_literals;
 
 inline constexpr std::uint64_t kServers = 3;
 
+// The nodes of three continents that have one node each.
+inline constexpr base::NodeId kVirginia{1};
+inline constexpr base::NodeId kIreland{2};
+inline constexpr base::NodeId kTokyo{3};
+
 // Names each of the three continents `each` times in a row.
 Regions regions_of(std::uint64_t each);
 

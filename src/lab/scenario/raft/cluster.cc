@@ -29,7 +29,7 @@ constexpr std::size_t kViolationsKept = 10;
 // After so many failed starts, the disk counts as lost and the node gets an empty one.
 constexpr int kStartsMax = 20;
 constexpr time::Duration kRestartHostAfter = 200ms;
-constexpr time::Duration kReconcileEvery = 100ms;
+constexpr time::Duration kReconcileGroupsEvery = 100ms;
 
 }  // namespace
 
@@ -212,7 +212,7 @@ Task<void> RaftCluster::reconciler(World& world, Host& host) {
         co_await bury_lost(node, host);
         std::deque<Order>& orders = orders_[node];
         if (orders.empty()) {
-            co_await world.sleep_for(kReconcileEvery);
+            co_await world.sleep_for(kReconcileGroupsEvery);
             continue;
         }
         const Order order = orders.front();
@@ -220,7 +220,7 @@ Task<void> RaftCluster::reconciler(World& world, Host& host) {
         if (done) {
             orders.pop_front();
         } else {
-            co_await world.sleep_for(kReconcileEvery);
+            co_await world.sleep_for(kReconcileGroupsEvery);
         }
     }
 }

@@ -18,7 +18,7 @@ Task<void> allow_three_versions(Visitor& visitor) {
 }
 
 // Node 1 is the home, 2 the standby, and 3 is in Tokyo.
-void on_three_continents(const Visits& story) {
+void visit_three_continents(const Visits& story) {
     ThreeNodes planet(1, 120s, three_continents(), true);
     planet.keep_defaults();
     visit_from(planet, kServers, 1, story);
@@ -40,7 +40,7 @@ std::optional<std::int64_t> within_versions(Visitor& visitor, std::uint64_t node
 }
 
 TEST(Versions, TheHomeWaitsForABranchThatItHasPromisedButNotForLong) {
-    on_three_continents([](Visitor& visitor) -> Task<void> {
+    visit_three_continents([](Visitor& visitor) -> Task<void> {
         EXPECT_SAYS(co_await visitor.last(3, "WITH bounded 3 versions ONLAG fail GET k"),
                     "versions_behind");
         co_await allow_three_versions(visitor);
@@ -66,7 +66,7 @@ TEST(Versions, TheHomeWaitsForABranchThatItHasPromisedButNotForLong) {
 }
 
 TEST(Versions, NewsThroughARelayPromiseNothing) {
-    on_three_continents([](Visitor& visitor) -> Task<void> {
+    visit_three_continents([](Visitor& visitor) -> Task<void> {
         co_await allow_three_versions(visitor);
         visitor.planet.set_delay({1}, {3}, 1500ms);
         co_await visitor.node.world.sleep_for(8s);
@@ -173,7 +173,7 @@ TEST(PlantedBugs, ACacheThatMissesATransactionIsNoticed) {
 #endif
 
 TEST(ClientFresh, InvalidationsDoNotWaitForTheStandby) {
-    on_three_continents([](Visitor& visitor) -> Task<void> {
+    visit_three_continents([](Visitor& visitor) -> Task<void> {
         NearCache cache(visitor);
         co_await cache.fill("k");
         visitor.planet.planet().fabric().set_link({1}, {2}, {.delay = 800ms});
@@ -183,7 +183,7 @@ TEST(ClientFresh, InvalidationsDoNotWaitForTheStandby) {
 }
 
 TEST(ClientFresh, OnlyTheLastPageHasAnAge) {
-    on_three_continents([](Visitor& visitor) -> Task<void> {
+    visit_three_continents([](Visitor& visitor) -> Task<void> {
         model::EventQuery query{.keyspace = {1}, .slot = model::slot_of("k")};
         query.after = (co_await visitor.node.coordinator.listen(query)).value().until;
         for (int i = 0; i < 6; ++i) {
@@ -198,7 +198,7 @@ TEST(ClientFresh, OnlyTheLastPageHasAnAge) {
 }
 
 TEST(ClientFresh, ATrackedBoundedReadStaysInItsRegion) {
-    on_three_continents([](Visitor& visitor) -> Task<void> {
+    visit_three_continents([](Visitor& visitor) -> Task<void> {
         EXPECT_SAYS(co_await visitor.last(3, "CLIENT FRESH"), "CLIENT TRACKING ON");
         const std::string said = co_await visitor.last(
             3, "CLIENT TRACKING ON, WITH bounded 1s CERTIFICATE GETWITHTTL k");

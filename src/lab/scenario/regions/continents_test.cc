@@ -13,10 +13,7 @@ namespace {
 using base::GroupId;
 using base::NodeId;
 
-constexpr NodeId kVirginia{1};
-constexpr NodeId kIreland{2};
-constexpr NodeId kTokyo{3};
-constexpr time::Duration kTrouble = 25s;  // When it begins.
+constexpr time::Duration kTroubleBegins = 25s;  // When it begins.
 
 // One-way delays, as measured between the regions of a cloud.
 struct Ways {
@@ -61,13 +58,13 @@ constexpr std::size_t kPartitions = 8;
 
 TEST(Continents, SurvivorsFarApartAgreeOnLeaders) {
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-        Continents cluster(seed, kTrouble + 11s, {.ireland_tokyo = 300ms});
+        Continents cluster(seed, kTroubleBegins + 11s, {.ireland_tokyo = 300ms});
         std::uint64_t terms = 0;
-        cluster.at(kTrouble, [&](ThreeNodes& its) {
+        cluster.at(kTroubleBegins, [&](ThreeNodes& its) {
             terms = cluster.terms_in(kIreland);
             its.planet().node(kVirginia).crash();
         });
-        cluster.at(kTrouble + 10s, [&](ThreeNodes&) {
+        cluster.at(kTroubleBegins + 10s, [&](ThreeNodes&) {
             EXPECT_EQ(cluster.led_in(kIreland).size() + cluster.led_in(kTokyo).size(), kPartitions)
                 << "seed " << seed;
             EXPECT_LE(cluster.terms_in(kIreland) - terms, 8U) << "seed " << seed;
@@ -80,22 +77,23 @@ TEST(Continents, LeadersGoToTheNearestPlaceAndComeBack) {
     std::size_t went_far = 0;
     std::size_t went = 0;
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
-        Continents cluster(seed, kTrouble + 20s);
+        Continents cluster(seed, kTroubleBegins + 20s);
         std::set<GroupId> home;
         std::set<GroupId> of_tokyo;
-        cluster.at(kTrouble, [&](ThreeNodes& its) {
+        cluster.at(kTroubleBegins, [&](ThreeNodes& its) {
             home = cluster.led_in(kVirginia);
             of_tokyo = cluster.led_in(kTokyo);
             EXPECT_GE(home.size(), 2U);
             its.planet().node(kVirginia).crash();
         });
-        cluster.at(kTrouble + 6s, [&](ThreeNodes&) {
+        cluster.at(kTroubleBegins + 6s, [&](ThreeNodes&) {
             EXPECT_EQ(cluster.led_in(kIreland).size() + cluster.led_in(kTokyo).size(), kPartitions)
                 << "seed " << seed;
             went += home.size();
             went_far += cluster.led_in(kTokyo).size() - of_tokyo.size();
         });
-        cluster.at(kTrouble + 8s, [](ThreeNodes& its) { its.planet().node(kVirginia).start(); });
+        cluster.at(kTroubleBegins + 8s,
+                   [](ThreeNodes& its) { its.planet().node(kVirginia).start(); });
         cluster.run();
         EXPECT_EQ(cluster.led_in(kVirginia), home) << "seed " << seed;
     }
@@ -104,30 +102,33 @@ TEST(Continents, LeadersGoToTheNearestPlaceAndComeBack) {
 
 TEST(Continents, ACutCableIsNamedAndKeepsNobodyWaiting) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-        Continents cluster(seed, kTrouble + 18s);
-        cluster.at(kTrouble, [](ThreeNodes& its) { its.cut(kVirginia, kIreland); });
-        cluster.at(kTrouble + 11s, [seed](ThreeNodes& its) {
+        Continents cluster(seed, kTroubleBegins + 18s);
+        cluster.at(kTroubleBegins, [](ThreeNodes& its) { its.cut(kVirginia, kIreland); });
+        cluster.at(kTroubleBegins + 11s, [seed](ThreeNodes& its) {
             for (std::uint64_t node = 1; node <= kServers; ++node) {
                 const admin::Verdict said = its.verdict_at(node);
                 EXPECT_TRUE(said.text.starts_with("Nodes 1 and 2 do not hear each other"))
                     << "seed " << seed << ", node " << node << ": " << said.text;
             }
         });
-        cluster.at(kTrouble + 12s, [](ThreeNodes& its) { its.mend(kVirginia, kIreland); });
+        cluster.at(kTroubleBegins + 12s, [](ThreeNodes& its) { its.mend(kVirginia, kIreland); });
         cluster.run();
-        EXPECT_LE(cluster.expect_all_write(50, kTrouble, kTrouble + 18s), 1500) << "seed " << seed;
-        cluster.expect_healthy_from(kTrouble);
+        EXPECT_LE(cluster.expect_all_write(50, kTroubleBegins, kTroubleBegins + 18s), 1500)
+            << "seed " << seed;
+        cluster.expect_healthy_from(kTroubleBegins);
     }
 }
 
 TEST(Continents, ARestartIsHardlyNoticedFarAway) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
         const NodeId leaver{1 + seed % kServers};
-        Continents cluster(seed, kTrouble + 20s);
-        cluster.at(kTrouble, [leaver](ThreeNodes& its) { its.planet().node(leaver).stop(); });
-        cluster.at(kTrouble + 6s, [leaver](ThreeNodes& its) { its.planet().node(leaver).start(); });
+        Continents cluster(seed, kTroubleBegins + 20s);
+        cluster.at(kTroubleBegins, [leaver](ThreeNodes& its) { its.planet().node(leaver).stop(); });
+        cluster.at(kTroubleBegins + 6s,
+                   [leaver](ThreeNodes& its) { its.planet().node(leaver).start(); });
         cluster.run();
-        EXPECT_LE(cluster.expect_all_write(0, kTrouble, kTrouble + 20s, leaver.value), 1500)
+        EXPECT_LE(cluster.expect_all_write(0, kTroubleBegins, kTroubleBegins + 20s, leaver.value),
+                  1500)
             << "seed " << seed;
     }
 }
@@ -135,12 +136,12 @@ TEST(Continents, ARestartIsHardlyNoticedFarAway) {
 // Every round trip takes a third of a second, so a write after a pause takes over a second.
 TEST(Continents, NobodyGivesUpWhatOnlyTakesItsTime) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-        Continents cluster(seed, kTrouble + 30s, {170ms, 170ms, 170ms});
+        Continents cluster(seed, kTroubleBegins + 30s, {170ms, 170ms, 170ms});
         std::map<std::uint64_t, std::uint64_t> retries;
         const auto retries_of = [&](std::uint64_t node) {
             return cluster.running(node)->coordinator.counts().retries;
         };
-        cluster.at(kTrouble + 15s, [&](ThreeNodes&) {
+        cluster.at(kTroubleBegins + 15s, [&](ThreeNodes&) {
             for (std::uint64_t node = 1; node <= kServers; ++node) {
                 retries[node] = retries_of(node);
             }

@@ -11,9 +11,6 @@ namespace {
 using base::NodeId;
 using world::Task;
 
-constexpr NodeId kVirginia{1};
-constexpr NodeId kIreland{2};
-constexpr NodeId kTokyo{3};
 constexpr time::Duration kCut = 20s;
 
 class Branches : public ThreeNodes {

@@ -11,16 +11,16 @@ using world::Task;
 using world::World;
 
 constexpr time::Duration kBegin = 20s;
-constexpr time::Duration kTimeout = 5s;
+constexpr time::Duration kSessionTimeout = 5s;
 
 Task<std::string> say(RespClient& client, std::vector<std::string> words) {
-    const auto reply = co_await client.ask(std::move(words), kTimeout);
+    const auto reply = co_await client.ask(std::move(words), kSessionTimeout);
     co_return reply ? reply->text : reply.error().detail;
 }
 
 // Returns the session token of an answer over HTTP.
 Task<std::string> token_of(World& world, std::string target) {
-    const auto said = co_await ask_http(world, 1, {.target = std::move(target)}, kTimeout);
+    const auto said = co_await ask_http(world, 1, {.target = std::move(target)}, kSessionTimeout);
     for (const admin::HttpText& field : said.fields) {
         if (field.name == "X-DistKV-Session") {
             co_return field.value;
@@ -38,8 +38,8 @@ struct Journeys {
 Task<void> travel(World& world, Journeys& journeys) {
     RespClient writer(world);
     RespClient tokyo(world);
-    EXPECT_TRUE((co_await writer.connect("node-1:6379", kTimeout)).has_value());
-    EXPECT_TRUE((co_await tokyo.connect("node-3:6379", kTimeout)).has_value());
+    EXPECT_TRUE((co_await writer.connect("node-1:6379", kSessionTimeout)).has_value());
+    EXPECT_TRUE((co_await tokyo.connect("node-3:6379", kSessionTimeout)).has_value());
     const std::vector<std::vector<std::string>> views = {
         {"KEYS", "*"},
         {"DBSIZE"},
@@ -49,7 +49,7 @@ Task<void> travel(World& world, Journeys& journeys) {
     for (std::size_t i = 0; i < views.size(); ++i) {
         const std::string name = "key-" + std::to_string(i);
         RespClient reader(world);
-        EXPECT_TRUE((co_await reader.connect("node-1:6379", kTimeout)).has_value());
+        EXPECT_TRUE((co_await reader.connect("node-1:6379", kSessionTimeout)).has_value());
         EXPECT_EQ(co_await say(writer, {"SET", name, "v"}), "OK");
         std::string token;
         if (views[i].front() == "GET") {
@@ -82,9 +82,9 @@ TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
     planet.keep_data_out_of("eu-west");
     planet.act(kBegin, 2, [](node::Running& here) -> Task<void> {
         RespClient client(here.world);
-        EXPECT_TRUE((co_await client.connect("node-2:6379", kTimeout)).has_value());
+        EXPECT_TRUE((co_await client.connect("node-2:6379", kSessionTimeout)).has_value());
         std::vector<std::string> words = {"WITH", "eventual", "CERTIFICATE", "GET", "k"};
-        const auto reply = co_await client.ask(std::move(words), kTimeout);
+        const auto reply = co_await client.ask(std::move(words), kSessionTimeout);
         EXPECT_EQ(reply ? reply->items.at(1).items.at(5).text : reply.error().detail, "us-east");
     });
     planet.run();
@@ -98,7 +98,7 @@ void in_virginia(bool is_cut, const std::function<Task<void>(RespClient&)>& talk
     }
     planet.act(kBegin, 1, [&](node::Running& here) -> Task<void> {
         RespClient client(here.world);
-        EXPECT_TRUE((co_await client.connect("node-1:6379", kTimeout)).has_value());
+        EXPECT_TRUE((co_await client.connect("node-1:6379", kSessionTimeout)).has_value());
         co_await talk(client);
     });
     planet.play();
@@ -106,7 +106,7 @@ void in_virginia(bool is_cut, const std::function<Task<void>(RespClient&)>& talk
 
 // Returns the certificate of a reply as "name=value name=value ".
 Task<std::string> certificate_of(RespClient& client, std::vector<std::string> words) {
-    const auto reply = co_await client.ask(std::move(words), kTimeout);
+    const auto reply = co_await client.ask(std::move(words), kSessionTimeout);
     if (!reply) {
         co_return reply.error().detail;
     }

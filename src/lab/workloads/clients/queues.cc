@@ -27,7 +27,7 @@ constexpr time::Duration kConsumerPause = 400ms;
 constexpr time::Duration kForEver = 24h;
 constexpr std::uint64_t kJobsAtOnce = 3;
 
-struct Kind {
+struct QueueKind {
     std::string_view put;
     std::string_view take;
     std::string_view short_timeout;
@@ -35,7 +35,7 @@ struct Kind {
     bool keeps;
 };
 
-constexpr Kind kKinds[] = {
+constexpr QueueKind kKinds[] = {
     {"RPUSH {jobs}list $", "BLPOP {jobs}none {jobs}list $", "0.5",
      "return {redis.call('lrange', '{jobs}list', 0, -1), {}}", false},
     {"ZADD {jobs}sorted 1 $", "BZPOPMIN {jobs}sorted $", "0.5",

@@ -28,10 +28,10 @@ constexpr time::Duration kTravellerPause = 150ms;
 constexpr time::Duration kTravellerTimeout = 6s;
 constexpr time::Duration kTallyTimeout = 35s;  // Longer than a node tries.
 constexpr time::Duration kConnectTimeout = 1s;
-constexpr std::uint64_t kCounters = 6;      // Spread over partitions, so that one may lag.
-constexpr std::uint64_t kVisitsAtOnce = 8;  // The mean number of requests before moving on.
+constexpr std::uint64_t kTravelCounters = 6;  // Spread over partitions, so that one may lag.
+constexpr std::uint64_t kVisitsAtOnce = 8;    // The mean number of requests before moving on.
 constexpr std::uint64_t kTravellersPerMachine = 3;
-constexpr std::int64_t kMilli = 1'000'000;
+constexpr std::int64_t kNanosPerMilli = 1'000'000;
 
 std::string name_of(std::uint64_t counter) {
     return "level" + std::to_string(counter);
@@ -132,13 +132,13 @@ private:
         Answer answer{.value = std::move(reply->items[0]), .age = {}};
         const RespValue& age = member_of(reply->items[1], "age_ms");
         if (age.kind == RespValue::Kind::kInteger) {
-            answer.age = age.integer * kMilli;
+            answer.age = age.integer * kNanosPerMilli;
         }
         co_return answer;
     }
 
     Task<void> count(Traveller& traveller) {
-        const std::uint64_t key = traveller.world.rng().below(kCounters);
+        const std::uint64_t key = traveller.world.rng().below(kTravelCounters);
         const std::size_t place = visits_.size();
         visits_.push_back({.session = traveller.session,
                            .key = key,
@@ -161,23 +161,23 @@ private:
         base::Rng& rng = traveller.world.rng();
         const auto& [promise, level] = kLevels[rng.below(std::size(kLevels))];
         Visit visit{.session = traveller.session,
-                    .key = rng.below(kCounters),
+                    .key = rng.below(kTravelCounters),
                     .promise = promise,
                     .called = bed_.now().count(),
                     .returned = {}};
         visit.may_vanish = run_.disasters && promise == Promise::kEventual;
         // Often read several counters at once. They may be in different partitions.
-        const std::uint64_t count = rng.below(2) == 0 ? 1 : 1 + rng.below(kCounters);
+        const std::uint64_t count = rng.below(2) == 0 ? 1 : 1 + rng.below(kTravelCounters);
         std::vector<std::string> words{"WITH", std::string(level)};
         if (promise == Promise::kBounded) {
             const std::int64_t age_max = rng.between(10, 2000);
-            visit.age_max = age_max * kMilli;
+            visit.age_max = age_max * kNanosPerMilli;
             words.push_back(std::to_string(age_max) + "ms");
         }
         words.emplace_back("CERTIFICATE");
         words.emplace_back(count == 1 ? "GET" : "MGET");
         for (std::uint64_t i = 0; i < count; ++i) {
-            words.push_back(name_of((visit.key + i) % kCounters));
+            words.push_back(name_of((visit.key + i) % kTravelCounters));
         }
         const auto answer = co_await ask(traveller, std::move(words));
         visit.returned = bed_.now().count();
@@ -188,7 +188,7 @@ private:
                 visit.age = answer->age;
                 visits_.push_back(visit);
             }
-            visit.key = (visit.key + 1) % kCounters;
+            visit.key = (visit.key + 1) % kTravelCounters;
         }
     }
 
@@ -197,7 +197,7 @@ private:
     Task<void> look_around(Traveller& traveller) {
         const bool lists = traveller.world.rng().below(2) == 0;
         Visit visit{.session = traveller.session,
-                    .key = traveller.world.rng().below(kCounters),
+                    .key = traveller.world.rng().below(kTravelCounters),
                     .promise = Promise::kEventual,
                     .called = bed_.now().count(),
                     .returned = {}};
@@ -221,7 +221,7 @@ private:
             add(visit.key, count_in(*answer).value_or(0));
             co_return;
         }
-        for (std::uint64_t key = 0; key < kCounters; ++key) {
+        for (std::uint64_t key = 0; key < kTravelCounters; ++key) {
             if (std::ranges::find(answer->items, name_of(key), &RespValue::text) !=
                 answer->items.end()) {
                 add(key, 1);

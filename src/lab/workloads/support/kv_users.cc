@@ -43,7 +43,7 @@ private:
     std::size_t& count_;
 };
 
-std::string text(std::uint64_t number) {
+std::string decimal(std::uint64_t number) {
     return std::to_string(number);
 }
 
@@ -102,7 +102,7 @@ Task<void> KvUsers::connect(Client& client) {
     const bool connected =
         (co_await client.connection.connect(endpoint, kUserConnectTimeout)).has_value();
     if (connected && options_.database != 0 &&
-        !co_await client.connection.ask({"SELECT", text(options_.database)}, kUserTimeout)) {
+        !co_await client.connection.ask({"SELECT", decimal(options_.database)}, kUserTimeout)) {
         client.connection.hang_up();  // It would use the wrong database.
     }
     // All clients' reads are checked together, so they must be strong. A keyspace with branches has
@@ -138,7 +138,7 @@ Task<void> KvUsers::use_register(Client& client) {
     base::Rng& rng = client.world.rng();
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
     Op op{.client = client.number, .key = epoch * kUserKeys + rng.below(kUserKeys)};
-    const std::string key = options_.prefix + "r" + text(op.key);
+    const std::string key = options_.prefix + "r" + decimal(op.key);
     const std::uint64_t what = rng.below(10);
     if (what < 2) {
         co_await swap_register(client, op, key);
@@ -148,7 +148,7 @@ Task<void> KvUsers::use_register(Client& client) {
     if (what < 6) {
         op.kind = OpKind::kWrite;
         op.to = next_value_++;
-        words = {"SET", key, text(*op.to)};
+        words = {"SET", key, decimal(*op.to)};
     }
     op.called = options_.now();
     const std::size_t place = history_.begin(op);
@@ -179,7 +179,7 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
     op.from = value;
     const std::uint64_t next = next_value_++;
     op.to = next;
-    static_cast<void>(co_await ask(client, {"SET", key, text(next)}));
+    static_cast<void>(co_await ask(client, {"SET", key, decimal(next)}));
     op.called = options_.now();
     const std::size_t place = history_.begin(op);
     const auto reply = co_await ask(client, {"EXEC"});
@@ -205,7 +205,7 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     auto& all = history_.increments[key];
     std::size_t place = all.size();
     all.insert(all.end(), count, {.called = options_.now(), .returned = {}, .sum = 0});
-    const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + text(key)});
+    const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + decimal(key)});
     std::int64_t last_sum = 0;
     for (const auto& reply : co_await client.connection.ask_all(requests, kUserTimeout)) {
         note(reply);
@@ -222,9 +222,10 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
 
 // Sets or reads two keys of one slot in one command.
 Task<void> KvUsers::use_pair(Client& client) {
-    const std::string tag = options_.prefix + "{p" + text(client.world.rng().below(kPairs)) + "}";
+    const std::string tag =
+        options_.prefix + "{p" + decimal(client.world.rng().below(kPairs)) + "}";
     if (client.world.rng().below(2) == 0) {
-        const std::string value = text(next_value_++);
+        const std::string value = decimal(next_value_++);
         static_cast<void>(co_await ask(client, {"MSET", tag + "a", value, tag + "b", value}));
         co_return;
     }
@@ -236,7 +237,7 @@ Task<void> KvUsers::use_pair(Client& client) {
 
 // Sends a pipeline on private keys. Each command must see the effects of those before it.
 Task<void> KvUsers::use_own_keys(Client& client) {
-    const std::string value = text(next_value_++);
+    const std::string value = decimal(next_value_++);
     const std::string one = options_.prefix + "o" + value;
     const std::string other = options_.prefix + "O" + value;
     const auto replies = co_await client.connection.ask_all({{"SET", one, value},
@@ -265,10 +266,10 @@ Task<void> KvUsers::look_nearby(Client& client) {
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
     const std::uint64_t key =
         (epoch - std::min(epoch, rng.below(kLooksBack))) * kUserKeys + rng.below(kUserKeys);
-    const std::string tag = options_.prefix + "{p" + text(rng.below(kPairs)) + "}";
+    const std::string tag = options_.prefix + "{p" + decimal(rng.below(kPairs)) + "}";
     const auto replies =
         co_await client.connection.ask_all({{"READONLY"},
-                                            {"GET", options_.prefix + "r" + text(key)},
+                                            {"GET", options_.prefix + "r" + decimal(key)},
                                             {"MGET", tag + "a", tag + "b"},
                                             {"READWRITE"}},
                                            kUserTimeout);
@@ -289,7 +290,7 @@ Task<void> KvUsers::use_lifetime(Client& client) {
     auto key = static_cast<std::uint64_t>(options_.now() / (kEpoch / 2)) * 2 + rng.below(2);
     const bool is_old = rng.below(4) == 0;  // Also check that old keys have expired.
     key -= is_old ? std::min(key, 2 * (1 + rng.below(kLooksBack))) : 0;
-    const std::string name = options_.prefix + "t" + text(key);
+    const std::string name = options_.prefix + "t" + decimal(key);
     if (!history_.lifetimes.contains(key)) {
         if (is_old) {
             co_return;
@@ -315,14 +316,14 @@ Task<void> KvUsers::clean_up(World& world) {
     Words words{"DEL"};
     const auto epochs = static_cast<std::uint64_t>(options_.now() / kEpoch) + 1;
     for (std::uint64_t key = 0; key < epochs * kUserKeys; ++key) {
-        words.push_back(options_.prefix + "r" + text(key));
+        words.push_back(options_.prefix + "r" + decimal(key));
     }
     for (std::uint64_t key = 0; key < kCounters; ++key) {
-        words.push_back(options_.prefix + "c" + text(key));
+        words.push_back(options_.prefix + "c" + decimal(key));
     }
     for (std::uint64_t key = 0; key < kPairs; ++key) {
-        words.push_back(options_.prefix + "{p" + text(key) + "}a");
-        words.push_back(options_.prefix + "{p" + text(key) + "}b");
+        words.push_back(options_.prefix + "{p" + decimal(key) + "}a");
+        words.push_back(options_.prefix + "{p" + decimal(key) + "}b");
     }
     Client client{world, RespClient(world), 0};
     for (std::size_t n = 0; n < 3 * options_.endpoints.size(); ++n) {

@@ -23,7 +23,7 @@ constexpr std::uint8_t kContextVersion = 1;
 
 // All that the writers of these cells have ever seen of the register. It names more than the living
 // values, so that a write that clears a cell also clears what that cell clears.
-VersionVector seen_of(KeyState::Group group) {
+VersionVector seen_by_siblings(KeyState::Group group) {
     VersionVector seen;
     for (const Effect& cell : group) {
         seen.raise(cell.cell.dot);
@@ -35,7 +35,7 @@ VersionVector seen_of(KeyState::Group group) {
 // Checks that the writes seen here, directly or through other cells, cover the context.
 Result<void> check_arrived(const VersionVector& context, const KeyState& state,
                            const Writer& writer) {
-    VersionVector known = seen_of(state.group(Tag::kSiblings));
+    VersionVector known = seen_by_siblings(state.group(Tag::kSiblings));
     known.join(writer.seen);
     known.raise({{writer.dot.hlc.word - 1}, writer.dot.origin});
     if (known.covers(context)) {
@@ -80,7 +80,7 @@ Result<VersionVector> decode_context(ByteView token, ByteView key) {
 
 Result<Siblings> read_siblings(const KeyState& state, ByteView key, time::Hlc now) {
     const auto group = state.group(Tag::kSiblings);
-    Siblings siblings{.context = encode_context(seen_of(group), key)};
+    Siblings siblings{.context = encode_context(seen_by_siblings(group), key)};
     if (!TRY(exists_as(state, Type::kSiblings, now))) {
         return siblings;
     }
@@ -148,7 +148,7 @@ Result<Written> write_sibling(const KeyState& state, const SiblingWrite& request
 }
 
 Result<Effect> replace_siblings(const KeyState& state, Bytes value, const Writer& writer) {
-    const VersionVector all = seen_of(state.group(Tag::kSiblings));
+    const VersionVector all = seen_by_siblings(state.group(Tag::kSiblings));
     return std::move(TRY(write(state, {.value = std::move(value)}, all, writer)).effects.front());
 }
 

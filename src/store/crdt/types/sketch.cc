@@ -16,7 +16,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kSketchVersion = 1;
 constexpr std::uint8_t kSparse = 0;
 constexpr std::uint8_t kDense = 1;
 constexpr unsigned kRegisterBits = 6;
@@ -115,7 +115,7 @@ std::uint64_t Sketch::estimate() const {
 
 base::Bytes Sketch::encode() const {
     base::Encoder sparse;
-    sparse.fixed(kVersion);
+    sparse.fixed(kSketchVersion);
     sparse.fixed(kSparse);
     sparse.varint(kRegisters - static_cast<std::size_t>(std::ranges::count(ranks_, 0)));
     std::size_t next = 0;
@@ -129,7 +129,7 @@ base::Bytes Sketch::encode() const {
         return std::move(sparse).take();
     }
     base::Encoder dense;
-    dense.fixed(kVersion);
+    dense.fixed(kSketchVersion);
     dense.fixed(kDense);
     for (std::size_t i = 0; i < kRegisters; i += 4) {  // Four registers are three bytes.
         std::uint32_t bits = 0;
@@ -191,7 +191,7 @@ Result<void> decode_dense(base::Decoder& in, Ranks& ranks) {
 Result<Sketch> Sketch::decode(base::ByteView bytes) {
     base::Decoder in(bytes);
     Sketch sketch;
-    static_cast<void>(TRY(in.version(kVersion)));
+    static_cast<void>(TRY(in.version(kSketchVersion)));
     switch (TRY(in.fixed<std::uint8_t>())) {
         case kSparse:
             TRY(decode_sparse(in, sketch.ranks_));

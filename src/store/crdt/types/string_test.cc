@@ -11,7 +11,7 @@
 namespace distkv::crdt {
 namespace {
 
-std::string shown(const Replica& replica) {
+std::string string_in(const Replica& replica) {
     return string_get(replica.state, replica.now())->value_or("nil");
 }
 
@@ -33,7 +33,7 @@ TEST_F(StringTest, APlainSetOverAPlainRegisterIsOneCell) {
     ASSERT_EQ(outcome->effects.size(), 1U);
     EXPECT_EQ(outcome->effects[0].field, (Field{.tag = Tag::kRegister}));
     EXPECT_LE(encode_cell(outcome->effects[0].cell).size(), 3U);
-    EXPECT_EQ(shown(a), "y");
+    EXPECT_EQ(string_in(a), "y");
 }
 
 TEST_F(StringTest, AnIncrementIsTheOwnersAmountAlone) {
@@ -50,11 +50,11 @@ TEST_F(StringTest, IncrementsAddToWhateverWins) {
     ASSERT_TRUE(a.run(string_increment, 1));
     ASSERT_TRUE(b.run(string_increment, 5));
     exchange();
-    EXPECT_EQ(shown(a), "16");
+    EXPECT_EQ(string_in(a), "16");
     ASSERT_TRUE(a.run(setting("100")));       // Takes away what it saw,
     ASSERT_TRUE(b.run(string_increment, 7));  // and not what it did not see.
     exchange();
-    EXPECT_EQ(shown(a), "107");
+    EXPECT_EQ(string_in(a), "107");
 }
 
 TEST_F(StringTest, ADeletedCounterKeepsWhatTheDeletionDidNotSee) {
@@ -63,17 +63,17 @@ TEST_F(StringTest, ADeletedCounterKeepsWhatTheDeletionDidNotSee) {
     ASSERT_TRUE(a.run(key_remove)->reply);
     ASSERT_TRUE(b.run(string_increment, 4));
     exchange();
-    EXPECT_EQ(shown(a), "4");
+    EXPECT_EQ(string_in(a), "4");
 }
 
 TEST_F(StringTest, BesideATextThatIsNoIntegerAmountsDoNotShow) {
     ASSERT_TRUE(a.run(setting("red")));
     ASSERT_TRUE(b.run(string_increment, 4));
     exchange();
-    EXPECT_EQ(shown(a), "red");
+    EXPECT_EQ(string_in(a), "red");
     EXPECT_EQ(a.run(string_increment, 1).error().detail, "value is not an integer or out of range");
     ASSERT_TRUE(a.run(setting("1")));
-    EXPECT_EQ(shown(a), "1");
+    EXPECT_EQ(string_in(a), "1");
 }
 
 TEST_F(StringTest, SumsThatWouldOverflowAreRefused) {
@@ -88,7 +88,7 @@ TEST_F(StringTest, AShareThatWouldOverflowBecomesAValue) {
     EXPECT_EQ(a.run(string_increment, INT64_MAX)->reply, -1);
     const auto outcome = a.run(string_increment, INT64_MAX);
     EXPECT_EQ(outcome->reply, INT64_MAX - 1);
-    EXPECT_EQ(shown(a), std::to_string(INT64_MAX - 1));
+    EXPECT_EQ(string_in(a), std::to_string(INT64_MAX - 1));
 }
 
 TEST_F(StringTest, TheLastWriterWins) {
@@ -96,7 +96,7 @@ TEST_F(StringTest, TheLastWriterWins) {
     b.wait_ms(1);
     ASSERT_TRUE(b.run(setting("b")));
     exchange();
-    EXPECT_EQ(shown(a), "b");
+    EXPECT_EQ(string_in(a), "b");
 }
 
 TEST_F(StringTest, ASetOverAnotherTypeDeletesIt) {
@@ -104,9 +104,9 @@ TEST_F(StringTest, ASetOverAnotherTypeDeletesIt) {
     EXPECT_TRUE(string_get(a.state, a.now()).error().detail.starts_with("WRONGTYPE"));
     EXPECT_TRUE(a.run(string_increment, 1).error().detail.starts_with("WRONGTYPE"));
     ASSERT_TRUE(a.run(setting("x")));
-    EXPECT_EQ(shown(a), "x");
+    EXPECT_EQ(string_in(a), "x");
     exchange();
-    EXPECT_EQ(shown(b), "x");
+    EXPECT_EQ(string_in(b), "x");
 }
 
 TEST_F(StringTest, OfConcurrentTypesTheGreaterShows) {
@@ -123,7 +123,7 @@ TEST_F(StringTest, OverDeadCellsAnotherTypeJustBegins) {
     EXPECT_EQ(type_at(a.state, a.now()), Type::kNone);
     EXPECT_FALSE(a.run(key_remove)->reply);
     EXPECT_EQ(a.run(string_increment, 3)->reply, 3);
-    EXPECT_EQ(shown(a), "3");
+    EXPECT_EQ(string_in(a), "3");
 }
 
 TEST_F(StringTest, ASetMayBringAnExpiryInOneStep) {
@@ -131,12 +131,12 @@ TEST_F(StringTest, ASetMayBringAnExpiryInOneStep) {
     const auto expiry = [&] { return expiry_of(a.state, a.now()).at_ms; };
     const auto outcome = a.run(setting("x", {.expires_ms = start + 10}));
     EXPECT_EQ(outcome->effects.size(), 2U);
-    EXPECT_EQ(shown(a), "x");
+    EXPECT_EQ(string_in(a), "x");
     EXPECT_EQ(expiry(), start + 10);
     ASSERT_TRUE(a.run(setting("y", {.expires_ms = start + 5})));  // Shorter: it has seen the other.
     EXPECT_EQ(expiry(), start + 5);
     a.wait_ms(5);
-    EXPECT_EQ(shown(a), "nil");
+    EXPECT_EQ(string_in(a), "nil");
     ASSERT_TRUE(a.run(setting("z", {.expires_ms = start + 20})));
     EXPECT_EQ(expiry(), start + 20);
     ASSERT_TRUE(a.run(putting(Tag::kMember, "m")).error().detail.starts_with("WRONGTYPE"));
@@ -161,10 +161,10 @@ TEST(String, OverAnotherTypeAnExpiryIsBroughtOrKept) {
         const StringSet options =
             brings ? StringSet{.expires_ms = then + 1} : StringSet{.keeps_ttl = true};
         ASSERT_TRUE(a.run(setting("x", options)));
-        EXPECT_EQ(shown(a), "x");
+        EXPECT_EQ(string_in(a), "x");
         EXPECT_EQ(expiry_of(a.state, a.now()).at_ms, brings ? then + 1 : then);
         a.wait_ms(11);
-        EXPECT_EQ(shown(a), "nil");
+        EXPECT_EQ(string_in(a), "nil");
     }
 }
 
@@ -194,7 +194,7 @@ TEST(String, AMillionIncrementsStaySmall) {
             to.take(
                 {{Tag::kCount, {}, from.origin}, *from.state.find(Tag::kCount, {}, from.origin)});
         }
-        EXPECT_EQ(shown(to), "1000000");
+        EXPECT_EQ(string_in(to), "1000000");
         EXPECT_EQ(to.state.all().size(), 3U);
         std::size_t bytes = 0;
         for (const Effect& cell : to.state.all()) {
