@@ -18,15 +18,17 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_ARCHIVE_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
-# Line numbers for backtraces; what a debugger shows beyond that costs a quarter of the build.
+# A release has the names of its functions, and a failed CHECK says its line. Line numbers for all code
+# would cost a tenth of the build; -DCMAKE_CXX_FLAGS=-g1 adds them.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
+# Sanitizers report lines. What a debugger shows beyond that costs a quarter of the build.
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
 
 set(DISTKV_PRESET "release" CACHE STRING "Name of the preset; some targets exist in one preset only")
 set(DISTKV_SANITIZE "" CACHE STRING "Value of -fsanitize, or empty")
 option(DISTKV_FUZZ "Build the libFuzzer executables too")
 option(DISTKV_COVERAGE "Instrument for source-based coverage")
-option(DISTKV_MUTANTS "Tests link libraries with planted bugs; programs never do")
+option(DISTKV_MUTANTS "Compile the planted bugs in (base/mutant.h)")
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -47,8 +49,13 @@ find_package(tomlplusplus REQUIRED)
 find_package(fmt REQUIRED)
 
 enable_testing()
-add_custom_target(all_tests)  # Where they are not part of "all".
+add_custom_target(all_tests)  # The tests are not part of "all".
 include(cmake/DistkvFlags.cmake)
 include(cmake/DistkvProfile.cmake)
+include(cmake/DistkvUnits.cmake)
 include(cmake/DistkvModule.cmake)
 distkv_add_modules(${PROJECT_SOURCE_DIR}/src/layers.txt)
+distkv_write_precompiled()
+if(DISTKV_PRESET STREQUAL "release")
+  add_test(NAME symbols COMMAND ${PROJECT_SOURCE_DIR}/tools/lint/symbols.py ${CMAKE_ARCHIVE_OUTPUT_DIRECTORY})
+endif()

@@ -8,7 +8,7 @@ target_compile_options(distkv_flags INTERFACE
   -Wdouble-promotion -Wformat=2
   # Options structs are filled by name; what is left out has its default.
   -Wno-missing-designated-field-initializers
-  # Backtraces of a failed CHECK must be readable in release builds too.
+  # Debuggers and profilers must find the callers in release builds too.
   -fno-omit-frame-pointer
   # The same seed gives the same hash on every machine: never fuse a multiply with an add.
   -ffp-contract=off
@@ -26,6 +26,9 @@ target_link_options(distkv_flags INTERFACE --ld-path=${DISTKV_LLD})
 add_library(distkv_allocator OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
 target_link_libraries(distkv_allocator PUBLIC distkv_flags -Wl,--no-as-needed mimalloc)
 
+if(DISTKV_MUTANTS)
+  target_compile_definitions(distkv_flags INTERFACE DISTKV_MUTANTS=1)
+endif()
 if(DISTKV_SANITIZE)
   set(sanitize -fsanitize=${DISTKV_SANITIZE})
   if(DISTKV_SANITIZE MATCHES "undefined")

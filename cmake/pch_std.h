@@ -1,16 +1,21 @@
-// Precompiled once per preset: what most files include anyway. Measured: 44 s of processor time
-// become 24 s for the libraries base, time, world and sim. Not our headers: they change.
-// `./dev tidy` reads touched files without it, so that a forgotten #include shows.
+// The headers of others that most files include. Every precompiled header begins with them.
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <charconv>
 #include <chrono>
+#include <cmath>
 #include <coroutine>
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <ostream>
+#include <ranges>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>

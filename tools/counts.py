@@ -3,7 +3,8 @@
 
 Each case of a gtest program counts as one test, and so does any other ctest. A program that dies
 counts as a failure, because its JSON is missing or does not show the crash. Each failure is also
-named in one line on stderr.
+named in one line on stderr. A program without cases counts as a failure too, unless a third argument
+says --may-be-empty. Then at least one of the programs must have had a case.
 """
 import json
 import pathlib
@@ -37,6 +38,7 @@ def failures(report):
 
 def main():
     folder = pathlib.Path(sys.argv[2])
+    may_be_empty = sys.argv[3:] == ["--may-be-empty"]
     totals = [0, 0, 0]
     for test in xml.parse(sys.argv[1]).getroot().iter("testcase"):
         ran_well = test.get("status") == "run"
@@ -47,7 +49,7 @@ def main():
             counted = list(cases(told))
             for line in failures(told):
                 print(line, file=sys.stderr)
-            if not ran_well and counted[1] == 0 or sum(counted) == 0:
+            if not ran_well and counted[1] == 0 or sum(counted) == 0 and not may_be_empty:
                 counted[1] += 1
         else:
             counted = [1, 0, 0] if ran_well else [0, 1, 0]
@@ -56,6 +58,7 @@ def main():
                 last = [line for line in said if re.match(r"\[ RUN|SUMMARY|.*CHECK", line)][-2:]
                 print(f"failed: {test.get('name')} died:", *last, file=sys.stderr)
         totals = [a + b for a, b in zip(totals, counted)]
+    totals[1] += sum(totals) == 0
     print(*totals)
 
 

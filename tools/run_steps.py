@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""Runs the steps of `./dev test` side by side. It reads their table (tools/steps.sh) from stdin.
+"""Runs the steps of tools/steps.txt side by side, one part after the other. `./dev test` starts it.
 
-A step starts when the steps that it needs have passed and its lane has room:
-
-    cores   computes on all cores: one at a time, at the lowest priority
-    quick   computes on one core, for seconds: one at a time, beside the others
-    waits   runs real processes, which mostly wait: several at a time, each in a network namespace
-            of its own so that their ports do not clash; one at a time where there are no namespaces
-    fetch   needs the machine's network
+    run_steps.py PART...           all steps of these parts
+    run_steps.py --deep [PART...]  the steps of the deep test that have not passed on these sources
+    run_steps.py --only STEP...    these steps
+    run_steps.py --list            the parts and their steps
 
 Each step leaves its output in build/log/NAME.txt. It may write `passed failed skipped` to the file
 $COUNTS, and a message for people to $NOTE.
 """
 import dataclasses
+import difflib
+import itertools
 import os
 import pathlib
 import signal
@@ -20,19 +19,24 @@ import subprocess
 import sys
 import time
 
+import passed_steps
+
 SUPERVISE = pathlib.Path(__file__).with_name("supervise.py")
 LOGS = pathlib.Path("build/log").resolve()
-WAITS_AT_ONCE = 2 * len(os.sched_getaffinity(0))
+WAITS_AT_ONCE = 3 * len(os.sched_getaffinity(0))
 SPEAK_EVERY = 60  # Seconds between signs of life, where the output is no terminal.
 TAIL_LINES = 60
 
 
 @dataclasses.dataclass
 class Step:
+    part: str
+    is_deep: bool  # Whether the deep test includes it.
     name: str
     lane: str
     what: str
     needs: list
+    reads: list  # Empty for a step that makes what others need.
     process: subprocess.Popen = None
     began: float = 0
     cpu: float = 0  # Seconds, of all its processes.
@@ -74,6 +78,7 @@ def own_network():
 class Run:
     def __init__(self, steps):
         self.steps = steps
+        self.sources = passed_steps.Sources()
         self.prefix = {"cores": ["nice", "-n", "19"], "quick": [], "waits": own_network(), "fetch": []}
         self.room = {"cores": 1, "quick": 1, "waits": WAITS_AT_ONCE if self.prefix["waits"] else 1,
                      "fetch": 1}
@@ -106,6 +111,7 @@ class Run:
 
     def start(self, step):
         step.began = time.monotonic()
+        passed_steps.forget(step)
         with open(step.file("txt"), "wb") as log:
             step.process = subprocess.Popen(
                 [SUPERVISE, *self.prefix[step.lane], "./dev", "test", "--step", step.name],
@@ -119,6 +125,8 @@ class Run:
         if step.process.returncode != 0:
             counts[1] = max(counts[1], 1)
         step.passed = counts[1] == 0
+        if step.passed and step.reads:
+            passed_steps.remember(step, self.sources)
         self.totals = [a + b for a, b in zip(self.totals, counts)]
         counted = f"{counts[0]} passed, {counts[1]} failed" if told else ""
         counted += f", {counts[2]} skipped" if counts[2] else ""
@@ -154,29 +162,100 @@ class Run:
             for line in [line for line in step.lines("txt") if line.startswith("failed: ")][:10]:
                 self.say(line)
         if broken:
-            self.say(f"broken: {' '.join(step.name for step in broken)} (logs in build/log)")
+            self.say(f"broken (logs in build/log); run again with: ./dev test --only "
+                     f"{' '.join(step.name for step in broken)}")
         self.say(f"{clock(self.began)} in all, CPU {minutes(sum(step.cpu for step in self.steps))}, "
                  f"{self.totals[2]} skipped")
         self.say(f"{self.totals[0]} passed, {self.totals[1]} failed")
         return not broken
 
 
-def main():
-    rows = [[field.strip() for field in line.split("|")] for line in sys.stdin]
-    run = Run([Step(name, lane, what, needs.split()) for name, lane, what, needs in rows])
+def read_table():
+    steps = []
+    for line in pathlib.Path(passed_steps.TABLE).read_text().splitlines():
+        if line.startswith("["):
+            *kind, part = line[1:line.index("]")].split()
+        elif line and not line.startswith("#"):
+            name, lane, what, needs, reads = map(str.strip, line.split("|"))
+            steps.append(Step(part, kind == ["deep"], name, lane, what, needs.split(), reads.split()))
+    return steps
+
+
+def with_needs(table, wanted):
+    """Adds what the steps need. Those are builds, which know best whether they are up to date."""
+    names = {step.name for step in wanted}
+    for _ in table:  # No chain of needs is longer.
+        names |= {name for step in table if step.name in names for name in step.needs}
+    return [dataclasses.replace(step) for step in table if step.name in names]
+
+
+def must_know(kind, names, known):
+    for name in names:
+        if name not in known:
+            close = "".join(f"; did you mean {word}?" for word in difflib.get_close_matches(name, known, 1))
+            sys.exit(f"./dev: there is no {kind} called {name}{close} (./dev test --steps lists them)")
+
+
+def choose(table, words):
+    """Returns the steps that the arguments ask for, in a list for each run."""
+    if words[0] == "--only":
+        must_know("step", words[1:] or ["''"], [step.name for step in table])
+        return [[step for step in table if step.name in words]]
+    if words[0] != "--deep":
+        return [[step for step in table if step.part == part] for part in words]
+    parts = list(dict.fromkeys(step.part for step in table if step.is_deep))
+    must_know("part of the deep test", words[1:], parts)
+    sources = passed_steps.Sources()
+    asked = [step for step in table if step.part in (words[1:] or parts) and step.reads]
+    left = [step for step in asked if not sources.have_passed(step)]
+    if len(left) < len(asked):
+        print(f"{len(asked) - len(left)} of {len(asked)} steps have passed on these sources before")
+    return [steps for part in parts if (steps := [step for step in left if step.part == part])]
+
+
+def run_together(steps):
     LOGS.mkdir(parents=True, exist_ok=True)
-    for step in run.steps:
+    for step in steps:
         for ending in ("txt", "count", "note"):
             step.file(ending).unlink(missing_ok=True)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    run = Run(steps)
     try:
-        return 0 if run.all() else 1
-    except KeyboardInterrupt:
-        return 130
+        return run.all()
     finally:
         for step in run.running():
             step.process.terminate()
 
 
+def list_steps(table):
+    sources = passed_steps.Sources()
+    for part, steps in itertools.groupby(table, lambda step: step.part):
+        print(f"part {part}:")
+        for step in steps:
+            passed = "has passed on these sources" if step.reads and sources.have_passed(step) else ""
+            print(f"  {step.name:16} {step.what:52} {passed}".rstrip())
+
+
+def main():
+    table, words = read_table(), sys.argv[1:]
+    if not words:
+        sys.exit(__doc__)
+    if words == ["--list"]:
+        return list_steps(table)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    runs, broken = choose(table, words), []
+    for wanted in runs:
+        if words[0] == "--deep":
+            print(f"== part {wanted[0].part}", flush=True)
+        if not run_together(with_needs(table, wanted)):
+            broken.append(wanted[0].part)
+    verdict = passed_steps.conclude([step for step in table if step.is_deep and step.reads])
+    if words[0] in ("--deep", "--only"):
+        print(verdict)
+    return 1 if broken else 0
+
+
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

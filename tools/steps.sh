@@ -1,5 +1,5 @@
-# The steps of `./dev test`, sourced by dev. Each is a function; tools/run_steps.py runs them side by
-# side. A step whose subject is missing fails: green means that everything ran.
+# The steps of `./dev test`, sourced by dev. Each is a function with a line in tools/steps.txt. A step
+# whose subject is missing fails: green means that everything ran.
 
 FUZZ_SECONDS=50  # all fuzzing
 SIM_FOR=60s      # simulated time per seed of the swarm of groups
@@ -13,121 +13,17 @@ SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last.
 # Long traces of allocations cost ASan a tenth of its time. A test that is run by hand keeps them.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 
-# name | lane (see tools/run_steps.py) | what it is, for people | steps it cannot do without
-# Within a lane, steps start in this order: the long ones of real processes come first.
-STEPS=(
-    "rules         | quick | house rules                                       |"
-    "layout        | quick | clang-format                                      |"
-    "python        | quick | flake8                                            |"
-    "npm           | fetch | Redis clients from npm                            |"
-    "release       | cores | build the program                                 |"
-    "tests         | cores | build the unit tests                              | release"
-    "unit_tests    | cores | unit tests that only compute                      | tests"
-    "swarm         | cores | a short swarm of each kind                        | release"
-    "os_tests      | waits | unit tests with real sockets, disks and servers   | tests"
-    "patterns      | waits | docs/guide/patterns.md, to the letter             | release"
-    "tutorial      | waits | docs/learn/tutorial.md, to the letter             | release"
-    "wan           | waits | three continents of real nodes in trouble         | release"
-    "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
-    "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
-    "applications  | waits | BullMQ and others work, a node is killed          | release npm"
-    "scenarios     | waits | scenarios pass, and their checks can fail         | release"
-    "examples      | waits | examples/ keep their promises while the home dies | release"
-    "queues        | waits | RQ, Celery and Sidekiq work in database 0         | release"
-    "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
-    "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
-    "torture       | waits | real nodes are killed, clients are judged         | release"
-    "defaults      | waits | the defaults survive the loss of a region         | release"
-    "lost_writes   | waits | requests that wait through a loss are told        | release"
-    "failover      | waits | docs/operate/failover.md, to the letter           | release"
-    "regions       | waits | docs/operate/regions.md, to the letter            | release"
-    "active        | waits | docs/guide/active.md, to the letter               | release"
-    "global        | waits | docs/guide/global.md, to the letter               | release"
-    "places        | waits | docs/guide/places.md, to the letter               | release"
-    "advise        | waits | docs/guide/advise.md, to the letter               | release"
-    "explain       | waits | docs/guide/explain.md; traces reach a collector   | release"
-    "residency     | waits | no frame or file outside a pin has its keys       | release"
-    "observe       | waits | staleness, links, light, and the debug bundle     | release"
-    "feeds         | waits | docs/guide/feeds.md, to the letter                | release"
-    "audit         | waits | docs/guide/audit.md, to the letter                | release"
-    "moving        | waits | docs/guide/moving.md, to the letter               | release"
-    "backup        | waits | docs/operate/backup.md, to the letter             | release"
-    "events        | waits | docs/guide/events.md, to the letter               | release"
-    "views         | waits | docs/guide/views.md, to the letter                | release"
-    "recovery      | waits | docs/operate/recovery.md, to the letter           | release"
-    "operations    | waits | docs/operate/operations.md, to the letter         | release"
-    "redis         | waits | docs/guide/redis.md, to the letter                | release"
-    "transactions  | waits | docs/guide/transactions.md, to the letter         | release"
-    "coordination  | waits | the guides to locks, sagas and their kin          | release"
-    "consistency   | waits | the guides to levels, near-caches and hot keys    | release npm"
-    "cpp_client    | waits | the C++ client uses a real node                   | release"
-    "readme        | waits | the README's first minute, pasted at once         | release"
-    "users         | waits | docs/guide/users.md; users in three real regions  | release"
-    "page          | waits | the page in a browser, a region is cut and healed | release"
-    "shell         | waits | distkv cli at a terminal; all verbs log in        | release"
-    "libraries     | waits | seven clients of Redis use real nodes             | release npm"
-    "buyers        | waits | a thousand buyers for one item have one winner    | release"
-    "openapi       | waits | answers fit OpenAPI; a generated client works     | release npm"
-    "leader        | waits | a leader is killed, idle groups sleep             | release"
-    "upgrade       | waits | real nodes are upgraded one by one                | release"
-    "tls           | waits | real nodes speak TLS, strangers are refused       | release"
-    "safe_defaults | waits | TLS for clients, the first password, join tokens  | release"
-    "ipv6          | waits | IPv6 and TLS: init, cli, bench, router, recover   | release"
-    "compaction    | waits | docs/operate/compaction.md, to the letter         | release"
-    "reactors      | waits | several reactors are one server to their clients  | release"
-    "cores         | waits | docs/operate/cores.md, to the letter              | release"
-    "golden        | waits | the data and backups of tests/golden are read     | release"
-    "tls_page      | waits | docs/operate/tls.md, to the letter                | release"
-    "deploy        | waits | docs/operate/deploy.md, to the letter             | release"
-)
-
-# What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
-DEEP_STEPS=(
-    "planted       | cores | build the program with planted bugs               | tests"
-    "no_mutants    | cores | the release holds no planted bug                  | tests"
-    "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
-    "scenario_bugs | waits | scenarios catch planted bugs                      | planted"
-    "wan_active    | waits | an active keyspace, all links cut for ten minutes | release"
-    "active_judge  | waits | the judge of that cut catches a planted bug       | planted"
-    "page_deep     | waits | the buttons of all views of the console           | release"
-    "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
-    "histories     | waits | transactions while real nodes and regions die     | release"
-    "large         | waits | large requests succeed on three real nodes        | release npm"
-    "torture_cores | waits | real nodes with three reactors are killed         | release"
-    "delivery      | waits | messages take effect once while the home dies     | release"
-    "scenarios_all | waits | all scenarios, with five seeds and on distkv dev  | release"
-    "auction_12    | waits | examples/auction in 12 regions, the home dies     | release"
-    "clocks        | waits | docs/learn/clocks.md, to the letter               | release"
-    "moving_redis  | waits | a real Redis under load moves in and out          | release"
-    "moving_faults | waits | an import follows Redis while regions die         | release"
-    "moving_newer  | fetch | current Redis and Valkey move in and out          | release"
-    "same_as_newer | fetch | new commands answer as in Redis 8 and Valkey 9    | tests"
-    "moving_memory | waits | an import of 2 GB takes the memory of 200 MB      | release"
-    "backup_faults | waits | backups while they, a node and a region die       | release"
-    "backup_memory | waits | a backup of 2 GB takes the memory of 200 MB       | release"
-    "backup_s3     | fetch | backups to a real S3 server                       | release"
-    "monitoring    | fetch | alerts and dashboard, with a real Prometheus      | release"
-    "packages      | fetch | the packages, in bare Debian 12 and 13            | release"
-    "compose       | fetch | docs/operate/compose.md, with podman              | release"
-    "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
-    "dev_os_tests  | cores | tests with real sockets and disks (ASan, UBSan)   | dev"
-    "lint          | cores | clang-tidy                                        |"
-    "other_system  | cores | ./dev names its needs on another system, builds   | release"
-    "fixtures      | cores | every house rule refuses its fixture              |"
-    "txn_swarm     | cores | simulator swarm of transactions                   | release"
-    "example_swarm | cores | simulator swarm of auction, ledger and their kin  | release"
-    "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
-    "raft_swarm    | cores | simulator swarm of replicated groups              | release"
-    "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
-    "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm txn_swarm dev"
-    "fuzz          | cores | fuzzers                                           | dev"
-    "tsan          | cores | build tsan                                        |"
-    "tsan_tests    | cores | os and world tests (TSan)                         | tsan"
-)
-
 step_rules() { tools/lint/tidy.py; }
-step_layout() { verb_fmt --check; }
+# Like a build, it looks only at the files that are newer than its last pass.
+step_layout() {
+    local passed=build/layout-passed newer=()
+    [[ ! $passed -nt .clang-format ]] || newer=(-cnewer "$passed")
+    touch "$passed.next"
+    cpp_files "${newer[@]}" | xargs -r clang-format-19 --dry-run --Werror
+    mv "$passed.next" "$passed"
+}
 step_python() { flake8 examples tests tools; }
+step_runner() { timeout 300 tests/system/step_runner.py; }
 step_fixtures() {
     configure lint
     tests/rules/run.py --counts "$COUNTS"
@@ -138,24 +34,24 @@ step_release() {
     [[ -x build/distkv ]] || die "the build left no build/distkv"
 }
 step_tests() { build release all all_tests; }
-step_planted() { build release distkv_planted; }
+step_planted() { build planted distkv all_tests; }
 
-# The suites that simulate for minutes, or that look for planted bugs.
-DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
-# These take minutes too. They are in no Long suite, because the sanitizers must see them.
-DEEP_SUITES+=:LogSim.HoldsWhatItAcknowledgedThroughEveryFault:VersionsOnRocks.MatchTheModel
-DEEP_SUITES+=:RocksConformance.CrashesGoBackToAFlushedPrefix:RocksConformance.TheLargestValues
+BUG_SUITES='*Bug.*:*Bugs.*:*Mutants.*'
+# These simulate for minutes. The last four are in no Long suite, because the sanitizers must see them.
+LONG_SUITES='*Long.*:LogSim.HoldsWhatItAcknowledgedThroughEveryFault:VersionsOnRocks.MatchTheModel'
+LONG_SUITES+=:RocksConformance.CrashesGoBackToAFlushedPrefix:RocksConformance.TheLargestValues
 OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test(_[0-9])?$'
-# The deep tests of RocksDB compute for minutes. Beside real processes they would near their timeout.
-[[ -z ${DEEP:-} ]] || OS_TESTS=${OS_TESTS/|rocks_engine/}
-run_unit_tests() {
-    [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES DISTKV_COMPARE_LINES=1000
-    run_ctest release "$@"
+everyday_tests() {
+    GTEST_FILTER=-$BUG_SUITES:$LONG_SUITES DISTKV_SIM_FEW_SEEDS=1 DISTKV_COMPARE_LINES=500 run_ctest release "$@"
 }
-step_unit_tests() { run_unit_tests -E "$OS_TESTS"; }
-step_os_tests() { run_unit_tests -R "$OS_TESTS"; }
+step_unit_tests() { everyday_tests -E "$OS_TESTS"; }
+step_os_tests() { everyday_tests -R "$OS_TESTS"; }
+# Between them these three run each unit test once, with all its seeds.
+step_bug_tests() { GTEST_FILTER=$BUG_SUITES MAY_BE_EMPTY=yes run_ctest planted; }
+step_long_tests() { GTEST_FILTER=$LONG_SUITES MAY_BE_EMPTY=yes run_ctest planted; }
+step_all_seeds() { GTEST_FILTER=-$BUG_SUITES:$LONG_SUITES run_ctest planted; }
 
-step_dev() { build dev; }
+step_dev() { build dev all all_tests; }
 step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
 step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
 # Only these own threads. The rest of the code shares nothing between reactors but messages.
@@ -169,15 +65,16 @@ step_no_mutants() {
         say "build/distkv holds planted bugs: $(grep -ao 'mutant:[a-z_]*' build/distkv | sort -u)"
         return 1
     fi
-    grep -aoq 'mutant:[a-z_]*' build/release/bin/cli_test ||
-        die "no planted bug is in the tests either, so the search above proves nothing"
+    grep -aoq 'mutant:[a-z_]*' build/planted/bin/distkv ||
+        die "no planted bug is in the preset planted either, so the search above proves nothing"
 }
 
+SIMULATOR=build/distkv
 # swarm NAME SEEDS WORDS...: `distkv sim WORDS` for so many seeds.
 swarm() {
     local out=build/sim/$1
     mkdir -p build/sim
-    timeout "$SWARM_SECONDS_MAX" build/distkv sim "${@:3}" --seeds "$2" --json --hash-list "$out.txt" >"$out.json" ||
+    timeout "$SWARM_SECONDS_MAX" "$SIMULATOR" sim "${@:3}" --seeds "$2" --json >"$out.json" ||
         die "sim ${*:3}: exit code $? (124: over its time; 1: a violation in the last lines of $out.json)"
     SEEDS_RUN=$((${SEEDS_RUN:-0} + $2))
     echo "$SEEDS_RUN 0 0" >"$COUNTS"
@@ -192,20 +89,26 @@ strict_swarm() {
 # has_counted NAME FIGURE: a checker whose reads all fail finds no violation either.
 has_counted() { tail -n 1 "build/sim/$1.json" | grep "\"$2\":[1-9]" >/dev/null || die "the swarm $1 has no $2"; }
 
+# The deep test has more seeds of each kind.
 step_swarm() {
-    swarm short-raft 20 raft --voters 3 --for "$SIM_FOR"
-    swarm short-cluster 5 cluster
-    swarm short-disasters 6 cluster --regions 3 --disasters
-    swarm short-active 4 cluster --active --regions 3 --nodes-per-region 1
-    swarm short-events 2 cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
-    swarm short-audit 4 cluster --feeds --event-streams
-    swarm short-places 3 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
-    swarm short-lifetimes 8 cluster --lifetimes --for 1m
-    swarm short-txn 3 cluster --transactions
-    swarm short-txn-disasters 3 cluster --transactions --regions 3 --disasters
-    has_counted short-audit "journals verified"
-    has_counted short-places "deposits found"
+    swarm short-raft 10 raft --voters 3 --for "$SIM_FOR"
+    swarm short-cluster 2 cluster
+    swarm short-disasters 2 cluster --regions 3 --disasters
+    swarm short-lifetimes 4 cluster --lifetimes --for 1m
+    swarm short-txn 2 cluster --transactions
+    swarm short-txn-disasters 2 cluster --transactions --regions 3 --disasters
+    feature_swarms 2
 }
+# feature_swarms SEEDS
+feature_swarms() {
+    swarm lone-active "$1" cluster --active --regions 3 --nodes-per-region 1
+    swarm events "$1" cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
+    swarm journals "$1" cluster --feeds --event-streams
+    swarm places "$1" cluster --global --places --regions 3 --nodes-per-region 1 --disasters
+    has_counted journals "journals verified"
+    has_counted places "deposits found"
+}
+step_feature_swarm() { feature_swarms "$PLANET_SEEDS"; }
 step_raft_swarm() {
     strict_swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
     strict_swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"
@@ -236,18 +139,21 @@ step_example_swarm() {
 }
 
 # Compares hashes across builds and processes, to find whatever depends on those or on addresses.
-# These are also the only runs with all faults under sanitizers.
+# These are also the only runs of the deep test with all faults under sanitizers.
 step_hashes() {
-    local name seeds words
-    while read -r name seeds words; do
-        timeout "$SWARM_SECONDS_MAX" build/dev/bin/distkv sim $words --seeds "$seeds" --hash-list build/sim/again.txt \
-            </dev/null >/dev/null || die "sim $words: exit code $?"
-        diff <(head -n "$seeds" "build/sim/$name.txt") build/sim/again.txt
+    local words preset
+    mkdir -p build/sim
+    while read -r words; do
+        for preset in release dev; do
+            timeout "$SWARM_SECONDS_MAX" "build/$preset/bin/distkv" sim $words --hash-list "build/sim/$preset.txt" \
+                </dev/null >/dev/null || die "sim $words in the preset $preset: exit code $?"
+        done
+        diff build/sim/{release,dev}.txt
     done <<END
-raft-5 8 raft --voters 5 --for $SIM_FOR
-cluster 2 cluster
-disasters 2 cluster --regions 3 --disasters
-txn-disasters 1 cluster --transactions --regions 3 --disasters
+raft --voters 5 --for $SIM_FOR --seeds 8
+cluster --seeds 2
+cluster --regions 3 --disasters --seeds 2
+cluster --transactions --regions 3 --disasters --seeds 1
 END
 }
 
@@ -267,7 +173,7 @@ step_torture() {
 # The same judge must catch nodes that ignore their writes in flight.
 step_torture_judge() {
     TMPDIR=$(mktemp -d) && export TMPDIR
-    PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
+    PROGRAM=$PWD/build/planted/bin/distkv DISTKV_MUTANT=partition_ignores_overlay \
         timeout 120 tests/system/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
     grep -q "reached [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
     rm -r "$TMPDIR"
@@ -345,6 +251,23 @@ step_other_system() {
 }
 
 step_upgrade() { timeout 180 tests/system/upgrade.py; }
+
+# The program of the release is kept outside of the tree, so that all clones share it.
+RELEASE_1_0=${XDG_CACHE_HOME:-$HOME/.cache}/distkv/1.0.0/distkv
+RELEASE_1_0_COMMIT=3f59993d
+step_release_1_0() {
+    [[ ! -x $RELEASE_1_0 ]] || return 0
+    git cat-file -e "$RELEASE_1_0_COMMIT^{commit}" ||
+        die "this clone lacks release 1.0.0 ($RELEASE_1_0_COMMIT); git fetch --unshallow gets it"
+    mkdir -p build/1.0.0
+    git archive "$RELEASE_1_0_COMMIT" | tar -x -C build/1.0.0
+    env -u DEV_IS_PLACED build/1.0.0/dev build release distkv
+    install -D build/1.0.0/build/distkv "$RELEASE_1_0.part"
+    mv "$RELEASE_1_0.part" "$RELEASE_1_0"
+    rm -r build/1.0.0
+}
+step_upgrade_from_1_0() { timeout 900 tests/system/upgrade.py "$RELEASE_1_0"; }
+
 step_tls() { timeout 240 tests/system/tls.py; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
 step_ipv6() {
@@ -383,7 +306,7 @@ step_wan_active() {
 step_active_judge() {
     can_mount || { skip "root, and namespaces" && return; }
     TMPDIR=$(mktemp -d) && export TMPDIR
-    PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=active_logs_no_loser \
+    PROGRAM=$PWD/build/planted/bin/distkv DISTKV_MUTANT=active_logs_no_loser \
         timeout 300 tests/system/wan_active.py --cut 30s --seed 1 2>&1 | tee "$TMPDIR/said" || true
     grep -q "is gone without a trace" "$TMPDIR/said" || die "a planted bug was not seen"
     rm -r "$TMPDIR"
@@ -422,11 +345,17 @@ step_page() { timeout 300 tests/system/page.py; }
 step_page_deep() { timeout 600 tests/system/page.py --deep; }
 step_shell() { timeout 180 tests/system/shell.py; }
 
-step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
+step_npm() {
+    local installed=tests/clients/node_modules/installed-lock.json
+    ! cmp -s tests/clients/package-lock.json "$installed" || return 0
+    npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund
+    cp tests/clients/package-lock.json "$installed"
+}
 step_clients() { timeout 240 tests/system/clients.py; }
 step_libraries() { timeout 300 tests/system/libraries.py; }
 step_openapi() { timeout 180 tests/system/openapi.py; }
-step_applications() { timeout 600 tests/system/applications.py ${DEEP:+all}; }
+step_openapi_client() { timeout 180 tests/system/openapi.py client; }
+step_applications() { timeout 600 tests/system/applications.py; }
 step_examples() { timeout 400 tests/system/examples.py; }
 step_scenarios() {
     timeout 400 tests/system/scenarios.py
@@ -437,7 +366,7 @@ step_scenarios_all() {
     timeout 900 tests/system/scenarios.py dev
 }
 step_scenario_bugs() {
-    PROGRAM=$PWD/build/release/bin/planted/distkv timeout 600 tests/system/scenarios.py bugs
+    PROGRAM=$PWD/build/planted/bin/distkv timeout 600 tests/system/scenarios.py bugs
 }
 step_auction_12() { timeout 600 tests/system/examples.py twelve; }
 step_queues() { timeout 300 tests/system/queues.py; }
@@ -449,11 +378,8 @@ step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
 
 step_buyers() { timeout 180 tests/system/buyers.py; }
-step_same_as_redis() {
-    local lines=150
-    [[ -z ${DEEP:-} ]] || lines=600
-    timeout 600 tests/system/same_as_redis.py "$lines"
-}
+step_same_as_redis() { timeout 600 tests/system/same_as_redis.py 150; }
+step_same_as_redis_4() { timeout 600 tests/system/same_as_redis.py 600; }
 
 step_redis() { timeout 300 tests/system/try_page.sh docs/guide/redis.md; }
 
@@ -516,10 +442,28 @@ step_fuzz() {
     rm -rf build/fuzz/corpus
     DISTKV_FUZZ_SEED=1 tools/fuzz.sh "" "$FUZZ_SECONDS" "$COUNTS"
 }
-step_lint() {
-    build dev distkv_pch_std  # clang-tidy needs this preset's precompiled header.
-    env "$HUGE_PAGES" tools/lint/lint.py --all
+# lint_modules [MODULE...]: all of them, unless some are named.
+lint_modules() {
+    configure release
+    env "${FAST_HEAP[@]}" tools/lint/lint.py --all "$@"
 }
+step_lint() { lint_modules; }
+
+# `./dev sanitize` names the modules in CHANGED_MODULES. A change can show in any higher module, and some
+# modules have no tests of their own. So whole nodes run too, with the features that most code belongs to.
+step_changed_build() { build dev distkv $(printf '%s_checks ' ${CHANGED_MODULES:?./dev sanitize sets it}); }
+step_changed_tests() {
+    [[ $(find $(folders_of $CHANGED_MODULES) -name '*_test.cc' -o -name '*_fuzz.cc') ]] ||
+        { skip "a module with tests" && return; }
+    run_ctest dev -L "^(${CHANGED_MODULES// /|})\$"
+}
+step_changed_swarm() {
+    SIMULATOR=build/dev/bin/distkv
+    swarm changed-txn 2 cluster --transactions --feeds --for 40s
+    swarm changed-active 2 cluster --active --regions 3 --nodes-per-region 1 --for 40s
+    swarm changed-disasters 2 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
+}
+step_changed_lint() { lint_modules ${CHANGED_MODULES:?./dev sanitize sets it}; }
 
 # Two steps may run different tests of one preset at once, so each has its own report.
 run_ctest() {
@@ -528,77 +472,39 @@ run_ctest() {
     rm -f "$report"
     ctest --test-dir "build/$preset" -j "$JOBS" --output-on-failure --no-tests=error \
         --output-junit "$report" "$@" || code=$?
-    tools/counts.py "$report" "build/$preset/test-results" >"$COUNTS"
+    tools/counts.py "$report" "build/$preset/test-results" ${MAY_BE_EMPTY:+--may-be-empty} >"$COUNTS"
     return "$code"
 }
 
-list_steps() {
-    echo "./dev test:"
-    printf '  %s\n' "${STEPS[@]}"
-    echo "./dev test --deep adds:"
-    printf '  %s\n' "${DEEP_STEPS[@]}"
+# Prints the folders of these modules, or without arguments those of all modules.
+folders_of() {
+    local names=${*:-[a-z_]+}
+    grep -oP "^([a-z]+/)?(${names// /|})(?=:)" src/layers.txt | sed 's|^|src/|'
 }
 
-run_steps() { printf '%s\n' "$@" | tools/run_steps.py; }
-
-test_only() {
-    local step kept=()
-    for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
-        [[ " $* " != *" ${step%% *} "* ]] || kept+=("$step")
+# Prints the modules in which the working tree differs from a commit.
+modules_changed_since() {
+    local folder
+    for folder in $(folders_of); do
+        [[ -z $(git diff --name-only "$1" -- "$folder" && git ls-files --others --exclude-standard "$folder") ]] ||
+            echo "${folder##*/}"
     done
-    [[ ${#kept[@]} -eq $# && $# -gt 0 ]] || die "test: unknown step among: $* (./dev test --steps)"
-    # clang-tidy and the sanitizers are not installed before a step needs them.
-    [[ " ${DEEP_STEPS[*]} " != *" ${kept[-1]} "* ]] || install_packages deep
-    run_steps "${kept[@]}"
 }
-
-# Only a tree without changes can vouch for its commit.
-# The long steps of real processes keep the cores nearly full. Tests that compute would starve beside
-# them until their timeouts, so only builds and lints run then. What fails more often comes earlier.
-test_deep() {
-    local tested step swarms=() real=() computing=()
-    tested=$(git rev-parse HEAD && git status --porcelain)
-    rm -f build/deep-passed
-    for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
-        if [[ $step =~ ^(release|[a-z_]*swarm)\  || $step == *"| quick |"* ]]; then
-            swarms+=("$step")
-        elif [[ $step =~ ^(tests|planted|dev|lint|tsan)\  || $step != *"| cores |"* ]]; then
-            real+=("$step")
-        else
-            computing+=("$step")
-        fi
-    done
-    run_steps "${swarms[@]}"
-    run_steps "${real[@]}"
-    run_steps "${computing[@]}"
-    if [[ $tested == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
-        echo "$tested" >build/deep-passed
-    else
-        say "build/deep-passed is not written: the tree differs from its commit"
-    fi
-}
-
-# Prints a module's folder, or without an argument those of all modules.
-folder_of() { grep -oP "^([a-z]+/)?${1:-[a-z_]+}(?=:)" src/layers.txt | sed 's|^|src/|'; }
 
 # The quick check while editing: rules, then the release tests of the named or touched modules.
 test_fast() {
     local modules=("$@") module folder tests=() code=0
-    if [[ $# -eq 0 ]]; then
-        for folder in $(folder_of); do
-            [[ -z $(git status --porcelain -- "$folder") ]] || modules+=("${folder##*/}")
-        done
-    fi
+    [[ $# -gt 0 ]] || mapfile -t modules < <(modules_changed_since HEAD)
     tools/lint/tidy.py || code=1
     [[ ${#modules[@]} -gt 0 ]] || die "test --fast: nothing under src is touched; name a module"
     configure release
     for module in "${modules[@]}"; do
-        folder=$(folder_of "$module") || die "test --fast: src/layers.txt has no module $module"
+        folder=$(folders_of "$module") || die "test --fast: src/layers.txt has no module $module"
         [[ -z $(find "$folder" -name '*_test.cc') ]] || tests+=("${module}_test")
     done
     [[ ${#tests[@]} -gt 0 ]] || die "test --fast: no tests in: ${modules[*]}"
     build release "${tests[@]}"
     ctest --test-dir build/release -j "$JOBS" --output-on-failure --no-tests=error \
-        -R "^($(IFS='|' && echo "${tests[*]}"))(_[0-9]+)?\$" || code=1
+        -L "^($(IFS='|' && echo "${modules[*]}"))\$" || code=1
     return "$code"
 }

@@ -44,7 +44,8 @@ def main():
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     # Python ignores SIGPIPE and SIGXFSZ, and the command would inherit that.
-    command = os.posix_spawnp(sys.argv[1], sys.argv[1:], os.environ, setsigdef=[signal.SIGPIPE, signal.SIGXFSZ])
+    command = os.posix_spawnp(sys.argv[1], sys.argv[1:], os.environ,
+                              setsigdef=[signal.SIGPIPE, signal.SIGXFSZ])
     try:
         while (ended := os.wait())[0] != command:
             pass

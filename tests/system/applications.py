@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """Tests BullMQ, Redlock, rate-limit-redis and connect-redis on three real nodes, and kills a node.
 
-    npm ci --prefix tests/clients && tests/system/applications.py [all]
+    npm ci --prefix tests/clients && tests/system/applications.py
 
-The node leads and is asked. With `all`, it also kills one that only leads, and one that is only asked.
+It kills one that only leads, one that is only asked, and one that is both.
 """
 import contextlib
 import subprocess
-import sys
 
 from real_nodes import ROOT, expect, leader_of, settle, start_nodes
 
@@ -33,7 +32,6 @@ def kill_one(nodes, victim_leads, victim_is_asked):
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
         three = start_nodes(running, 3)
-        if sys.argv[1:] == ["all"]:
-            kill_one(three, victim_leads=True, victim_is_asked=False)
-            kill_one(three, victim_leads=False, victim_is_asked=True)
+        kill_one(three, victim_leads=True, victim_is_asked=False)
+        kill_one(three, victim_leads=False, victim_is_asked=True)
         kill_one(three, victim_leads=True, victim_is_asked=True)

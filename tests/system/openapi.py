@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Checks /openapi.json against a planet of `distkv dev`: a client that is generated from it compiles
-and works, and every answer fits its schema. The programs are in tests/clients/openapi.
+"""Checks /openapi.json against a planet of `distkv dev`: every answer fits its schema. With `client`, a
+client that is generated from it must compile and work instead. The programs are in tests/clients/openapi.
 
-    npm ci --prefix tests/clients && tests/system/openapi.py
+    npm ci --prefix tests/clients && tests/system/openapi.py [client]
 """
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import urllib.request
 
@@ -33,5 +34,7 @@ def use_generated_client(at, folder):
 
 if __name__ == "__main__":
     with Planet() as planet, tempfile.TemporaryDirectory() as scratch:
-        use_generated_client(planet, pathlib.Path(scratch))
-        run(CLIENTS, "node", "openapi/conformance.js", planet)
+        if sys.argv[1:] == ["client"]:
+            use_generated_client(planet, pathlib.Path(scratch))
+        else:
+            run(CLIENTS, "node", "openapi/conformance.js", planet)

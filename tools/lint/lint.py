@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy on each touched file, or with --all on the whole product.
+"""Runs clang-tidy on each touched file, or with --all [MODULE...] on the product or some of its modules.
 
 Touched files are read as the lint preset has them: alone and without precompiled headers. So a file
 that does not include what it uses is reported. A header without a source file gets a generated one.
 
---all reads the files as the dev preset compiles them, sixteen together, which takes a fifth of the
-time. It skips the tests, which would double the time. It also skips the checks of style and a few
+--all reads the files as the release compiles them, a module together, which takes a fraction of
+the time. It skips the tests, which would double the time. It also skips the checks of style and a few
 others, which take three quarters of the rest.
 
 A file that passed is not checked again, in any clone on this machine, until one of its inputs
@@ -24,6 +24,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+UNITS = ROOT / "build/lint-units"
 TIDY = "clang-tidy-19"
 KEPT_FOR = 30 * 24 * 3600  # Seconds since a verdict was last used.
 
@@ -43,8 +44,7 @@ class Passed:
 
     def stamp(self, question, entry):
         """Returns the path that exists if this clang-tidy command has passed on this entry."""
-        # Drop the precompiled header, so that the headers in it are listed too.
-        command = re.sub(r" -Xclang -include-pch -Xclang \S+| -o \S+| -c(?= )", "", entry["command"])
+        command = re.sub(r" -o \S+| -c(?= )", "", entry["command"])
         read = run(*shlex.split(command), "-M", cwd=entry["directory"]).stdout
         digest = hashlib.sha256("\0".join([self.program, *question, entry["command"], read]).encode())
         for name in read.partition(":")[2].replace("\\\n", " ").split():
@@ -83,9 +83,26 @@ def touched():
     return {ROOT / name for name in names}
 
 
-def is_product(path):
-    return (path.name.endswith("_main.cc")
-            or path.stem.endswith("_cxx") and not path.parts[-3].endswith("_test.dir"))
+def units_of(modules):
+    """Returns how the release compiles these modules, or all, without what only a real build has."""
+    entries = []
+    for entry in json.loads(pathlib.Path("build/release/compile_commands.json").read_text()):
+        file = pathlib.Path(entry["file"])
+        is_main = file.name.endswith("_main.cc")
+        is_unit = re.search(r"optimised(_throwing)?\.\d+$", file.parent.name)
+        if (is_main or is_unit) and (not modules or (file.parent.name if is_main else file.stem) in modules):
+            command = re.sub(r" -Xclang -include(-pch)? -Xclang \S+| -fprofile-use=\S+| -mllvm \S+", "",
+                             entry["command"])
+            entries.append(entry | {"command": command, "directory": str(UNITS)})
+    UNITS.mkdir(exist_ok=True)
+    (UNITS / "compile_commands.json").write_text(json.dumps(entries))
+    return entries
+
+
+def touched_files():
+    files = touched()
+    return [entry for entry in json.loads(pathlib.Path("build/lint/compile_commands.json").read_text())
+            if pathlib.Path(entry["file"]) in files]
 
 
 def main():
@@ -94,15 +111,13 @@ def main():
     # These make no sense for files which compile together.
     left_out = ["bugprone-suspicious-include"]
     if "--all" in sys.argv:
-        build, is_wanted = "build/dev", is_product
+        entries = units_of(sys.argv[2:])
         # These are the slowest checks.
         left_out += ["performance-unnecessary-value-param", "bugprone-stringview-nullptr",
                      "bugprone-standalone-empty", "bugprone-multiple-statement-macro",
                      "readability-*", "modernize-*", "misc-unused-using-decls"]
     else:
-        build, is_wanted = "build/lint", touched().__contains__
-    entries = sorted((entry for entry in json.loads(pathlib.Path(build, "compile_commands.json").read_text())
-                      if is_wanted(pathlib.Path(entry["file"]))), key=lambda entry: entry["file"])
+        entries = touched_files()
     # The cache is in ccache's folder, so the two are kept and cleared together.
     passed = Passed(run("ccache", "--get-config", "cache_dir").stdout.strip() + "/clang-tidy")
     broken = 0

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Looks at what a module's library asks of others, which the compiler does not judge.
+"""Looks at what each module's library asks of others, which the compiler does not judge.
 
-Usage: tools/lint/symbols.py MODULE LIBRARY_FOLDER [LAYERS_FILE]
-1. A symbol of ours must come from a module on the line of MODULE in layers.txt, not from one
+Usage: tools/lint/symbols.py LIBRARY_FOLDER
+1. A symbol of ours must come from a module on the line of its user in layers.txt, not from one
    further down that merely happens to be linked too.
 2. Outside the real world's modules nobody asks the operating system for time, randomness, threads,
    files or sockets: they come in through world::World, else a seed would not replay.
 """
+import functools
 import pathlib
 import re
 import subprocess
@@ -52,6 +53,7 @@ EXEMPT = {
 }
 
 
+@functools.cache
 def nm(library, *flags):
     """Symbol -> object file, for one archive."""
     out = subprocess.run(["llvm-nm-19", *flags, "--format=posix", "-A", str(library)], check=True,
@@ -75,12 +77,12 @@ def check(module, folder, layers):
     if not library.exists():
         return [f"{library}:1: no such library: ./dev build release"]
     wanted = nm(library, "--undefined-only")
-    own = nm(library, "--defined-only")
+    foreign = wanted.keys() - nm(library, "--defined-only").keys()
     for other in allowed:
         neighbour = folder / f"libdistkv_{other}.a"
         if other == module or other in allowed.get(module, set()) or not neighbour.exists():
             continue
-        for symbol in sorted(wanted.keys() & nm(neighbour, "--defined-only").keys() - own.keys()):
+        for symbol in sorted(foreign & nm(neighbour, "--defined-only").keys()):
             errors.append(f"{module}/{wanted[symbol]}:1: needs {readable(symbol)} of {other}: "
                           f"add {other} to the line of {module} in layers.txt, or do without")
     if module not in REAL_WORLD:
@@ -93,12 +95,12 @@ def check(module, folder, layers):
 
 
 def main():
-    if len(sys.argv) < 3:
+    if len(sys.argv) != 2:
         sys.exit(__doc__)
-    repository = pathlib.Path(__file__).resolve().parents[2]
-    layers = pathlib.Path(sys.argv[3]) if len(sys.argv) > 3 else repository / "src/layers.txt"
-    errors = check(sys.argv[1], pathlib.Path(sys.argv[2]), layers)
-    print("\n".join(errors or [f"{sys.argv[1]}: every symbol comes from where it may"]))
+    layers = pathlib.Path(__file__).resolve().parents[2] / "src/layers.txt"
+    errors = [error for module in read_layers(layers)[0]
+              for error in check(module, pathlib.Path(sys.argv[1]), layers)]
+    print("\n".join(errors or ["every symbol comes from where it may"]))
     return 1 if errors else 0
 
 

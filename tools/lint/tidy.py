@@ -10,6 +10,7 @@ import re
 import sys
 
 from cpp_text import Blocks, blank, without_comments_and_literals
+from declared_names import private_names, shared_types
 
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
@@ -35,7 +36,7 @@ BANNED = [
     (r"(?<![\w.>])time\s*\(\s*(?:nullptr|NULL|0|&\w+)\s*\)|\bgettimeofday\s*\(|\bclock_gettime\s*\(",
      REAL_WORLD, "take an Instant argument"),
     (r"\bthis_thread::sleep_\w+|\b(?:usleep|nanosleep|clock_nanosleep)\s*\("
-     r"|(?:^\s*|[^\w)]\s*::)sleep\s*\(", NOWHERE,
+     r"|(?:^ *|[^\w)] ?::)sleep\s*\(", NOWHERE,
      "wait for the event itself; a world's timers can be waited for"),
     (r"\bstd::(?:j?thread|async|(?:\w+_)?mutex|condition_variable\w*)\b|\bpthread_\w+\s*\(",
      REAL_WORLD, "one reactor owns the state; send it a message"),
@@ -79,7 +80,7 @@ EXEMPT = {
     ("cli/server/self_report.cc", "std::mutex"): "the threads of the store write to the log too",
     ("cli/text/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
 }
-# A planted bug may do what is banned. Only the tests' libraries contain it.
+# A planted bug may do what is banned. Only the preset `planted` contains it.
 PLANTED = re.compile(r"^#if DISTKV_MUTANTS\b.*?^#(?:else|endif)\b", re.MULTILINE | re.DOTALL)
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
@@ -270,6 +271,28 @@ def check_crowding(files):
             yield f"{folder}:1: {count} files, limit {FOLDER_FILES_MAX}: give it subfolders"
 
 
+def check_private_names(files):
+    """The files of a library are compiled together, and so are the tests of a module."""
+    first = {}
+    for file in files:
+        if file.is_header or file.name.endswith(("_fuzz.cc", "_bench.cc", "_main.cc")):
+            continue
+        for name, meant in private_names(file).items():
+            other, earlier = first.setdefault((file.module, file.is_test, name), (file.key, meant))
+            if earlier != meant:
+                yield (f"{file.path}:1: {other} has a private {name} too, and both files are compiled "
+                       "together: give one a more exact name, or share it in a header")
+
+
+def check_shared_types(files):
+    """Of two types with one name, the linker silently keeps the inline functions of only one."""
+    first = {}
+    for file in files:
+        for name in shared_types(file):
+            if first.setdefault(name, file.key) != file.key:
+                yield f"{file.path}:1: {first[name]} defines {name} too: give one a more exact name"
+
+
 def check_mutants(root, folders, files):
     """Every planted bug is used by the product and named by a test that catches it."""
     mutant_list = folders["base"] / "mutant.cc"
@@ -292,9 +315,6 @@ def check_mutants(root, folders, files):
                 continue
             if hit[1] not in names:
                 yield f"{file.path}:{file.at(hit.start())}: {hit[1]} is not in base/mutant.cc"
-            if file.path.suffix == ".h":
-                yield (f"{file.path}:{file.at(hit.start())}: a bug planted in a header reaches files "
-                       "that are compiled without bugs: use MUTANT in a .cc file")
 
 
 def functions_of(file):
@@ -338,6 +358,8 @@ def check_tree(root):
     errors += [f"{src}/ratchet.txt:1: {name} is gone: drop its line"
                for name in sorted(ratchet.keys() - {file.key for file in files})]
     errors += check_crowding(files)
+    errors += check_private_names(files)
+    errors += check_shared_types(files)
     public = public_headers(folders)
     errors += [f"{src}/layers.txt:1: the public header {name} is gone: drop it from PUBLIC"
                for name in sorted(public - {file.key for file in files})]

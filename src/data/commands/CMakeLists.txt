@@ -1,4 +1,4 @@
-distkv_module(commands LIBS xxhash
+distkv_module(commands UNITS 2 LIBS xxhash
   PUBLIC blocking.h evaluate.h gate.h labels.h not_built.h permit.h plan.h scan.h scripts.h source.h
     key_view.h table.h words.h workspace.h coordination/guard.h coordination/sagas.h
     coordination/sequences.h

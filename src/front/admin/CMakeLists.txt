@@ -1,4 +1,8 @@
+# What nodes tell each other all the time, and what clients poll, stays optimised.
 distkv_module(admin TEST_DEPS node sim memory_engine
+  UNOPTIMISED api keyspaces routes status
+  OPTIMISED routes/health_checks.cc status/availability.cc status/region_report.cc
+    status/region_watch.cc status/safety.cc status/writes_behind.cc
   PUBLIC calls.h copies_client.h http_call.h
     api/audit.h api/cluster.h api/failover.h api/fields.h api/keyspaces.h
     api/conflicts.h api/hot.h api/operation.h api/orphans.h api/transactions.h

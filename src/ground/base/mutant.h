@@ -1,8 +1,8 @@
 // Planted bugs. Each proves that some checker would notice: a test switches one on by name and
-// shows the checker catching it. They exist only in the libraries that the tests of the release
-// preset link. Elsewhere MUTANT(name) is the constant false and leaves no trace in the program.
+// shows the checker catching it. They exist only in the preset `planted`. Elsewhere MUTANT(name) is
+// the constant false and leaves no trace in the program.
 //
-// To plant one: name it in mutant.cc, use it in a .cc file, and write the test that catches it.
+// To plant one: name it in mutant.cc, use it, and write the test that catches it.
 #pragma once
 
 #include <string_view>

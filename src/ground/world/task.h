@@ -47,6 +47,7 @@ struct PromiseBase {
 
     static std::suspend_always initial_suspend() noexcept { return {}; }
     static Final final_suspend() noexcept { return {}; }
+    // Only the few files that call a throwing library are compiled with exceptions.
     [[noreturn]] static void unhandled_exception() {
         base::check_failed("no exception leaves a task", "our code never throws", __FILE__,
                            __LINE__);

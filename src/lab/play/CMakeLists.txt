@@ -1,1 +1,1 @@
-distkv_module(play PUBLIC own.h scenarios.h stage.h)
+distkv_module(play UNOPTIMISED . PUBLIC own.h scenarios.h stage.h)

@@ -1,7 +1,7 @@
 # The static library: docs/decisions/0005-rocksdb-settings.md has what it gains. The rest is what it
 # was built with, all of it dependencies of librocksdb-dev.
 find_library(ROCKSDB_STATIC NAMES librocksdb.a rocksdb REQUIRED)
-distkv_module(rocks_engine OPTIMISE_TESTS TEST_SHARDS 3
+distkv_module(rocks_engine EXCEPTIONS . OPTIMISE_TESTS TEST_SHARDS 3
   LIBS ${ROCKSDB_STATIC} snappy bz2 z lz4 zstd Threads::Threads ${CMAKE_DL_LIBS}
   TEST_DEPS sim write_buffer os
   PUBLIC rocks_engine.h)

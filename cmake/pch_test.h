@@ -1,4 +1,0 @@
-// The same for tests.
-#include <gtest/gtest.h>
-
-#include "pch_std.h"
