@@ -361,10 +361,8 @@ step_scenarios() {
     timeout 400 tests/system/scenarios.py
     timeout 300 tests/system/try_page.sh docs/guide/scenarios.md
 }
-step_scenarios_all() {
-    timeout 900 tests/system/scenarios.py seeds
-    timeout 900 tests/system/scenarios.py dev
-}
+step_scenario_seeds() { timeout 900 tests/system/scenarios.py seeds; }
+step_scenarios_dev() { timeout 900 tests/system/scenarios.py dev; }
 step_scenario_bugs() {
     PROGRAM=$PWD/build/planted/bin/distkv timeout 600 tests/system/scenarios.py bugs
 }
