@@ -88,7 +88,7 @@ def units_of(modules):
     entries = []
     for entry in json.loads(pathlib.Path("build/release/compile_commands.json").read_text()):
         file = pathlib.Path(entry["file"])
-        is_main = file.name.endswith("_main.cc")
+        is_main = file.name == "distkv_main.cc"
         is_unit = re.search(r"optimised(_throwing)?\.\d+$", file.parent.name)
         if (is_main or is_unit) and (not modules or (file.parent.name if is_main else file.stem) in modules):
             command = re.sub(r" -Xclang -include(-pch)? -Xclang \S+| -fprofile-use=\S+| -mllvm \S+", "",
