@@ -24,6 +24,7 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t kServicesMax = 10'000;
 constexpr std::size_t kDepthMax = 64;
+constexpr std::ptrdiff_t kBudgetDotsMax = 20'000;
 constexpr std::size_t kNameBytesMax = 64;
 constexpr SpanRange kProcessing{0s, 24h};
 constexpr SpanRange kTimeout{1ns, 24h};
@@ -236,6 +237,11 @@ Result<BudgetFile> read(const toml::table& file) {
 }  // namespace
 
 Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name) {
+    // Each dot in a key nests a table, and the parser would follow them until its stack overflows.
+    if (const auto dots = std::ranges::count(toml_text, '.'); dots > kBudgetDotsMax) {
+        return fail(Errc::kInvalid,
+                    fmt::format("{} has {} dots; the maximum is {}", name, dots, kBudgetDotsMax));
+    }
     try {
         const toml::table file = toml::parse(toml_text);
         Result<BudgetFile> budget = read(file);

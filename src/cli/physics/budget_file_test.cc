@@ -90,6 +90,14 @@ TEST(BudgetFile, DepthIsLimited) {
     EXPECT_NE(error_of("a = " + std::string(100'000, '[')), "no error");
 }
 
+TEST(BudgetFile, AKeyOfEndlessPartsIsRefused) {
+    std::string key;
+    for (int i = 0; i < 100'000; ++i) {
+        key += "a.";
+    }
+    EXPECT_EQ(error_of(key + "a = 1"), "f has 100000 dots; the maximum is 20000");
+}
+
 TEST(ReadFile, RefusesWhatIsNoFile) {
     for (const char* path : {"/nonexistent", "/", "/dev/zero", ""}) {
         EXPECT_FALSE(read_config_file(path)) << path;
