@@ -457,8 +457,8 @@ step_changed_tests() {
 }
 step_changed_swarm() {
     SIMULATOR=build/dev/bin/distkv
-    swarm changed-txn 2 cluster --transactions --feeds --for 40s
-    swarm changed-active 2 cluster --active --regions 3 --nodes-per-region 1 --for 40s
+    swarm changed-txn 2 cluster --transactions --feeds --for 1m
+    swarm changed-active 2 cluster --active --regions 3 --nodes-per-region 1
     swarm changed-disasters 2 cluster --global --places --regions 3 --nodes-per-region 1 --disasters
 }
 step_changed_lint() { lint_modules ${CHANGED_MODULES:?./dev sanitize sets it}; }
