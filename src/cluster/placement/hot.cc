@@ -4,7 +4,6 @@
 #include <tuple>
 
 namespace distkv::placement {
-namespace {}  // namespace
 
 std::vector<HotPartition> hot_partitions(const Cluster& cluster, const HotOptions& options) {
     std::vector<HotPartition> hot;

@@ -11,7 +11,6 @@
 #include "os/errno_text.h"
 
 namespace distkv::os {
-namespace {}  // namespace
 
 Stream::Stream(Streaming& streaming, Fd socket, const SocketAddress& peer, Made made)
     : streaming_(streaming),
