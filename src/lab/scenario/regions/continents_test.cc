@@ -13,7 +13,7 @@ namespace {
 using base::GroupId;
 using base::NodeId;
 
-constexpr time::Duration kTroubleBegins = 25s;  // When it begins.
+constexpr time::Duration kTroubleBegins = 25s;
 
 // One-way delays, as measured between the regions of a cloud.
 struct Ways {
