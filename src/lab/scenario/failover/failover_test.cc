@@ -77,7 +77,7 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
 }
 
 TEST(Failover, APlannedOnePausesWritesForASecond) {
-    // The seed draws the length of the routes. Seed 11 misses the bound; see docs/limits.md.
+    // The seed draws the length of the routes. Seed 11 misses the bound (docs/operate/failover.md).
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         Protected planet(seed, Acknowledge::kSemiSync, 6s);
         planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
