@@ -28,13 +28,13 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
     }
     if (!words[0].contains('|') && is_not_built(name)) {
         return refuse(fmt::format("ERR {} is not implemented yet; COMMAND LIST shows what is",
-                                  quoted(is_subcommand ? ByteView(name) : words[0])));
+                                  in_quotes(is_subcommand ? ByteView(name) : words[0])));
     }
     if (is_script(caller)) {
         return refuse("ERR Unknown Redis command called from script");
     }
     if (is_subcommand) {
-        return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", quoted(words[1]),
+        return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),
                                   upper_case(words[0])));
     }
     constexpr std::size_t kShownMax = 128;  // As Redis.
@@ -43,7 +43,7 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
         shown += fmt::format("'{}' ", words[i].substr(0, kShownMax - shown.size()));
     }
     return refuse(fmt::format("ERR unknown command {}, with args beginning with: {}",
-                              quoted(words[0]), shown));
+                              in_quotes(words[0]), shown));
 }
 
 std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {

@@ -124,7 +124,7 @@ std::string Denial::text() const {
         return fmt::format("has no permissions to access all {}s, which this needs", reason_name());
     }
     return fmt::format("has no permissions to {} the {} {}",
-                       reason == Reason::kCommand ? "run" : "access", commands::quoted(object),
+                       reason == Reason::kCommand ? "run" : "access", commands::in_quotes(object),
                        reason_name());
 }
 

@@ -48,7 +48,7 @@ base::Result<std::int64_t> integer_in(ByteView word) {
     return *number;
 }
 
-std::string quoted(ByteView word) {
+std::string in_quotes(ByteView word) {
     constexpr std::size_t kShownMax = 128;  // As Redis.
     return "'" + std::string(word.substr(0, kShownMax)) + "'";
 }

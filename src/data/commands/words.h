@@ -34,7 +34,8 @@ std::string upper_case(base::ByteView word);
 base::Result<std::int64_t> integer_in(base::ByteView word);
 
 // Quotes a client's word for an error message, cut short if it is long.
-std::string quoted(base::ByteView word);
+// It must not be called `quoted`: for a std::string, newer standard libraries would find their own.
+std::string in_quotes(base::ByteView word);
 
 using base::matches;
 

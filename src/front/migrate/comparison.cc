@@ -97,7 +97,7 @@ Result<Words> Comparison::next_open(std::size_t count, std::uint64_t applied, bo
         if (differed_at && *differed_at <= applied) {
             return commands::refuse(
                 fmt::format("key {} differs from the source, though it has had the same commands",
-                            commands::quoted(key)));
+                            commands::in_quotes(key)));
         }
         if (!differed_at && (takes_large || !large_.contains(key))) {
             keys.push_back(key);

@@ -48,7 +48,7 @@ Result<void> RedisWriter::add(const model::Change& change) {
     }
     if (type != Type::kNone && type < Type::kAddWinsSet) {
         return commands::refuse(fmt::format("key {} has the type '{}', which Redis lacks",
-                                            commands::quoted(change.key), crdt::name_of(type)));
+                                            commands::in_quotes(change.key), crdt::name_of(type)));
     }
     if (change.is_whole) {
         command({"DEL", change.key});
@@ -129,7 +129,7 @@ Result<void> RedisWriter::add_part(const parts::Part& part) {
                part);
     if (stream_.bytes > kWaitingBytesMax) {
         return commands::refuse(fmt::format("stream {} has too many pending entries; XACK some",
-                                            commands::quoted(*key_)));
+                                            commands::in_quotes(*key_)));
     }
     return {};
 }

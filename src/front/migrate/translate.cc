@@ -53,7 +53,7 @@ Result<Words> step_of_set(ByteView key, ByteView value, RespArguments options) {
         } else if (is_one_of(options[at], {"IFEQ", "IFNE", "IFDEQ", "IFDNE"})) {
             ++at;
         } else if (!is_one_of(options[at], {"NX", "XX", "GET"})) {
-            return refuse("it has the option " + commands::quoted(options[at]));
+            return refuse("it has the option " + commands::in_quotes(options[at]));
         }
     }
     if (!value.starts_with("HYLL")) {
@@ -128,7 +128,7 @@ Result<Steps> steps_of_hsetex(RespArguments words) {
         if (is_one_of(rest[0], {"FIELDS", "PXAT", "EXAT", "KEEPTTL"})) {
             step = joined(std::move(step), rest.first(count));
         } else if (!is_one_of(rest[0], {"NX", "XX", "FNX", "FXX"})) {
-            return refuse("it has the option " + commands::quoted(rest[0]));
+            return refuse("it has the option " + commands::in_quotes(rest[0]));
         }
         rest = rest.subspan(count);
     }
@@ -241,7 +241,7 @@ Result<Translation> translate(RespArguments words, Databases& databases) {
     if (!checked) {
         return refuse(fmt::format("the source has run {} {}, which an import cannot follow: {}",
                                   commands::upper_case(words[0].substr(0, 32)),
-                                  commands::quoted(words.size() > 1 ? words[1] : ""),
+                                  commands::in_quotes(words.size() > 1 ? words[1] : ""),
                                   checked.error().detail));
     }
     return made;

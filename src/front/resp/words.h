@@ -5,12 +5,12 @@
 
 namespace distkv::resp {
 
+using commands::in_quotes;
 using commands::integer_in;
 using commands::kNotAnInteger;
 using commands::kSyntaxError;
 using commands::lower_case;
 using commands::matches;
-using commands::quoted;
 using commands::refuse;
 using commands::says;
 

@@ -15,8 +15,8 @@ namespace distkv::service {
 
 using base::ByteView;
 using base::Result;
+using commands::in_quotes;
 using commands::lower_case;
-using commands::quoted;
 using commands::refuse;
 using commands::says;
 
@@ -34,7 +34,7 @@ Result<std::uint64_t> parse_age(ByteView text) {
         amount > kDayMs / each) {
         return refuse(
             "the maximum staleness must be a duration like 500ms or 2s, up to a day, not " +
-            quoted(text));
+            in_quotes(text));
     }
     return amount * each;
 }
@@ -44,7 +44,7 @@ Result<std::uint64_t> parse_versions(ByteView text) {
     if (count < 1 || std::cmp_greater(count, consistency::kVersionsMax)) {
         return refuse(
             fmt::format("the number of versions must be 1 to {}, not {}; strong misses none",
-                        consistency::kVersionsMax, quoted(text)));
+                        consistency::kVersionsMax, in_quotes(text)));
     }
     return static_cast<std::uint64_t>(count);
 }
@@ -54,7 +54,7 @@ constexpr ByteView kWriteLevels[] = {"default", "quorum", "strong"};  // As mode
 Result<model::WriteLevel> parse_write_level(ByteView word) {
     const auto* const found = std::ranges::find(kWriteLevels, word);
     if (found == std::end(kWriteLevels)) {
-        return refuse("the write level must be quorum, strong or default, not " + quoted(word));
+        return refuse("the write level must be quorum, strong or default, not " + in_quotes(word));
     }
     return static_cast<model::WriteLevel>(found - kWriteLevels);
 }
@@ -142,7 +142,7 @@ Result<Consistency> parse_consistency(ByteView field) {
         if (!TRY(take_parameter(name, equals == ByteView::npos ? part : part.substr(equals + 1),
                                 said))) {
             return refuse(
-                "Consistency: " + quoted(part) +
+                "Consistency: " + in_quotes(part) +
                 " is unknown or repeated; for example: bounded; max-staleness=500ms; on-lag=fail");
         }
     }

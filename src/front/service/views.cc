@@ -106,7 +106,7 @@ Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView 
     if (keyspace ? !keyspace->is_view : keyspace.error().code == Errc::kNotFound) {
         return base::fail(Errc::kInvalid,
                           fmt::format("there is no view or index {}; `distkv view list` shows all",
-                                      commands::quoted(name)));
+                                      commands::in_quotes(name)));
     }
     const model::KeyspaceId id = TRY(std::move(keyspace)).id;
     return std::pair(id, TRY(View::decode(cluster.view_of(id))));

@@ -52,7 +52,7 @@ Result<void> take_library(Running& node, View& view) {
         if (!found && !name->empty()) {
             return fail(Errc::kInvalid,
                         fmt::format("there is no function {}; load it with FUNCTION LOAD",
-                                    commands::quoted(*name)));
+                                    commands::in_quotes(*name)));
         }
         if (found && !view.sha.empty() && view.sha != found->library->sha) {
             return fail(Errc::kInvalid, "the function and the route must be in one library");

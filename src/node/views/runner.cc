@@ -294,7 +294,7 @@ private:
             if (!moved && end == first + 1) {
                 co_return base::fail(
                     Errc::kInvalid,
-                    fmt::format("stream {}: {}", commands::quoted(lane.steps[first].key),
+                    fmt::format("stream {}: {}", commands::in_quotes(lane.steps[first].key),
                                 moved.error().detail));
             }
             most = moved ? most : (end - first) / 2;

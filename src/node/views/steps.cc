@@ -68,7 +68,7 @@ world::Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& 
     }
     const auto in_stream = [&change](ByteView what) {
         return base::fail(Errc::kInvalid,
-                          fmt::format("stream {}: {}", commands::quoted(change.key), what));
+                          fmt::format("stream {}: {}", commands::in_quotes(change.key), what));
     };
     // The view lacks archived events if the scan may have come too late for them, or of a COPY.
     const bool is_new = change.is_whole && change.event != "archive" && change.event != "recall";

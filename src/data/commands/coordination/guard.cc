@@ -131,7 +131,7 @@ Result<void> answer_repeat(Invocation& call, const Guard& guard, ByteView rights
             call, Verdict::kMismatch,
             fmt::format("MISMATCH nothing happened, the idempotency key {} was used for another "
                         "request, or in another protocol; use a new key",
-                        quoted(*guard.key)));
+                        in_quotes(*guard.key)));
     }
     return may_know ? give_verdict(call, Verdict::kRepeated, use.answers)
                     : give_verdict(call, Verdict::kWithheld,
@@ -172,7 +172,7 @@ Result<void> run_guarded(Invocation& call) {
             return give_verdict(call, Verdict::kFenced,
                                 fmt::format("FENCED nothing happened, the lock {} is not held "
                                             "with the token {}; take the lock again",
-                                            quoted(fence.lock), quoted(fence.token)));
+                                            in_quotes(fence.lock), in_quotes(fence.token)));
         }
     }
     const Bytes answers = TRY(run_within(call.keys, ops));

@@ -51,7 +51,7 @@ Result<LockWords> lock_words(wire::RespArguments words) {
     LockWords said{.ms = integer_in(words[2]).value_or(0)};
     if (said.ms < 1 || said.ms > kLockLeaseMsMax) {
         return refuse(fmt::format("ERR a lease lasts from 1 to {} milliseconds, not {}",
-                                  kLockLeaseMsMax, quoted(words[2])));
+                                  kLockLeaseMsMax, in_quotes(words[2])));
     }
     for (std::size_t i = 3; i < words.size(); i += 2) {
         const bool is_holder = says(words[i], "HOLDER");

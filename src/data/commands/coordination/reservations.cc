@@ -43,7 +43,7 @@ Result<std::uint64_t> from_one_to(std::uint64_t most, ByteView word, ByteView wh
     const std::int64_t number = integer_in(word).value_or(0);
     if (number < 1 || std::cmp_greater(number, most)) {
         return refuse(fmt::format("ERR {} must be an integer from 1 to {}, not {}", what, most,
-                                  quoted(word)));
+                                  in_quotes(word)));
     }
     return static_cast<std::uint64_t>(number);
 }
@@ -64,7 +64,7 @@ Result<Stock> existing_stock(Invocation& call, ByteView name) {
     Stock stock = TRY(Stock::open(call.keys, name));
     if (!stock.exists()) {
         return refuse(fmt::format("NOTFOUND there is no stock {}; RESERVATION STOCK makes one",
-                                  quoted(name)));
+                                  in_quotes(name)));
     }
     return stock;
 }
@@ -72,8 +72,9 @@ Result<Stock> existing_stock(Invocation& call, ByteView name) {
 std::string refusal_of_ended(ByteView id, const Reservation& ended) {
     return ended.state == Reservation::State::kExpired
                ? fmt::format("EXPIRED the reservation {} has expired; reserve with a new id",
-                             quoted(id))
-               : fmt::format("CONFLICT the reservation {} is {}", quoted(id), name_of(ended.state));
+                             in_quotes(id))
+               : fmt::format("CONFLICT the reservation {} is {}", in_quotes(id),
+                             name_of(ended.state));
 }
 
 Result<void> reservation_stock(Invocation& call) {
@@ -104,7 +105,7 @@ Result<void> reserve(Invocation& call) {
     const std::optional<Reservation> before = TRY(stock.find(id));
     if (before && before->units != units) {
         return refuse(fmt::format("MISMATCH the reservation {} is of {} units; use a new id",
-                                  quoted(id), before->units));
+                                  in_quotes(id), before->units));
     }
     if (before && before->state != Reservation::State::kHeld &&
         before->state != Reservation::State::kCommitted) {
@@ -136,7 +137,7 @@ Result<void> end_reservation(Invocation& call) {
     const std::optional<Reservation> found =
         id.size() > kReservationIdBytesMax ? std::nullopt : TRY(stock.find(id));
     if (!found) {
-        return refuse(fmt::format("NOTFOUND the stock has no reservation {}", quoted(id)));
+        return refuse(fmt::format("NOTFOUND the stock has no reservation {}", in_quotes(id)));
     }
     const bool has_expired = found->state == Reservation::State::kExpired;
     const bool is_late = has_expired && kWanted == Reservation::State::kCommitted;

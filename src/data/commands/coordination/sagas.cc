@@ -177,7 +177,7 @@ Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::Resp
         return refuse(
             fmt::format("MISMATCH the saga {} exists, and has other steps; send the same "
                         "steps, or use another id",
-                        quoted(id)));
+                        in_quotes(id)));
     }
     const bool is_current = move.size() > 1 && move[1] == std::to_string(saga.changed.word);
     if (saga.has_ended() || !(is_current || move[0] == "abandon")) {

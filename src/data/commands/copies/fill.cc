@@ -72,7 +72,7 @@ Result<void> run_fill_step(Workspace& keys, const Fill::Step& step) {
     }
     return keys.spoil({base::Errc::kInvalid,
                        fmt::format("ERR {} of {} has failed: {}", upper_case(row.name),
-                                   quoted(row.keys.in(words).front()),
+                                   in_quotes(row.keys.in(words).front()),
                                    ran ? reply.substr(1, reply.size() - 3) : ran.error().detail)});
 }
 

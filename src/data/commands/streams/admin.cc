@@ -15,7 +15,7 @@ using namespace flag;
 namespace {
 
 std::unexpected<base::Error> wrong_words(RespArguments words, const std::string& command) {
-    return refuse("ERR unknown subcommand or wrong number of arguments for " + quoted(words[1]) +
+    return refuse("ERR unknown subcommand or wrong number of arguments for " + in_quotes(words[1]) +
                   ". Try " + command + " HELP.");
 }
 
@@ -57,8 +57,8 @@ Result<XStream> open_for_xgroup(Invocation& call, bool may_be_missing = false) {
 Result<StreamGroup> named_group(Invocation& call, const XStream& stream) {
     StreamGroup group(stream, call.words[3]);
     if (!TRY(group.facts())) {
-        return refuse("NOGROUP No such consumer group " + quoted(call.words[3]) + " for key name " +
-                      quoted(call.words[2]));
+        return refuse("NOGROUP No such consumer group " + in_quotes(call.words[3]) +
+                      " for key name " + in_quotes(call.words[2]));
     }
     return group;
 }

@@ -44,7 +44,7 @@ struct ArchiveBound {
 Result<void> spare_groups(XStream& stream, ArchiveBound& bound) {
     for (StreamGroup& group : TRY(StreamGroup::read_all(stream))) {
         const std::string why =
-            fmt::format("the consumer group {} has not acknowledged it", quoted(group.name()));
+            fmt::format("the consumer group {} has not acknowledged it", in_quotes(group.name()));
         bound.lower_to(TRY(group.facts()).value_or(GroupFacts{}).last_id.ms, why);
         for (const EntryId pending : TRY(stream.ids(TRY(group.pending()).first(1)))) {
             bound.lower_to(pending.ms - 1, why);
@@ -66,7 +66,7 @@ Result<void> spare_folds(XStream& stream, ArchiveBound& bound) {
     for (std::uint64_t end = saved.from + saved.count; end > saved.from;) {
         const Bytes element = TRY(stream.all().elements(end - 1, 1)).at(0).element;
         const EntryId place = TRY(id_at_end_of(element));
-        const Bytes reducer = quoted(element.substr(1, element.find(' ') - 1));
+        const Bytes reducer = in_quotes(element.substr(1, element.find(' ') - 1));
         bound.lower_to(place.sequence, why("the reducer " + reducer + " has saved no"));
         end = TRY(stream.all().rank(element.substr(0, element.size() - place.bytes().size())));
     }

@@ -31,8 +31,8 @@ Result<OpenGroup> open_group(Workspace& keys, ByteView key, ByteView name,
     StreamGroup group(stream, name);
     const std::optional<GroupFacts> facts = TRY(group.facts());
     if (!facts) {
-        return refuse("NOGROUP No such key " + quoted(key) + " or consumer group " + quoted(name) +
-                      end_of_error);
+        return refuse("NOGROUP No such key " + in_quotes(key) + " or consumer group " +
+                      in_quotes(name) + end_of_error);
     }
     return OpenGroup{key, stream, std::move(group), *facts};
 }
@@ -303,7 +303,7 @@ Result<void> read_claim_options(RespArguments words, std::uint64_t now_ms, Claim
         } else if (has_value && says(words[at], "LASTID")) {
             claim.last_id = TRY(id_in(words[++at]));
         } else {
-            return refuse("ERR Unrecognized XCLAIM option " + quoted(words[at]));
+            return refuse("ERR Unrecognized XCLAIM option " + in_quotes(words[at]));
         }
     }
     return {};

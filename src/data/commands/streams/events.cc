@@ -44,7 +44,7 @@ Result<std::optional<std::uint64_t>> expected_version_in(ByteView word) {
     if (version < 0) {
         return refuse(fmt::format(
             "ERR {} is no version; give the stream's last one, 0 for a new stream, or ANY",
-            quoted(word)));
+            in_quotes(word)));
     }
     return static_cast<std::uint64_t>(version);
 }
@@ -65,8 +65,8 @@ Result<void> check_events(RespArguments words) {
                             (i / 3) + 1, kEventNameBytesMax, kEventDataBytesMax));
         }
         if (!ids.insert(words[i]).second) {
-            return refuse(
-                fmt::format("ERR two events have the id {}; give each its own", quoted(words[i])));
+            return refuse(fmt::format("ERR two events have the id {}; give each its own",
+                                      in_quotes(words[i])));
         }
     }
     return {};
@@ -93,7 +93,7 @@ Result<std::optional<std::uint64_t>> version_of_repeat(XStream& stream, RespArgu
         return refuse(
             fmt::format("MISMATCH the id {} is that of version {}, {}; repeat an append "
                         "as it was, or use new ids",
-                        quoted(words[3 * i]), versions[i], how));
+                        in_quotes(words[3 * i]), versions[i], how));
     };
     for (std::size_t i = 0; i < versions.size(); ++i) {
         if (versions[i] == 0 || versions[i] != versions[0] + i) {

@@ -68,7 +68,7 @@ Result<std::optional<model::Change>> RdbReader::next() {
                 return std::nullopt;
             }
             if (is_in_key_) {
-                done.error().detail.insert(0, "key " + commands::quoted(piece_.key) + ": ");
+                done.error().detail.insert(0, "key " + commands::in_quotes(piece_.key) + ": ");
             }
             return std::unexpected(std::move(done).error());
         }

@@ -63,7 +63,7 @@ Task<Result<void>> set_user(Turn& turn) {
         if (!is_known_to_rules(command)) {
             co_return refuse(fmt::format(
                 "ERR Error in ACL SETUSER modifier {}: Unknown command or category name in ACL{}",
-                commands::quoted(command),
+                commands::in_quotes(command),
                 command.starts_with("select|") ? "; use keyspaces=default,db1" : ""));
         }
     }
@@ -181,7 +181,7 @@ void acl_cat(Turn& turn) {
     }
     const access::Categories wanted = access::category(lower_case(turn.words[2]));
     if (wanted == 0 || turn.words.size() > 3) {
-        turn.out.error(wanted == 0 ? "ERR Unknown category " + quoted(turn.words[2])
+        turn.out.error(wanted == 0 ? "ERR Unknown category " + in_quotes(turn.words[2])
                                    : std::string(kSyntaxError));
         return;
     }
@@ -200,7 +200,7 @@ void acl_dryrun(Turn& turn) {
     const wire::RespArguments words = turn.words.subspan(3);
     const auto command = commands::admit(command_table(), words, commands::Caller::kClient);
     if (account == nullptr || !command) {
-        turn.out.error(command ? "ERR User " + quoted(turn.words[2]) + " not found"
+        turn.out.error(command ? "ERR User " + in_quotes(turn.words[2]) + " not found"
                                : command.error().detail);
         return;
     }

@@ -94,7 +94,7 @@ void pubsub_channels(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     if (turn.words.size() > 3) {
         turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
-                       quoted(turn.words[1]) + ". Try PUBSUB HELP.");
+                       in_quotes(turn.words[1]) + ". Try PUBSUB HELP.");
         return;
     }
     std::vector<ByteView> found;

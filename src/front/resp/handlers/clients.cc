@@ -80,7 +80,7 @@ struct Filter {
 Result<std::string> type_in(ByteView word) {
     constexpr ByteView kTypes[] = {"NORMAL", "PUBSUB", "MASTER", "REPLICA", "SLAVE"};
     if (std::ranges::none_of(kTypes, [word](ByteView type) { return says(word, type); })) {
-        return refuse("ERR Unknown client type " + quoted(word));
+        return refuse("ERR Unknown client type " + in_quotes(word));
     }
     return lower_case(word);
 }
@@ -224,7 +224,7 @@ Task<void> client_kill(Turn& turn) {
         co_return;
     }
     if (filter->user && turn.service.users().find(*filter->user) == nullptr) {
-        turn.out.error("ERR No such user " + quoted(ByteView(*filter->user)));
+        turn.out.error("ERR No such user " + in_quotes(ByteView(*filter->user)));
         co_return;
     }
     filter->caller = turn.client.id;

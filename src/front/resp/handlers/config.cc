@@ -130,8 +130,8 @@ std::vector<Setting> settings_of(Turn& turn) {
 }
 
 std::unexpected<base::Error> failed(ByteView name, ByteView why) {
-    return refuse("ERR CONFIG SET failed (possibly related to argument " + quoted(name) + ") - " +
-                  std::string(why));
+    return refuse("ERR CONFIG SET failed (possibly related to argument " + in_quotes(name) +
+                  ") - " + std::string(why));
 }
 
 // A fixed setting may be set to its current value.
@@ -144,7 +144,8 @@ Result<ConfigChanges> changes_in(wire::RespArguments words, const std::vector<Se
         const auto setting = std::ranges::find(settings, lower_case(words[i]), &Setting::name);
         if (setting == settings.end()) {
             return refuse(
-                "ERR Unknown option or number of arguments for CONFIG SET - " + quoted(words[i]) +
+                "ERR Unknown option or number of arguments for CONFIG SET - " +
+                in_quotes(words[i]) +
                 ". CONFIG GET * lists the supported options. Node settings are in the node's "
                 "settings file; change keyspace settings with `distkv keyspace set`");
         }

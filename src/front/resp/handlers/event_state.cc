@@ -84,7 +84,7 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
     const auto found = turn.service.libraries().find_function(turn.words[2]);
     if (!found) {
         co_return refuse(fmt::format("ERR there is no reducer {}; load it with FUNCTION LOAD",
-                                     commands::quoted(turn.words[2])));
+                                     commands::in_quotes(turn.words[2])));
     }
     // The library may be replaced during the fold.
     const base::Bytes sha = found->library->sha;

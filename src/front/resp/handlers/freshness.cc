@@ -64,7 +64,7 @@ void consistency(Turn& turn) {
         return;
     }
     if (!words.empty()) {
-        turn.out.error("ERR unknown CONSISTENCY option " + quoted(words[0]) +
+        turn.out.error("ERR unknown CONSISTENCY option " + in_quotes(words[0]) +
                        "; for example: CONSISTENCY bounded 500ms ONLAG fail");
         return;
     }

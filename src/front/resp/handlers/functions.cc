@@ -30,7 +30,7 @@ std::string setting_of(ByteView library) {
 
 std::unexpected<base::Error> too_many_words(const Turn& turn) {
     return refuse("ERR unknown subcommand or wrong number of arguments for " +
-                  quoted(turn.words[1]) + ". Try FUNCTION HELP.");
+                  in_quotes(turn.words[1]) + ". Try FUNCTION HELP.");
 }
 
 Changes removal_of_all(const model::SharedSettings& settings) {

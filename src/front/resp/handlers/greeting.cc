@@ -86,7 +86,7 @@ base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
         }
         if (!says(words[i], "SETNAME") || i + 1 == words.size()) {
             return base::fail(base::Errc::kInvalid,
-                              "ERR Syntax error in HELLO option " + quoted(words[i]));
+                              "ERR Syntax error in HELLO option " + in_quotes(words[i]));
         }
         TRY(check_name(words[i + 1], "Client names"));
         hello.name = words[i + 1];
@@ -263,7 +263,7 @@ void client_setname(Turn& turn) {
 void client_setinfo(Turn& turn) {
     const bool is_name_of_it = says(turn.words[2], "LIB-NAME");
     if (!is_name_of_it && !says(turn.words[2], "LIB-VER")) {
-        turn.out.error("ERR Unrecognized option " + quoted(turn.words[2]));
+        turn.out.error("ERR Unrecognized option " + in_quotes(turn.words[2]));
         return;
     }
     const ByteView what = is_name_of_it ? "lib-name" : "lib-ver";

@@ -50,7 +50,7 @@ Result<model::Op> plan_of_step(const Turn& outer, wire::RespArguments words) {
 // Takes "STEP count word..." or "UNDO count word..." from the front, and returns the command.
 Result<wire::RespArguments> take_step_words(wire::RespArguments& rest, bool may_be_undo) {
     if (!says(rest[0], "STEP") && !(may_be_undo && says(rest[0], "UNDO"))) {
-        return refuse(fmt::format("ERR expected STEP, not {}; use {}", commands::quoted(rest[0]),
+        return refuse(fmt::format("ERR expected STEP, not {}; use {}", commands::in_quotes(rest[0]),
                                   kSagaSyntax));
     }
     const std::int64_t count = rest.size() < 2 ? 0 : integer_in(rest[1]).value_or(0);

@@ -144,7 +144,7 @@ Task<void> slowlog_get(Turn& turn) {
         turn.words.size() == 3 ? integer_in(turn.words[2]).value_or(-2) : 10;
     if (turn.words.size() > 3) {
         turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
-                       quoted(turn.words[1]) + ". Try SLOWLOG HELP.");
+                       in_quotes(turn.words[1]) + ". Try SLOWLOG HELP.");
         co_return;
     }
     if (wanted < -1) {

@@ -70,8 +70,8 @@ Result<std::vector<base::Bytes>> joined(std::vector<base::Bytes> prefixes,
         }
         for (const base::Bytes& other : prefixes) {
             if (other.starts_with(prefix) || prefix.starts_with(other)) {
-                return refuse("ERR Prefix " + commands::quoted(prefix) +
-                              " overlaps with an existing prefix " + commands::quoted(other) +
+                return refuse("ERR Prefix " + commands::in_quotes(prefix) +
+                              " overlaps with an existing prefix " + commands::in_quotes(other) +
                               ". Prefixes for a single client must not overlap.");
             }
         }

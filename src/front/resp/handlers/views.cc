@@ -33,7 +33,7 @@ Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
     }
     if (!selected || (selected->keyspace != view.start.keyspace && selected->name != name)) {
         return refuse(fmt::format("ERR {} belongs to another keyspace; select its source first",
-                                  quoted(name)));
+                                  in_quotes(name)));
     }
     return {};
 }
@@ -58,7 +58,8 @@ Result<EntryRange> range_asked(const Turn& turn, const View& view) {
     const ByteView name = turn.words[1];
     TRY(check_selected(turn, name, view));
     if (!view.is_index()) {
-        return refuse(fmt::format("ERR {} is a view; SELECT it, and GET its keys", quoted(name)));
+        return refuse(
+            fmt::format("ERR {} is a view; SELECT it, and GET its keys", in_quotes(name)));
     }
     EntryRange range{edge_of(turn.words[2], false, view), edge_of(turn.words[3], true, view),
                      kIndexCountUsual + 1};
