@@ -33,24 +33,28 @@ def cost_of(command, source):
     return SECONDS_FOR_A_UNIT + SECONDS_FOR_A_KILOBYTE[way] * sum(map(os.path.getsize, files)) / 1000
 
 
-def missing_objects(folder, targets):
-    """Returns the cost of each object that the targets need, and that has never been made."""
+def objects_of(folder, targets):
+    """Returns the cost of each object that the targets need."""
     commands = subprocess.run(["ninja", "-C", folder, "-t", "commands", *targets], text=True,
                               capture_output=True, check=False).stdout
     return {found[1]: cost_of(command, source) for command in commands.splitlines()
-            if (found := COMPILE.search(command)) and not (folder / found[1]).exists()
-            and (source := folder / found[2]).exists()}
+            if (found := COMPILE.search(command)) and (source := folder / found[2]).exists()}
 
 
 class Progress:
-    def __init__(self, name, costs):
-        self.name, self.left, self.whole = name, costs, sum(costs.values())
+    def __init__(self, folder, costs):
+        self.made_before = {path for path in costs if (folder / path).exists()}
+        self.left = {path: cost for path, cost in costs.items() if path not in self.made_before}
+        self.name, self.whole = folder.name, sum(self.left.values())
         self.count = ""
         self.began = self.spoke = self.advanced = time.monotonic()
 
     def finished(self, count, description):
         self.count = count
-        if self.left.pop(description.rpartition(" ")[2], None):
+        path = description.rpartition(" ")[2]
+        if path in self.made_before:
+            self.left.clear()  # Sources have changed, so the missing objects are only a part of the work.
+        elif self.left.pop(path, None):
             self.advanced = time.monotonic()
 
     def text(self):
@@ -97,7 +101,7 @@ def lines_of(process):
 
 def main():
     folder, targets = pathlib.Path(sys.argv[1]), sys.argv[2:]
-    progress = Progress(folder.name, missing_objects(folder, targets))
+    progress = Progress(folder, objects_of(folder, targets))
     # Ninja would start two more compilers than there are cores, which only crowds the caches.
     command = ["ninja", f"-j{len(os.sched_getaffinity(0))}", *targets]
     with subprocess.Popen(command, cwd=folder, env=os.environ | {"NINJA_STATUS": STATUS}, text=True,
