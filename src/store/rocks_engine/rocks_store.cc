@@ -125,6 +125,16 @@ std::string manifest_of(rocksdb::DB& db) {
     return name;
 }
 
+// Undoes one DisableFileDeletions. Before version 9, RocksDB would undo those of all callers unless
+// it is told not to.
+rocksdb::Status allow_deletions(rocksdb::DB& db) {
+#if ROCKSDB_MAJOR >= 9
+    return db.EnableFileDeletions();
+#else
+    return db.EnableFileDeletions(/*force=*/false);
+#endif
+}
+
 // RocksDB has no call for this. Setting an option, even to the value that it has, adds a record to
 // the manifest. Allowing deletions removes the old file.
 Result<void> begin_manifest(rocksdb::DB& db) {
@@ -134,8 +144,8 @@ Result<void> begin_manifest(rocksdb::DB& db) {
             return std::unexpected(to_error(set));
         }
     }
-    const bool is_gone = manifest_of(db) != before && db.DisableFileDeletions().ok() &&
-                         db.EnableFileDeletions(false).ok();
+    const bool is_gone =
+        manifest_of(db) != before && db.DisableFileDeletions().ok() && allow_deletions(db).ok();
     return is_gone ? Result<void>() : fail(Errc::kRetry, "the store has kept its old manifest");
 }
 
