@@ -11,7 +11,8 @@ import subprocess
 
 RECORDS = pathlib.Path("build/passed")
 DEEP_PASSED = pathlib.Path("build/deep-passed")
-NO_CODE = ("clients/", "docs/", "examples/", "monitoring/", "tests/")
+NO_CODE = ("clients/", "docs/", "examples/", "monitoring/", "tests/",
+           "tools/bench/", "tools/compose/", "tools/faults/", "tools/package/")
 # Whether a step that reads `code`, `tests` or `all` reads a path. The table of steps only says when a
 # step runs, so it counts for none.
 READS = {
