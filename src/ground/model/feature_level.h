@@ -5,17 +5,19 @@
 // cluster's level (directory::Cluster::feature_level), for ever. Every node can read what the level
 // allows; data written at a lower level is read with defaults.
 //
-// Until release 1.0 there is only level 1, and formats change without a level: a data directory of
-// another format is refused (node/joining/identity.h). After it, add a new format to the highest
-// level if no released program knows that level yet. Otherwise add a level.
+// Release 1.0 is level 1. Add a new format to the highest level if no released program knows that
+// level yet. Otherwise add a level.
 #pragma once
 
 #include <cstdint>
 
 namespace distkv::model {
 
+// The formats that came after release 1.0. They may still change until release 1.1.
+inline constexpr std::uint8_t kFeatureLevel2 = 2;
+
 // The highest level that this program can read.
-inline constexpr std::uint64_t kFeatureLevelKnown = 1;
+inline constexpr std::uint64_t kFeatureLevelKnown = kFeatureLevel2;
 
 // A level far above the real ones, with which tests rehearse an upgrade. A node knows it only if it
 // is told to. All that it brings is directory::Rehearse.
