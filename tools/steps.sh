@@ -52,7 +52,8 @@ step_long_tests() { GTEST_FILTER=$LONG_SUITES MAY_BE_EMPTY=yes run_ctest planted
 step_all_seeds() { GTEST_FILTER=-$BUG_SUITES:$LONG_SUITES run_ctest planted; }
 
 step_dev() { build dev all all_tests; }
-step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
+step_dev_tests() { run_ctest dev -E "$OS_TESTS|^scenario_test"; }
+step_dev_node_tests() { run_ctest dev -R '^scenario_test'; }
 step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
 # Only these own threads. The rest of the code shares nothing between reactors but messages.
 step_tsan() { build tsan os_test world_test; }
