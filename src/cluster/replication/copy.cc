@@ -49,6 +49,13 @@ Task<void> Replicator::copy(GroupId follower, Target began) {
     Target& target = found->second;
     target.copies = false;
     ++target.round;
+    // All that was written during a long copy may be more than the log keeps for a laggard. Without
+    // those entries the branch would need the next copy at once, and so on for ever. A branch that
+    // is dead, or slower than the writers, must not fill the disk, so its lag may only double.
+    const multiraft::GroupView* const source = parts_.host.find(began.source);
+    target.pinned_lag_max = copied && source != nullptr
+                                ? 2 * (std::max(source->applied.at.index, *copied) - *copied)
+                                : 0;
     keep_logs();
     if (copied) {
         target.sent = *copied;

@@ -76,6 +76,7 @@ Task<void> Replicator::run() {
 std::map<world::Address, std::vector<GroupId>> Replicator::due() {
     std::map<world::Address, std::vector<GroupId>> due;
     std::map<GroupId, Target> targets;
+    bool frees_log = false;
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
         const multiraft::GroupView* const group = parts_.host.find(source);
@@ -109,6 +110,9 @@ std::map<world::Address, std::vector<GroupId>> Replicator::due() {
             if (directory.is_paused(*directory.find(follower))) {
                 target.again = parts_.world.mono_now() + kIdlePoll;
             }
+            if (record.mark.at.index > target.taken.value_or(0) + target.pinned_lag_max) {
+                frees_log |= std::exchange(target.pinned_lag_max, 0) > 0;
+            }
             find_leader(follower, target);
             target.has = target.leader == NodeId{} ? std::nullopt : target.has;
             if (target.leader != NodeId{} && target.again <= parts_.world.mono_now()) {
@@ -130,7 +134,7 @@ std::map<world::Address, std::vector<GroupId>> Replicator::due() {
         parts_.host.pin_log(target.source, UINT64_MAX);
         histories_.erase(target.source);
     }
-    if (!ended.empty()) {
+    if (frees_log || !ended.empty()) {
         keep_logs();
     }
     return due;
@@ -397,6 +401,7 @@ void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, T
     if (sent.last && standing.taken >= sent.until) {
         target.current_at = std::max(target.current_at, sent.at);
         target.caught_up = true;
+        target.pinned_lag_max = 0;
         target.closed = std::max(target.closed, sent.closed);
     }
     target.closed = std::max(target.closed, standing.newest);
@@ -437,7 +442,8 @@ void Replicator::keep_logs() {
         Needed& from = needed[target.source];
         const std::uint64_t taken = target.taken.value_or(0);
         from.kept = std::min(from.kept, taken);
-        from.pinned = target.copies ? std::min(from.pinned, taken) : from.pinned;
+        from.pinned =
+            target.copies || target.pinned_lag_max > 0 ? std::min(from.pinned, taken) : from.pinned;
     }
     for (const auto& [source, from] : needed) {
         CHECK(from.kept <= from.pinned);

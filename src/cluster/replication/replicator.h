@@ -65,6 +65,9 @@ private:
         std::optional<std::uint64_t> sent;  // Sent up to here. nullopt: ask first. 0: needs a copy.
         bool asks = false;                  // It is being asked for its position.
         bool copies = false;                // A copy is being sent.
+        // After a copy, the log is kept whatever it costs while the branch lags by no more entries
+        // than this. It is 0 once the branch has caught up, or has fallen further behind.
+        std::uint64_t pinned_lag_max = 0;
         std::uint64_t round = 0;   // Grows when `sent` is reset, which voids the parts in flight.
         time::MonoTime again{};    // Send nothing before this time.
         time::MonoTime said_at{};  // When the last part was sent.
