@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/evaluate.h"
+#include "model/hidden.h"
 #include "model/slot.h"
 #include "world/scope.h"
 
@@ -21,6 +22,12 @@ namespace {
 
 // It stays in memory for as long as a client likes, so it may hold less than a request reads.
 constexpr std::size_t kSnapshotBytesMax = std::size_t{64} << 20;
+
+// Only a request that writes waits for a second region.
+model::Op write_of_nothing(base::ByteView key) {
+    return {base::Bytes(model::is_hidden(key) ? model::name_in(key) : key),
+            model::Expire{.lifetime = {.kind = model::Lifetime::Kind::kKeeps}}};
+}
 
 }  // namespace
 
@@ -139,14 +146,22 @@ Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time:
 }
 
 // A snapshot is serializable by itself, so a transaction that has changed nothing checks nothing.
+// A strong commit promises more: that a second region has what it has found. Its client may be
+// repeating a commit whose outcome it does not know, and have found its own earlier write.
 Task<Result<time::Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
+    const bool is_strong = context.write_level == model::WriteLevel::kStrong;
+    if (is_strong && writes_.ops.empty() && !fetched_.names().empty()) {
+        static_cast<void>(CO_TRY(co_await run(
+            std::vector(1, write_of_nothing(fetched_.names().front())), context.budget)));
+    }
     if (writes_.ops.empty()) {
         co_return shown_;
     }
     CO_TRY(run_writes_again(start_for(writes_)));
-    if (!run_->has_changes()) {
+    if (!run_->has_changes() && !is_strong) {
         co_return shown_;
     }
+    checks_reads = checks_reads || !run_->has_changes();
     std::vector<base::Bytes> keys =
         checks_reads && !MUTANT(txn_commit_ignores_reads) ? fetched_.names() : run_->opened();
     // The first watched key chooses the primary.

@@ -116,6 +116,9 @@ Task<void> commit(Turn& turn) {
         co_return;
     }
     auto context = context_of(turn);
+    if (context && open->only_reads) {  // The level of writes does not apply to it.
+        context->write_level = model::WriteLevel::kKeyspace;
+    }
     const Result<time::Hlc> at =
         context ? co_await open->snapshot->commit(*std::move(context), open->isolation)
                 : std::unexpected(std::move(context).error());
