@@ -40,13 +40,16 @@ Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
 
 // An earlier request of the convoy may have changed it too.
 Result<bool> Run::is_unchanged(const model::Watched& watched, bool is_replay) {
-    if (TRY(keys_.open(watched.key))->changed && !MUTANT(txn_convoy_ignores_watch)) {
+    commands::OpenKey& open = *TRY(keys_.open(watched.key));
+    if (open.changed && !MUTANT(txn_convoy_ignores_watch)) {
         return false;
     }
     const partition::FetchedKey& key = fetched_.at(watched.key);
     if (is_replay && !model::is_absence(watched.version)) {
         const model::Version version = commands::version_of(*key.core, keys_.now());
-        return version != model::Version() && version.hlc <= watched.version.hlc;
+        // A field expires without a write, so the version does not show it.
+        return version != model::Version() && version.hlc <= watched.version.hlc &&
+               !TRY(keys_.has_lost_fields_since(open, watched.version.hlc));
     }
     return partition::is_as_it_was(watched, *key.core, keys_.now(),
                                    partition::LastWrites(key.last_gone));
@@ -68,7 +71,7 @@ Result<model::Reply> Run::add(const model::Request& request) {
     if (!request.replay) {
         return add(request.ops, request.id.sequence);
     }
-    // All its keys are watched, so none of them has expired since that time.
+    // All its keys are watched, so no key or field has expired since that time.
     const time::Hlc now = keys_.now();
     keys_.set_now(request.replay->as_of);
     Result<model::Reply> reply = add(request.ops, request.replay->seed);

@@ -224,6 +224,17 @@ Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
     return true;
 }
 
+Result<bool> Workspace::has_lost_fields_since(OpenKey& key, time::Hlc then) {
+    if (!key.header.has_expired_fields(now_)) {
+        return false;
+    }
+    const std::uint64_t by_now = TRY(Lifetimes(*this, key).count_expired());
+    const time::Hlc now = std::exchange(now_, then);
+    Result<std::uint64_t> by_then = Lifetimes(*this, key).count_expired();
+    now_ = now;
+    return by_now > TRY(std::move(by_then));
+}
+
 // ---- Writing
 
 // Only the last version of a cell leaves the workspace, so only that one counts.

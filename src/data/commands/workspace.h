@@ -111,6 +111,9 @@ public:
     base::Result<bool> load_whole(base::ByteView name, std::uint64_t elements_max,
                                   std::uint64_t bytes_max);
 
+    // Whether a field of the hash has expired after `then`, and by now.
+    base::Result<bool> has_lost_fields_since(OpenKey& key, time::Hlc then);
+
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
     [[nodiscard]] std::size_t written_bytes() const { return bytes_; }
     // Afterwards keys() are as the store will have them, and writer() has the last stamp.

@@ -25,5 +25,19 @@ TEST(Promises, AStrongCommitThatChangesNothingNeedsASecondRegion) {
     }
 }
 
+TEST(Promises, ACommitRevivesNoFieldThatHasExpired) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.say(
+            0, "HSET h f 1 g 2 kept 3, HPEXPIRE h 60 FIELDS 1 f, HEXPIRE h 100 FIELDS 1 g");
+        EXPECT_EQ(co_await talk.say(0, "BEGIN, HPERSIST h FIELDS 1 f"), "[1]");
+        co_await talk.world.sleep_for(60ms);
+        EXPECT_EQ(co_await talk.say(1, "HEXISTS h f"), "0");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "CONFLICT");
+        EXPECT_EQ(co_await talk.say(1, "HEXISTS h f"), "0");
+        // A field that has expired before BEGIN is no conflict.
+        EXPECT_EQ(co_await talk.say(0, "BEGIN, HPERSIST h FIELDS 1 g, COMMIT"), "OK");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
