@@ -227,6 +227,8 @@ private:
     void add_heat(model::KeyspaceId keyspace, const model::Op& op);
     [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
                                                     const model::Request& request) const;
+    [[nodiscard]] bool has_strong_script(const model::Context& context,
+                                         std::span<const model::Op> ops) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc

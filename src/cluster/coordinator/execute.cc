@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "commands/scripts.h"
 #include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
@@ -56,6 +57,16 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 
 }  // namespace
 
+// Scripts are strictly serializable, and that must not depend on whether their keys share a
+// partition. So the default level, `session`, does not weaken one that only reads. The other levels
+// do, because a client or an operator has asked for a nearby copy by choosing them.
+bool Coordinator::has_strong_script(const model::Context& context, std::span<const Op> ops) const {
+    return context.level == model::Level::kSession &&
+           context.on_partition != model::OnPartition::kAvailable &&
+           std::ranges::any_of(ops, commands::is_script) &&
+           !route(context.keyspace, model::slot_of(ops.front().key)).value_or(Route()).is_active();
+}
+
 // A write gets an id, so that it takes effect once, however often it is tried.
 Task<Result<Reply>> Coordinator::execute(Request request) {
     const std::optional<model::SlotId> first = request.slot();
@@ -65,7 +76,8 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
     const model::SlotId slot = *first;
     CO_TRY(model::check(request));
     // Only the leaders of homes take part in transactions.
-    if (request.writes() || !request.watched.empty()) {
+    if (request.writes() || !request.watched.empty() ||
+        has_strong_script(request.context, request.ops)) {
         consistency::make_strong(request.context);
     } else if (spans_partitions(request, slot)) {
         const consistency::Need need = consistency::need_of(request.context);
@@ -182,7 +194,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     const auto is_slow = [](const Op& op) {
         return model::writes(op.action) || model::is_hidden(op.key);
     };
-    if (ops.empty() || std::ranges::any_of(ops, is_slow)) {
+    if (ops.empty() || std::ranges::any_of(ops, is_slow) || has_strong_script(context, ops)) {
         return std::nullopt;
     }
     const Result<Route> where = route_read(context, model::slot_of(ops.front().key));

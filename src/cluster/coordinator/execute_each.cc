@@ -403,6 +403,9 @@ struct Coordinator::Batch {
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
     Batch batch{*this, std::move(context), ops};
+    if (has_strong_script(batch.context, ops)) {
+        consistency::make_strong(batch.context);
+    }
     // An operation that may leave its partition must keep its order with all others. In an active
     // keyspace none can.
     batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave) &&

@@ -174,6 +174,12 @@ model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion v
             .action = std::move(call)};
 }
 
+bool is_script(const model::Op& op) {
+    return model::is_wide(op) &&
+           std::ranges::count(kScriptCommands, std::get<model::Call>(op.action).words.front(),
+                              &Command::name) > 0;
+}
+
 std::span<const Command> script_commands() {
     return kScriptCommands;
 }

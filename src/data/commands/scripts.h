@@ -12,5 +12,6 @@ namespace distkv::commands {
 
 // `flags` are those of lua/interpreter.h. The script's seed does not travel.
 model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion version);
+bool is_script(const model::Op& op);
 
 }  // namespace distkv::commands

@@ -39,5 +39,21 @@ TEST(Promises, ACommitRevivesNoFieldThatHasExpired) {
     });
 }
 
+TEST(Promises, AScriptThatOnlyReadsSeesAcknowledgedWrites) {
+    ThreeNodes planet(1, 120s, three_continents(), true);
+    visit_from(planet, 3, 3, [&](Visitor& tokyo) -> Task<void> {
+        const std::string script = "EVAL_RO return(redis.call(unpack(ARGV))) 1 k GET k";
+        co_await tokyo.last(3, "SET k old");
+        co_await tokyo.node.world.sleep_for(1s);
+        planet.act(0s, 1, [&](node::Running& virginia) -> Task<void> {
+            const Visitor writer{planet, virginia};
+            EXPECT_EQ(co_await writer.last(1, "SET k new"), "OK");
+        });
+        co_await tokyo.node.world.sleep_for(30ms);
+        EXPECT_EQ(co_await tokyo.last(3, "CONSISTENCY eventual," + script), "old");
+        EXPECT_EQ(co_await tokyo.last(3, "CONSISTENCY session," + script), "new");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
