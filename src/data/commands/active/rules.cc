@@ -1,5 +1,6 @@
 // Which commands an active keyspace has, and by which rule each one merges.
 #include "commands/active/merge.h"
+#include "commands/coordination/guard.h"
 #include "commands/words.h"
 #include "consistency/need.h"
 
@@ -41,7 +42,9 @@ base::Result<void> check_mode(const Command& command, bool is_active) {
                   : (command.flags & flag::kActiveOnly) == 0) {
         return {};
     }
-    const base::Bytes name = upper_case(command.name.substr(0, command.name.find('|')));
+    const base::Bytes name = command.name == kGuardedRow
+                                 ? "IDEMPOTENT or FENCE"
+                                 : upper_case(command.name.substr(0, command.name.find('|')));
     return is_active ? consistency::needs_primary(name)
                      : refuse("ERR " + name + " needs a keyspace with mode=active");
 }
