@@ -100,8 +100,12 @@ std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& 
     bool adds = false;
     bool has_core = false;
     bool removes = false;
-    for (const auto& [field, cell] : effects) {
+    for (const crdt::Effect& effect : effects) {
+        const auto& [field, cell] = effect;
         orphan.write.at = std::max(orphan.write.at, cell.dot.hlc);
+        if (crdt::only_marks_life(effect)) {
+            continue;
+        }
         removes = removes || is_of_elements(field.tag);
         has_core = has_core || (!crdt::has_element(field.tag) && field.tag != Tag::kDebris);
         if (field.tag == Tag::kRegister && cell.kind == crdt::Kind::kValue) {
@@ -115,7 +119,8 @@ std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& 
             adds = has_added(cell);
         } else if (field.tag == Tag::kHeader) {
             const auto setting = crdt::decode_setting(cell.value);
-            if (setting && setting->set == cell.dot.hlc) {
+            if (setting && setting->set == cell.dot.hlc &&
+                setting->kind < crdt::ExpirySetting::Kind::kBegun) {
                 const bool expires = setting->kind == crdt::ExpirySetting::Kind::kExpires;
                 orphan.kind = Kind::kExpire;
                 orphan.lifetime = {.kind = expires ? Lasts::kUntil : Lasts::kStays,

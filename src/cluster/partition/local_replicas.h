@@ -45,6 +45,9 @@ struct PartitionOptions {
     // Whether the directory has lately named that group as the home of that epoch.
     std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
         [](base::GroupId, std::uint64_t) { return true; };
+
+    // The level of the formats that all nodes can read. It never falls.
+    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 };
 
 // A replica that may answer.

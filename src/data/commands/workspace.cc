@@ -41,7 +41,10 @@ bool OpenKey::is_gone() const {
 }
 
 std::uint64_t OpenKey::reap_at_ms() const {
-    return crdt::has_debris(core) ? 0 : header.first_expiry_ms();
+    if (crdt::has_debris(core)) {
+        return 0;
+    }
+    return header.is_inherited && is_gone() ? UINT64_MAX : header.first_expiry_ms();
 }
 
 void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
@@ -279,10 +282,10 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     }
     const auto before =
         key.core.summary.nothing_lives() ? std::nullopt : std::optional(key.core.summary);
-    if (key.header.expires_ms.value_or(UINT64_MAX) <= now_ms()) {
+    if (key.header.expires_ms.value_or(UINT64_MAX) <= now_ms() && !key.is_gone()) {
         ++written_.expired;
         notify('x', "expired", key.name.key);
-    } else if (key.header.expired(now_)) {
+    } else if (key.header.fields.all_ms <= now_ms()) {
         notify('h', "hexpired", key.name.key);
         notify('g', "del", key.name.key);
     }
@@ -403,9 +406,8 @@ Result<Written> Workspace::finish() {
         }
         // A merge or a sweep decides nothing: a third region may have added an element.
         const bool decides = !key.is_active || (dot_.origin.is_active() && key.written >= first_);
-        if (decides && key.header.any_setting_lives &&
-            crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
-            TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element is gone.
+        if (decides && key.header.any_setting_lives && !key.header.is_inherited && key.is_gone()) {
+            TRY(merge(key, crdt::end_life(key.core, next_writer())));
         }
         storage::KeyChange change = TRY(finish_parts(key));
         summary.has_strays = summary.has_strays || key.is_active;

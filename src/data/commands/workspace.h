@@ -133,7 +133,12 @@ public:
     // Merges effects on the core, which were made with next_writer().
     base::Result<void> merge(OpenKey& key, crdt::Effects effects);
     crdt::Writer next_writer();
-    [[nodiscard]] crdt::Writer writer() const { return {dot_, seen_, now_}; }
+    [[nodiscard]] crdt::Writer writer() const {
+        return {.dot = dot_,
+                .seen = seen_,
+                .now = now_,
+                .marks_lives = branch_ && branch_->marks_lives};
+    }
 
     [[nodiscard]] bool is_large() const { return spent_by_scripts_.is_large; }
     [[nodiscard]] bool is_active() const { return branch_.has_value(); }

@@ -2,6 +2,7 @@
 #include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/active/merge.h"
+#include "commands/active/renewals.h"
 #include "commands/active/siblings.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
@@ -85,9 +86,12 @@ Result<void> Workspace::reap_strays(OpenKey& key, const model::Reap& what) {
 }
 
 Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
-    if (what != model::Reap{} ||
-        (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter)) {
-        TRY(key.is_active ? tend_counter(*this, key) : reap_strays(key, what));
+    if (what != model::Reap{}) {
+        TRY(key.is_active ? restore_renewed(*this, key, what) : reap_strays(key, what));
+        return OpReply{.answer = std::int64_t{0}};
+    }
+    if (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter) {
+        TRY(tend_counter(*this, key));
         return OpReply{.answer = std::int64_t{0}};
     }
     Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));

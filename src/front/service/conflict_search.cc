@@ -47,7 +47,7 @@ std::vector<Divergence> ConflictSearch::report() const {
         Divergence& group = groups[{row.key, row.rule}];
         group.last = row;
         group.first = std::min(group.first, row.loser.dot.hlc);
-        group.losers += row.rule < commands::Conflict::Rule::kDiffers ? 1 : 0;
+        group.losers += row.has_lost_value() ? 1 : 0;
         group.regions.insert({row.loser.dot.origin.region, row.winner.dot.origin.region});
     }
     std::vector<Divergence> all;

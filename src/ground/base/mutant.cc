@@ -21,6 +21,7 @@
     X(receive_skips_merge, "receive() does not move past the sender's stamp")                      \
     X(active_collects_too_early, "dead cells are collected before all regions have seen them")     \
     X(active_forgets_causes, "a causal read does not tell the session what its value rests on")    \
+    X(active_ignores_renewals, "an expiry deletes what another region has renewed in time")        \
     X(active_ignores_the_token, "a region answers a session whose writes it lacks")                \
     X(active_keeps_headers, "the header of a deleted key is never collected")                      \
     X(active_logs_no_loser, "a merge hides a value, and leaves no row in the conflict log")        \

@@ -42,6 +42,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(merges, run.active)                            \
     X(causes, run.active)                            \
     X(escrow, run.active)                            \
+    X(deadlines, run.active)                         \
     X(dead_cells, run.active)                        \
     X(modes, changes_modes(run))                     \
     X(global, run.global)                            \

@@ -61,6 +61,11 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
             [&](GroupId home, std::uint64_t epoch) {
                 return !reactor.switchboard.is_deaf() &&
                        knowledge.copy.permits(home, epoch, reactor.world.mono_now());
+            },
+        // A copy of the directory goes back when its replica restarts.
+        .feature_level =
+            [&, known = std::uint64_t{1}]() mutable {
+                return known = std::max(known, knowledge.copy.feature_level());
             }};
 }
 

@@ -22,8 +22,11 @@ auto on_typed(const KeyState& state, const Writer& writer, Type type, Command co
         const bool existed = TRY(exists_as(visible, type, writer.now));
         Answer answer = command(visible);
         if (answer.has_value() && !answer->effects.empty() && !existed &&
-            header_of(visible).any_setting_lives) {
-            answer->effects.push_back(set_expiry(visible, writer, ExpirySetting::Kind::kLifted, 0));
+            (writer.marks_lives || header_of(visible).any_setting_lives)) {
+            using enum ExpirySetting::Kind;
+            answer->effects.insert(
+                answer->effects.begin(),
+                set_expiry(visible, writer, writer.marks_lives ? kBegun : kLifted, 0));
         }
         return answer;
     });

@@ -38,6 +38,7 @@ Type type_of(Tag tag) {
     switch (tag) {
         case Tag::kHeader:
         case Tag::kSummary:
+        case Tag::kRenewal:
         case Tag::kDebris:
         case Tag::kIndex:
             return Type::kNone;
@@ -104,6 +105,7 @@ bool is_known(Tag tag) {
     switch (tag) {
         case Tag::kHeader:
         case Tag::kSummary:
+        case Tag::kRenewal:
         case Tag::kDebris:
         case Tag::kIndex:
         case Tag::kSiblings:

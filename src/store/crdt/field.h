@@ -19,6 +19,7 @@ namespace distkv::crdt {
 enum class Tag : std::uint8_t {
     kHeader = 0x08,        // Expiry, and "cleared up to".
     kSummary = 0x10,       // Not a cell: what this replica counted (summary.h). Never travels.
+    kRenewal = 0x12,       // Derived: what an expiry has hidden by mistake is still to be restored.
     kDebris = 0x14,        // Derived: the deleted collections that are still to be swept.
     kSiblings = 0x18,      // Multi-value register.
     kFlag = 0x20,          //
@@ -37,8 +38,12 @@ enum class Tag : std::uint8_t {
     kIndex = 0x78,         // Derived: a node of the tree that orders the elements.
 };
 
+// Each branch of an active keyspace makes these cells for itself. They hold no client's data.
+constexpr bool is_derived(Tag tag) {
+    return tag == Tag::kIndex || tag == Tag::kDebris || tag == Tag::kRenewal;
+}
 constexpr bool is_shared(Tag tag) {
-    return tag == Tag::kRegister || tag == Tag::kIndex || tag == Tag::kDebris;
+    return tag == Tag::kRegister || is_derived(tag);
 }
 constexpr bool is_amount(Tag tag) {
     return tag == Tag::kCount || tag == Tag::kMapAmount || tag == Tag::kScoreAmount;

@@ -1,6 +1,7 @@
 #include "crdt/header.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <utility>
 #include <vector>
@@ -12,12 +13,13 @@ namespace distkv::crdt {
 
 using Setting = ExpirySetting;
 
-// All fields but `seen`.
+// All fields but the vectors.
 constexpr auto kOwnFields = [](auto& f, auto& setting) {
-    f.version(1);
-    f.choice(setting.kind, Setting::Kind::kPersists, "kind of expiry");
+    using enum Setting::Kind;
+    f.derive(setting.marks_lives, f.version(setting.marks_lives ? 2 : 1, 2) == 2);
+    f.choice(setting.kind, setting.marks_lives ? kEnded : kPersists, "kind of expiry");
     f(setting.set);
-    if (setting.kind == Setting::Kind::kExpires) {
+    if (setting.has_time()) {
         f.fixed(setting.at_ms);
     }
 };
@@ -25,6 +27,9 @@ constexpr auto kOwnFields = [](auto& f, auto& setting) {
 void fields(auto& f, base::Like<Setting> auto& setting) {
     kOwnFields(f, setting);
     f(setting.seen);
+    if (setting.marks_lives) {
+        f(setting.begun, setting.deleted);
+    }
 }
 
 base::Bytes encode_setting(const Setting& setting) {
@@ -37,46 +42,57 @@ base::Result<Setting> decode_setting(base::ByteView bytes) {
 
 namespace {
 
-struct Made {
-    model::Origin by;
-    Setting setting;
-};
-
 Setting checked(base::Result<Setting> setting) {
     CHECK(setting.has_value(), "a header cell was not checked when it came in");
     return *std::move(setting);
 }
 
-// A plain SET must not die by the SETEX that it has beaten.
-bool is_older_than_string(const model::Dot& setting, const KeyState& state, const Header& header) {
-    const Cell* const set =
-        setting.origin.is_active() ? state.find(Tag::kRegister, {}, {}) : nullptr;
-    return set != nullptr && set->kind == Kind::kValue && setting < set->dot &&
-           !header.cleared.covers(set->dot);
+bool setting_lives(const OwnedSetting& one, std::span<const OwnedSetting> all,
+                   const Header& header) {
+    const auto replaces = [&one](const OwnedSetting& other) {
+        return other.by != one.by && other.setting.seen.covers(one.dot());
+    };
+    return one.setting.kind != Setting::Kind::kLifted && !header.cleared.covers(one.dot()) &&
+           std::ranges::none_of(all, replaces);
 }
 
-void join_expiry(Header& header, std::span<const Made> settings, const KeyState& state) {
-    using Kind = Setting::Kind;
-    bool persists = false;
-    for (const Made& made : settings) {
-        const model::Dot dot{made.setting.set, made.by};
-        const bool replaced = std::ranges::any_of(settings, [&](const Made& other) {
-            return other.by != made.by && other.setting.seen.covers(dot);
-        });
-        if (replaced || made.setting.kind == Kind::kLifted || header.cleared.covers(dot) ||
-            is_older_than_string(dot, state, header)) {
+// A SET begins a life without writing a setting. Returns whether the setting belongs to another
+// life than the string that shows. Version 1 can tell that only of a setting that is older.
+bool misses_string(const OwnedSetting& one, const KeyState& state, const Header& header) {
+    const Cell* const set = one.by.is_active() ? state.find(Tag::kRegister, {}, {}) : nullptr;
+    if (set == nullptr || set->kind != Kind::kValue || header.cleared.covers(set->dot)) {
+        return false;
+    }
+    return one.setting.marks_lives && one.by != set->dot.origin ? !one.setting.seen.covers(set->dot)
+                                                                : one.dot() < set->dot;
+}
+
+// A setting that misses the string cannot give it a deadline: a plain SET must not die by a
+// concurrent EXPIRE. But it can put one off, since APPEND and KEEPTTL write the old deadline again.
+void join_expiry(Header& header, std::span<const OwnedSetting> settings, const KeyState& state) {
+    std::optional<std::uint64_t> longest_ms;
+    std::uint64_t inherited_ms = 0;
+    model::Dot newest;
+    for (const OwnedSetting& one : settings) {
+        const bool misses = misses_string(one, state, header);
+        if (!setting_lives(one, settings, header) || (misses && !one.setting.marks_lives)) {
             continue;
         }
-        header.any_setting_lives = true;
-        header.newest_setting = std::max(header.newest_setting, dot);
-        if (made.setting.kind == Kind::kPersists) {
-            persists = true;
-        } else {
-            header.expires_ms = std::max(header.expires_ms.value_or(0), made.setting.at_ms);
+        header.any_setting_lives = header.any_setting_lives || !misses;
+        if (one.setting.kind == Setting::Kind::kEnded) {
+            inherited_ms = std::max(inherited_ms, one.setting.at_ms);
+            continue;
         }
+        longest_ms = std::max(longest_ms.value_or(0), one.setting.deadline_ms());
+        newest = one.setting.is_of_client() ? std::max(newest, one.dot()) : newest;
     }
-    if (persists) {
-        header.expires_ms.reset();
+    if (!header.any_setting_lives) {
+        return;
+    }
+    header.is_inherited = !longest_ms;
+    header.newest_setting = newest;
+    if (const std::uint64_t ms = longest_ms.value_or(inherited_ms); ms != UINT64_MAX) {
+        header.expires_ms = ms;
     }
 }
 
@@ -98,27 +114,62 @@ FieldExpiry field_expiry_of(const Summary& summary) {
 Header header_of(const KeyState& state) {
     Header header{.fields = field_expiry_of(state.summary)};
     const KeyState::Group cells = state.group(Tag::kHeader);
-    if (cells.size() == 1) {
+    if (cells.empty()) {
+        return header;
+    }
+    if (cells.size() == 1 &&
+        (!cells[0].field.owner.is_active() || state.group(Tag::kRegister).empty())) {
         // No other cell can replace its setting, so `seen` need not be decoded. This is the header
         // of every key with an expiry, as long as one region writes it.
         header.cleared = cells[0].cell.clears;
         if (!cells[0].cell.value.empty()) {
             base::Decoder in(cells[0].cell.value);
-            const Made only{cells[0].field.owner,
-                            checked(base::read_fields<Setting>(in, {}, kOwnFields))};
+            const OwnedSetting only{cells[0].field.owner,
+                                    checked(base::read_fields<Setting>(in, {}, kOwnFields))};
             join_expiry(header, {&only, 1}, state);
         }
         return header;
     }
-    std::vector<Made> settings;
     for (const Effect& effect : cells) {
         header.cleared.join(effect.cell.clears);
-        if (!effect.cell.value.empty()) {
-            settings.push_back({effect.field.owner, checked(decode_setting(effect.cell.value))});
+    }
+    join_expiry(header, settings_of(state), state);
+    return header;
+}
+
+std::vector<OwnedSetting> settings_of(const KeyState& state) {
+    std::vector<OwnedSetting> settings;
+    for (const auto& [field, cell] : state.group(Tag::kHeader)) {
+        if (!cell.value.empty()) {
+            settings.push_back({field.owner, checked(decode_setting(cell.value))});
         }
     }
-    join_expiry(header, settings, state);
-    return header;
+    return settings;
+}
+
+std::vector<OwnedSetting> living_settings(const KeyState& state) {
+    const Header header = header_of(state);
+    std::vector<OwnedSetting> living;
+    if (header.any_setting_lives) {
+        const std::vector<OwnedSetting> all = settings_of(state);
+        std::ranges::copy_if(all, std::back_inserter(living), [&](const OwnedSetting& one) {
+            return setting_lives(one, all, header);
+        });
+    }
+    return living;
+}
+
+model::VersionVector deleted_by_clients(const Cell& header) {
+    const Setting own = header.value.empty() ? Setting() : checked(decode_setting(header.value));
+    return own.marks_lives && own.set == header.dot.hlc ? own.deleted : header.clears;
+}
+
+// A deletion clears all that its own origin has written before it.
+bool only_marks_life(const Effect& effect) {
+    const auto& [field, cell] = effect;
+    return field.tag == Tag::kHeader && !cell.value.empty() &&
+           checked(decode_setting(cell.value)).kind >= Setting::Kind::kBegun &&
+           cell.clears.of(field.owner).word + 1 != cell.dot.hlc.word;
 }
 
 }  // namespace distkv::crdt

@@ -7,19 +7,26 @@
 //   * The expiry. The longest wins between concurrent settings, and to persist beats all of them; a
 //     setting that has seen another replaces it.
 //
+// Where several regions write, a deadline belongs to one *life* of the key, from its creation to
+// its deletion. Otherwise one region's EXPIRE would kill the list that another region has just made
+// anew. So from feature level 2 on, active regions also write a setting when a life begins, and
+// when it ends (docs/decisions/0060-lives-of-active-keys.md).
+//
 // In the cell: `clears` is the cleared-up-to vector, `value` the origin's own setting of the
 // expiry, empty when it made none:
 //
-//     byte    version, 1
-//     byte    0 lifted, 1 expires, 2 persists
+//     byte    version: 2 if its writer marks lives, else 1
+//     byte    its kind
 //     8 bytes the stamp of the setting
-//     8 bytes milliseconds since 1970, of kind 1
+//     8 bytes milliseconds since 1970, of the kinds 1 and 4
 //     version vector: the settings that it has seen
+//     in version 2, two more vectors: `begun` and `deleted`
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/result.h"
 #include "crdt/key_state.h"
@@ -27,15 +34,41 @@
 namespace distkv::crdt {
 
 struct ExpirySetting {
-    // kLifted: there is no expiry, because the value was written anew. kPersists: a client asked
-    // for the key to stay.
-    enum class Kind : std::uint8_t { kLifted = 0, kExpires = 1, kPersists = 2 };
+    enum class Kind : std::uint8_t {
+        kLifted = 0,    // There is no expiry, because the string was written anew.
+        kExpires = 1,   //
+        kPersists = 2,  // A client has asked for the key to stay.
+        kBegun = 3,     // The key was created. It stays, whatever was set for an earlier life.
+        // The key was deleted or emptied. Concurrent writes that survive that inherit its deadline,
+        // unless another setting lives or they have set a string.
+        kEnded = 4,
+    };
     Kind kind = Kind::kLifted;
     time::Hlc set;
     std::uint64_t at_ms = 0;
     model::VersionVector seen;
 
+    bool marks_lives = false;  // Only then does it have the two vectors below.
+    // The writes that have created the key. It is empty if all regions have seen them long ago.
+    model::VersionVector begun = {};
+    // The part of the cell's `clears` that clients have deleted. The rest has expired.
+    model::VersionVector deleted = {};
+
+    [[nodiscard]] bool is_of_client() const {
+        return kind == Kind::kExpires || kind == Kind::kPersists;
+    }
+    [[nodiscard]] bool has_time() const { return kind == Kind::kExpires || kind == Kind::kEnded; }
+    // UINT64_MAX means never.
+    [[nodiscard]] std::uint64_t deadline_ms() const { return has_time() ? at_ms : UINT64_MAX; }
+
     bool operator==(const ExpirySetting&) const = default;
+};
+
+struct OwnedSetting {
+    model::Origin by;
+    ExpirySetting setting;
+
+    [[nodiscard]] model::Dot dot() const { return {setting.set, by}; }
 };
 
 base::Bytes encode_setting(const ExpirySetting& setting);
@@ -52,7 +85,8 @@ struct Header {
     model::VersionVector cleared;
     std::optional<std::uint64_t> expires_ms;
     bool any_setting_lives = false;  // A writer that sets the value anew must replace it.
-    model::Dot newest_setting;       // The newest living setting.
+    bool is_inherited = false;       // All living settings are of the kind kEnded.
+    model::Dot newest_setting;       // The newest living setting that a client has asked for.
     FieldExpiry fields = {};         // From the summary, not from the header's cells.
 
     // A hash also expires with its last field.
@@ -70,5 +104,15 @@ struct Header {
 // Header cells come from disk and wire, but only checked ones get into a KeyState: see
 // check_cell().
 Header header_of(const KeyState& state);
+
+// Return the settings of all origins, and those that were neither replaced nor deleted.
+std::vector<OwnedSetting> settings_of(const KeyState& state);
+std::vector<OwnedSetting> living_settings(const KeyState& state);
+
+// Returns the part of a header cell's `clears` that is not known to have merely expired.
+model::VersionVector deleted_by_clients(const Cell& header);
+
+// Whether the write of this cell has only noted that a life begins or ends, and deleted nothing.
+bool only_marks_life(const Effect& effect);
 
 }  // namespace distkv::crdt

@@ -136,6 +136,10 @@ bool has_debris(const KeyState& state) {
     return shows(state.group(Tag::kDebris), {});
 }
 
+bool has_renewal(const KeyState& state) {
+    return shows(state.group(Tag::kRenewal), {});
+}
+
 Type type_at(const KeyState& state, time::Hlc now) {
     return type_at(state, header_of(state), now);
 }

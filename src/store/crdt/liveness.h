@@ -42,6 +42,8 @@ bool string_shows(const KeyState& state, const Header& header);
 
 // Whether elements of a deleted collection still take room in the store.
 bool has_debris(const KeyState& state);
+// Whether hidden elements may still have to be restored (commands/active/renewals.h).
+bool has_renewal(const KeyState& state);
 
 // The type that clients see at that moment; kNone if there is no such key.
 Type type_at(const KeyState& state, time::Hlc now);

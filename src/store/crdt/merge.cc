@@ -219,7 +219,18 @@ std::vector<Field> garbage(Group group, const Header& header, const model::Versi
 std::vector<Field> header_garbage(const KeyState& state, const model::VersionVector& settled) {
     std::vector<Field> fields;
     const Header header = header_of(state);
-    if (header.any_setting_lives || hides_siblings(state.group(Tag::kSiblings), header)) {
+    if (header.newest_setting != model::Dot{} ||
+        hides_siblings(state.group(Tag::kSiblings), header)) {
+        return fields;
+    }
+    // An inherited deadline stays until each write still to come knows that the key is empty. Such
+    // a write begins a new life. An earlier one would expire only where the header is still there.
+    const auto is_settled = [&settled](const Effect& each) {
+        return is_derived(each.field.tag) || settled.covers(each.cell.dot);
+    };
+    if (header.expires_ms &&
+        (type_at(state, header, {}) != Type::kNone || !settled.covers(state.summary.written) ||
+         !std::ranges::all_of(state.all(), is_settled))) {
         return fields;
     }
     for (const Effect& cell : state.group(Tag::kHeader)) {
@@ -248,7 +259,7 @@ bool digest_siblings(Group group, const Header& header, base::Encoder& out) {
 bool digest_cell(const Effect& cell, Group group, const Header& header, base::Encoder& out) {
     const auto amount = unabsorbed(cell, group, header);
     if (cell.field.tag == Tag::kHeader || cell.field.tag == Tag::kDebris ||
-        (!amount && !lives(cell, group, header))) {
+        cell.field.tag == Tag::kRenewal || (!amount && !lives(cell, group, header))) {
         return false;
     }
     out.fixed(static_cast<std::uint8_t>(cell.field.tag));

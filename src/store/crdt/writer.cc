@@ -44,9 +44,10 @@ model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
 }
 
 // The header cell that deletes all cells that the writer has seen.
-Effect clear_up_to_now(const KeyState& state, const Writer& writer) {
+Effect clear_up_to_now(const KeyState& state, const Header& header, const Writer& writer) {
     Effect own{{Tag::kHeader, {}, writer.dot.origin}, {.dot = writer.dot, .kind = Kind::kValue}};
-    if (const Cell* const before = state.find(own.field)) {
+    const Cell* const before = state.find(own.field);
+    if (before != nullptr) {
         own.cell.value = before->value;
         own.cell.clears = before->clears;
     }
@@ -54,7 +55,35 @@ Effect clear_up_to_now(const KeyState& state, const Writer& writer) {
     // What this command goes on to write has the writer's dot, and must not be covered.
     own.cell.clears.forget(writer.dot.origin);
     own.cell.clears.raise({{writer.dot.hlc.word - 1}, writer.dot.origin});
+    if (writer.marks_lives) {
+        ExpirySetting end{.kind = ExpirySetting::Kind::kEnded,
+                          .set = writer.dot.hlc,
+                          .at_ms = header.expires_ms.value_or(UINT64_MAX),
+                          .marks_lives = true};
+        if (!header.expired(writer.now)) {
+            end.deleted = own.cell.clears;
+        } else if (before != nullptr) {
+            end.deleted = deleted_by_clients(*before);
+        }
+        own.cell.value = encode_setting(end);
+    }
     return own;
+}
+
+// Returns the writes that have created the key. Several regions may have done so at once.
+model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) {
+    model::VersionVector begun;
+    const Header header = header_of(state);
+    if (type_at(state, header, writer.now) == Type::kNone) {
+        begun.raise(writer.dot);
+    } else if (header.any_setting_lives) {
+        for (const OwnedSetting& one : living_settings(state)) {
+            begun.join(one.setting.begun);
+        }
+    } else if (const Effect* const set = winner(state.group(Tag::kRegister), header)) {
+        begun.raise(set->cell.dot);
+    }
+    return begun;
 }
 
 }  // namespace
@@ -166,10 +195,15 @@ Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Ki
                   std::uint64_t at_ms) {
     Effect own{{Tag::kHeader, {}, writer.dot.origin}, {.dot = writer.dot, .kind = Kind::kValue}};
     ExpirySetting setting{.kind = kind, .set = writer.dot.hlc, .at_ms = at_ms, .seen = writer.seen};
-    for (const Effect& cell : state.group(Tag::kHeader)) {
-        if (cell.field.owner == writer.dot.origin) {
-            own.cell.clears = cell.cell.clears;
-        }
+    const Cell* const before = state.find(own.field);
+    if (before != nullptr) {
+        own.cell.clears = before->clears;
+    }
+    if (writer.marks_lives) {
+        setting.marks_lives = true;
+        setting.begun = kind == ExpirySetting::Kind::kEnded ? model::VersionVector()
+                                                            : beginnings_of(state, writer);
+        setting.deleted = before != nullptr ? deleted_by_clients(*before) : model::VersionVector();
     }
     // Not only the settings that are there: one that was collected here may stand elsewhere.
     setting.seen.forget(writer.dot.origin);
@@ -184,7 +218,7 @@ Effects clear_key(const KeyState& state, const Writer& writer) {
     const auto is_active = [](const Effect& cell) { return cell.field.owner.is_active(); };
     if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active() ||
         std::ranges::any_of(state.group(Tag::kHeader), is_active)) {
-        effects.push_back(clear_up_to_now(state, writer));
+        effects.push_back(clear_up_to_now(state, header, writer));
     }
     // The removal of a register would also beat an earlier SET that its writer has not seen.
     for (const Tag tag : {Tag::kSketch, Tag::kRegister}) {
@@ -199,6 +233,25 @@ Effects clear_key(const KeyState& state, const Writer& writer) {
         });
     }
     return effects;
+}
+
+Effects begin_life(const KeyState& state, const Writer& writer) {
+    if (!writer.marks_lives) {
+        return clear_key(state, writer);
+    }
+    Effects clearing = type_at(state, {}) == Type::kNone ? Effects() : clear_key(state, writer);
+    Effect begun = set_expiry(cleared(state, clearing), writer, ExpirySetting::Kind::kBegun, 0);
+    return combine(std::move(clearing), {std::move(begun)});
+}
+
+// A deletion would make each other region count all its elements again, whenever a queue runs
+// empty.
+Effects end_life(const KeyState& state, const Writer& writer) {
+    if (!writer.marks_lives) {
+        return clear_key(state, writer);
+    }
+    return {set_expiry(state, writer, ExpirySetting::Kind::kEnded,
+                       header_of(state).expires_ms.value_or(UINT64_MAX))};
 }
 
 KeyState cleared(const KeyState& state, const Effects& clearing) {

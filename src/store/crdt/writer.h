@@ -22,6 +22,7 @@ struct Writer {
     // Set if the state has only the cells of an element, and the key's header may clear some.
     const Header* header = nullptr;
     bool keeps_siblings = false;  // It writes strings as types/siblings.h does.
+    bool marks_lives = false;     // It notes where the life of a key begins and ends (header.h).
 
     [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
     [[nodiscard]] Header header_for(const KeyState& state) const {
@@ -53,7 +54,13 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, base::ByteView e
                                 const Writer& writer, Amount by);
 
 // Deletes what is seen of the key. Needs the core cells and all amounts (not the other elements).
+// If the key has expired by `writer.now`, a region that has renewed it may restore its elements.
 Effects clear_key(const KeyState& state, const Writer& writer);
+
+// A collection needs these effects before its first element, and after its last one has gone, so
+// that no life gets the deadline of another. The first also deletes a key that has expired.
+Effects begin_life(const KeyState& state, const Writer& writer);
+Effects end_life(const KeyState& state, const Writer& writer);
 
 // The writer's setting of the expiry replaces all that it has seen.
 Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Kind kind,

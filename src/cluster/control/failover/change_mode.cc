@@ -41,7 +41,7 @@ bool Reconciler::is_nearly_level(GroupId group) {
         const auto leading = partitions_.replicas.lead_now(group);
         return leading && record.peering.is_whole(record.state) && !record.peering.is_outdated &&
                record.peering.backlog.kept == record.peering.backlog.end &&
-               (*leading)->active.news.is_fenced(record.state) &&
+               record.peering.renewals == 0 && (*leading)->active.news.is_fenced(record.state) &&
                partitions_.replicas.age_of(group).value_or(time::Duration::max()) <= kNearlyLevel;
     }
     // The coordinators begin no more transactions, and a sealed home could not end any.
@@ -80,7 +80,8 @@ std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
     bool is_level = record.transactions.bytes() == 0;
     if (record.state.is_active()) {
         const auto by_peers = lead.news.sealed_with(record.state, record.seen);
-        is_level = by_peers && !lead.proposed.needs_draining() && !lead.proposed.is_outdated;
+        is_level = by_peers && !lead.proposed.needs_draining() && !lead.proposed.is_outdated &&
+                   lead.proposed.renewals == 0;
         next.after = std::max(next.after, by_peers.value_or(time::Hlc{}));
         std::ranges::transform(record.state.peers, std::back_inserter(next.level),
                                directory::group_of);

@@ -149,7 +149,7 @@ Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, Send
                    .causes = store_.find(id)->now().causes},
                   std::move(send));
     const auto each = [&](const storage::VersionKey& key, base::ByteView bytes) -> Result<void> {
-        if (key.is_summary() || key.field.tag == crdt::Tag::kDebris || since.covers(key.dot)) {
+        if (key.is_summary() || crdt::is_derived(key.field.tag) || since.covers(key.dot)) {
             return {};
         }
         crdt::Effect cell = TRY(storage::decode_effect(key, bytes));

@@ -116,9 +116,18 @@ struct Collector::Walk {
         }
     }
 
+    // Returns the key's note of a renewal, if the branch has all that was written before it.
+    [[nodiscard]] const crdt::Cell* due_renewal() const {
+        const crdt::Cell* const note = core.find(crdt::Tag::kRenewal, {}, {});
+        return note != nullptr && note->dot.hlc <= closed ? note : nullptr;
+    }
+
     void end_group() {
         const crdt::Header header = crdt::header_of(core);
-        if (!crdt::garbage(group, header, settled).empty()) {
+        if (const crdt::Field& field = group[0].field;
+            due_renewal() != nullptr && crdt::has_element(field.tag)) {
+            reaped.push_back({key, model::Reap{std::to_underlying(field.tag), field.element}});
+        } else if (!crdt::has_renewal(core) && !crdt::garbage(group, header, settled).empty()) {
             found.push_back({key, group[0].field});
         }
         const bool is_held = !crdt::shows(group, header);
@@ -132,13 +141,18 @@ struct Collector::Walk {
         if (!group.empty()) {
             end_group();
         }
-        if (core.summary != crdt::Summary() && !MUTANT(active_keeps_headers) &&
-            commands::bare_core(core, remains, settled) != core) {
+        if (const crdt::Cell* const note = due_renewal()) {
+            reaped.push_back({key, model::Reap{.ends_strays = true}});
+            remains.restored = note->dot;
+            found.push_back({key, remains});
+        } else if (core.summary != crdt::Summary() && !MUTANT(active_keeps_headers) &&
+                   commands::bare_core(core, remains, settled) != core) {
             found.push_back({key, remains});
         }
         const crdt::Header header = crdt::header_of(core);
-        if (header.any_setting_lives && crdt::type_at(core, header, {}) == crdt::Type::kNone) {
-            emptied.push_back(key);
+        if (header.newest_setting != model::Dot{} &&
+            crdt::type_at(core, header, {}) == crdt::Type::kNone) {
+            reaped.push_back({key, model::Reap{}});  // Only its expiry is left.
         }
         const auto siblings = crdt::living_siblings(core.group(crdt::Tag::kSiblings), header);
         crowded_keys += siblings && siblings->size() >= commands::kManySiblings ? 1 : 0;
@@ -146,7 +160,7 @@ struct Collector::Walk {
             counters.push_back(key);
         }
         is_clean =
-            is_clean && !crdt::has_debris(core) &&
+            is_clean && !crdt::has_debris(core) && !crdt::has_renewal(core) &&
             (!remains.has_elements || !core.summary.nothing_lives() || !settled.covers(littered));
         core = {};
         remains = {};
@@ -155,13 +169,14 @@ struct Collector::Walk {
     GroupState state;
     VersionVector seen;
     VersionVector settled;
+    time::Hlc closed;  // The branch has all writes of its peers up to here.
     VersionVector littered = {};
     base::Bytes key = {};
     crdt::KeyState core = {};
     crdt::Effects group = {};
     commands::Remains remains = {};
     std::vector<Found> found = {};
-    std::vector<base::Bytes> emptied = {};  // Keys of which only an expiry is left.
+    std::vector<model::Op> reaped = {};  // These are writes of the region, and travel.
     std::uint64_t held_bytes = 0;
     std::uint64_t crowded_keys = 0;
     std::vector<base::Bytes> counters = {};
@@ -194,8 +209,11 @@ Task<Result<void>> Collector::collect(GroupId id) {
         };
         static_cast<void>(CO_TRY(writes_.try_merged(id, {}, give_up)));
     }
-    Walk walk{record.state, shared_part(record.seen),
-              before.news.settled(record.state, record.seen)};
+    Walk walk{
+        record.state, shared_part(record.seen), before.news.settled(record.state, record.seen),
+        record.peering.renewals == 0
+            ? time::Hlc{}
+            : std::min(replicas_.expiry_time(leading), before.news.closed_by_all(record.state))};
     if (MUTANT(active_collects_too_early)) {
         walk.settled = walk.seen;
     }
@@ -234,7 +252,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
 
 // The keys may have changed since the snapshot, so each is judged again.
 Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
-    if (walk.found.empty() && walk.emptied.empty()) {
+    if (walk.found.empty() && walk.reaped.empty()) {
         const time::MonoTime now = world_.mono_now();
         co_await world_.sleep_for(
             std::clamp<time::Duration>(kRestForSlowStep * (now - walk.rested_at.value_or(now)),
@@ -244,7 +262,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     }
     walk.is_clean = false;
     walk.rested_at.reset();
-    CO_TRY(co_await upkeep_.remove_keys(id, walk.state, std::exchange(walk.emptied, {})));
+    CO_TRY(co_await upkeep_.reap_each(id, walk.state, std::exchange(walk.reaped, {})));
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||

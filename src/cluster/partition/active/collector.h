@@ -2,7 +2,8 @@
 //
 // The leader walks over a snapshot of each partition in which a write may have left dead cells, and
 // drops what it finds by entries that do not travel. A header goes one walk later than the cells
-// that it hides.
+// that it hides. The same walk restores what an expiry has hidden by mistake
+// (commands/active/renewals.h).
 //
 // Once a partition is primary again, its home removes the rest, by writes that all branches take.
 #pragma once

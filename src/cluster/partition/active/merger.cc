@@ -57,7 +57,8 @@ bool Merger::is_drained(GroupId id) {
     const GroupState& state = store_.find(id)->now().state;
     const bool has_no_rights =
         lead.counters_found == std::pair(state.policy_version, true) && lead.treasury.open.empty();
-    return state.is_paused && (has_no_rights || lead.proposed.is_outdated) &&
+    return state.is_paused &&
+           ((has_no_rights && lead.proposed.renewals == 0) || lead.proposed.is_outdated) &&
            lead.news.has_delivered(state, (*leading)->writes.seen());
 }
 
@@ -80,7 +81,7 @@ Result<PeerStatus> Merger::status(GroupId id) {
                       .wants_copy = !is_whole && lead.news.has_heard_all(record.state),
                       .is_current = replicas_.host().is_current(id)};
     if (record.state.sealed) {
-        status.sealed_in = record.state.epoch;
+        status.sealed_in = record.peering.renewals == 0 ? record.state.epoch : 0;
         status.promised = TRY(writes_.promised(id));
     } else {
         status.closed.raise(record.state.origin.region, recency_.close(id).closed);
@@ -185,7 +186,7 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write,
             TRY(commands::note_if_late(keys, key, change.effects.back(), write.dependencies));
             for (const crdt::Effect& effect : change.effects) {
                 if (!TRY(commands::merge_cell(keys, key, effect))) {
-                    return base::fail(Errc::kInvalid, "a large collection has survivors");
+                    return base::fail(Errc::kInvalid, "a large collection has survivors or losers");
                 }
             }
         }

@@ -35,7 +35,12 @@ void fields(auto& f, base::Like<Peering> auto& peering) {
             "the pieces of a backlog are out of order");
     f.maybe(backlog.brings, "is busy");
     f(peering.collected);
-    f.bits(peering.has_copy, peering.is_outdated);
+    bool has_renewals = peering.renewals > 0;
+    f.bits(peering.has_copy, peering.is_outdated, has_renewals);
+    if (has_renewals) {
+        f(peering.renewals);
+        f.check(peering.renewals > 0, "renewals are announced, and none follow");
+    }
 }
 
 void fields(auto& f, base::Like<PeerStatus> auto& status) {

@@ -43,6 +43,9 @@ struct Peering {
     model::VersionVector collected;  // Dead cells up to here may be gone.
     bool has_copy = false;           // It has merged its first difference.
     bool is_outdated = false;        // It has lost committed entries, and only sends from now on.
+    // So many keys have elements to restore (commands/active/renewals.h). Other regions may know
+    // nothing of them, so until then the branch is neither drained nor ready for another mode.
+    std::uint64_t renewals = 0;
 
     [[nodiscard]] bool is_busy() const { return backlog.brings.has_value(); }
     [[nodiscard]] bool needs_draining() const { return is_busy() || backlog.kept < backlog.first; }

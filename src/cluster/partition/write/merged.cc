@@ -14,7 +14,8 @@ std::uint64_t losers_in(const storage::ChangeSet& changes) {
         if (model::hidden_kind(change.name.key) == model::Hidden::kConflicts) {
             losers += std::ranges::count_if(change.effects, [](const crdt::Effect& each) {
                 return each.field.tag == crdt::Tag::kStreamPart && each.field.element != "~" &&
-                       each.cell.kind == crdt::Kind::kValue;
+                       each.cell.kind == crdt::Kind::kValue &&
+                       each.cell.dot.origin == model::kLocalOrigin;
             });
         }
     }
@@ -41,6 +42,8 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
         leading.active.treasury.is_fenced = leading.active.news.is_fenced(state);
         leading.active.treasury.leaves = state.is_paused;
     }
+    evaluation.workspace().branch().marks_lives =
+        replicas_.options().feature_level() >= model::kFeatureLevel2;
     evaluation.workspace().begin(now, {first, leading.active.writer}, leading.writes.seen_);
 }
 
@@ -76,6 +79,11 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
         return evaluation.needs();
     }
     TRY(made);
+    if (const std::int64_t added = keys.branch().renewals_added; added != 0) {
+        merged.peering = merged.peering.value_or(leading.active.proposed);
+        CHECK(added > 0 || std::cmp_less_equal(-added, merged.peering->renewals));
+        merged.peering->renewals += added;
+    }
     merged.outcome.set = TRY(keys.finish()).changes;
     merged.outcome.adds = evaluation.adds();
     entry.header.hlc = keys.writer().dot.hlc;

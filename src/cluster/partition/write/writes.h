@@ -129,8 +129,8 @@ private:
     [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
 
     // merged.cc
-    static void begin_active(Evaluation& evaluation, Leading& leading,
-                             const model::Request& request, time::Hlc first);
+    void begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
+                      time::Hlc first);
 
     // evict.cc
     base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,

@@ -1,6 +1,7 @@
 // What commands know about the branch of an active keyspace in which they run.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <span>
 
@@ -28,6 +29,8 @@ struct ActiveBranch {
     std::span<const model::Origin> peers = {};
     base::ByteView merge = {};     // As in directory::Policy.
     Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
+    bool marks_lives = false;  // As in crdt::Writer. It is set for writes, from feature level 2.
+    std::int64_t renewals_added = 0;  // Notes that were made, less those dropped (renewals.h).
 };
 
 }  // namespace distkv::commands

@@ -60,6 +60,9 @@ Result<void> add_cells(const crdt::KeyState& state, TracedCells& into) {
         if (field.tag == Tag::kHeader && has_set_a_value(cell.dot)) {
             continue;  // A SET also renews the header.
         }
+        if (cell.clears.empty() && crdt::only_marks_life({field, cell})) {
+            continue;
+        }
         if (field.tag == Tag::kSiblings && cell.kind == crdt::Kind::kValue) {
             // The cell knows only what the newest of its values has replaced.
             for (const auto& [dot, value] : TRY(crdt::decode_siblings(cell))) {
@@ -69,7 +72,7 @@ Result<void> add_cells(const crdt::KeyState& state, TracedCells& into) {
                                     {},
                                     base::Bytes(value.substr(0, kTracedBytesMax))});
             }
-        } else if (field.tag != Tag::kDebris && field.tag != Tag::kIndex) {
+        } else if (!crdt::is_derived(field.tag)) {
             into.all.push_back(traced_cell(field, cell));
         }
     }

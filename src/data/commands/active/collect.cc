@@ -49,8 +49,8 @@ bool may_have_litter(const OpenKey& key) {
 
 Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
                      const VersionVector& settled) {
-    if (crdt::has_debris(key.core)) {
-        return {};  // Its sweep has amounts to absorb.
+    if (crdt::has_debris(key.core) || crdt::has_renewal(key.core)) {
+        return {};  // Its sweep has amounts to absorb, or its hidden elements may return.
     }
     Part* const part = crdt::has_element(group.tag)
                            ? TRY(keys.part(key, crdt::value_tag(group.tag), group.element))
@@ -74,7 +74,7 @@ Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
 }
 
 KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled) {
-    if (crdt::has_debris(core)) {
+    if (crdt::has_debris(core) || crdt::has_renewal(core)) {
         return core;
     }
     if (!remains.has_covered) {
@@ -95,6 +95,13 @@ KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled)
 }
 
 Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const VersionVector& settled) {
+    if (const crdt::Cell* const note = key.core.find(Tag::kRenewal, {}, {});
+        note != nullptr && note->dot == remains.restored) {
+        storage::KeyChange change{.name = key.name};
+        drop_cell(key.core, {.tag = Tag::kRenewal}, change);
+        --keys.branch().renewals_added;
+        return keys.store(key, std::move(change));
+    }
     // The memory tier may still have a dead amount that a primary keyspace has left to be trimmed.
     TRY(collect(keys, key, crdt::Field{.tag = Tag::kCount}, settled));
     const KeyState bare = bare_core(key.core, remains, settled);

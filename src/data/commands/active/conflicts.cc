@@ -37,7 +37,7 @@ void fields(auto& f, base::Like<Conflict> auto& conflict) {
     f.bytes(conflict.key, base::limits::kKeyBytesMax);
     f.bytes(conflict.element, base::limits::kElementBytesMax);
     f(conflict.loser, conflict.winner, conflict.logged);
-    f.choice(conflict.rule, Conflict::Rule::kSiblings, "rule");
+    f.choice(conflict.rule, Conflict::Rule::kExpired, "rule");
 }
 
 void fields(auto& f, base::Like<ConflictPage> auto& page) {
@@ -100,12 +100,20 @@ Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc n
 Result<void> put_conflict(Workspace& keys, const Conflict& conflict) {
     OpenKey& key = *TRY(open_conflict_log(keys, conflict.is_late_merge()));
     Collection log(keys, key, Type::kStream);
-    if (conflict.is_late_merge() && TRY(log.get(conflict.id()))) {
+    if ((conflict.is_late_merge() || conflict.rule == Conflict::Rule::kExpired) &&
+        TRY(log.get(conflict.id()))) {
         return {};
     }
     TRY(drop_old_conflicts(log, key, keys.writer().dot.hlc));
     static_cast<void>(TRY(log.put(conflict.id(), base::to_bytes(conflict))));
     return {};
+}
+
+// The cell is there only to travel, so no index lists it, and it is trimmed at once.
+Result<void> store_in_passing(Workspace& keys, const crdt::Effect& sent) {
+    OpenKey& key = *TRY(open_conflict_log(keys));
+    return keys.store(
+        key, {.name = key.name, .effects = {sent}, .superseded = {{sent.field, sent.cell.dot}}});
 }
 
 // CONFLICTS LIST tag from count log. Only nodes send these words.
@@ -140,6 +148,12 @@ Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
             [&](const crdt::Effect& each) {
                 return each.cell.dot <= std::max(row.winner.dot, row.loser.dot);
             });
+    }
+    if (row.rule == Conflict::Rule::kExpired) {  // The winner is that the value is missing.
+        const crdt::Tag tag = crdt::tag_of(row.loser.type);
+        return TRY(keys.type_of(row.key)) == Type::kNone ||
+               (crdt::has_element(tag) && !crdt::shows(TRY(keys.part(key, tag, row.element))->cells,
+                                                       tag, row.element, key.header));
     }
     if (TRY(keys.type_of(row.key)) != row.loser.type) {
         return false;
@@ -188,8 +202,9 @@ Result<void> restore_loser(Invocation& call) {
         return write_anew(keys, row->key);
     }
     const Conflict::Side& loser = row->loser;
-    if (loser.bytes > loser.value.size() ||
-        (row->rule == Conflict::Rule::kGreaterType && loser.type != Type::kString)) {
+    const bool is_of_whole_key =
+        row->rule == Conflict::Rule::kGreaterType || !crdt::has_element(crdt::tag_of(loser.type));
+    if (loser.bytes > loser.value.size() || (is_of_whole_key && loser.type != Type::kString)) {
         return refuse(
             "ERR the log does not have the whole value: it keeps up to 256 KiB, and no whole "
             "collections");
@@ -243,8 +258,9 @@ std::string first_conflict_id(time::Hlc since) {
 std::string Conflict::id() const {
     constexpr std::uint64_t kAboutAMinute =
         (std::uint64_t{1} << (26 + time::Hlc::kCounterBits)) - 1;
-    const Bytes place = fmt::format("{} {} {}{}", to_string(loser.dot.origin), key.size(), key,
-                                    rule >= Rule::kDiffers ? rule_name() : element);
+    const Bytes place =
+        fmt::format("{} {} {}{}{}", to_string(loser.dot.origin), key.size(), key,
+                    rule >= Rule::kDiffers ? rule_name() : "", has_lost_value() ? element : "");
     return fmt::format(
         "{}{:012x}",
         first_conflict_id({loser.dot.hlc.word | (is_late_merge() ? kAboutAMinute : 0)}),
@@ -253,7 +269,7 @@ std::string Conflict::id() const {
 
 std::string_view Conflict::rule_name() const {
     constexpr std::string_view kNames[] = {"last-writer", "greater-type", "remove-wins", "differs",
-                                           "sum",         "union",        "siblings"};
+                                           "sum",         "union",        "siblings",    "expired"};
     return kNames[std::to_underlying(rule)];
 }
 
@@ -283,10 +299,37 @@ Result<void> log_conflict(Workspace& keys, Conflict conflict) {
     return put_conflict(keys, conflict);
 }
 
+Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts) {
+    Collection log(keys, *TRY(open_conflict_log(keys)), Type::kStream);
+    for (const Conflict& each : conflicts) {
+        log.want(each.id());
+    }
+    for (Conflict& each : conflicts) {
+        TRY(log_conflict(keys, std::move(each)));
+    }
+    return {};
+}
+
 bool may_lack_conflict(const model::VersionVector& seen, ByteView row) {
     const auto conflict = base::from_bytes<Conflict>(row);
-    return conflict && conflict->rule < Conflict::Rule::kDiffers &&
-           !(seen.covers(conflict->loser.dot) && seen.covers(conflict->winner.dot));
+    return conflict && conflict->has_lost_value() &&
+           (conflict->rule == Conflict::Rule::kExpired || !seen.covers(conflict->loser.dot) ||
+            !seen.covers(conflict->winner.dot));
+}
+
+Result<void> send_conflict(Workspace& keys, ByteView id) {
+    model::MaybeBytes row =
+        TRY(Collection(keys, *TRY(open_conflict_log(keys)), Type::kStream).get(id));
+    if (!row) {
+        return {};
+    }
+    return store_in_passing(keys, crdt::set_value({}, crdt::Tag::kStreamPart, "sent " + Bytes(id),
+                                                  keys.next_writer(), *std::move(row)));
+}
+
+Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent) {
+    TRY(take_conflict(keys, sent.cell.value));
+    return store_in_passing(keys, sent);  // A third region may get the write from this log.
 }
 
 // A row that cannot be read must not keep the branch busy for ever.

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/field.h"
+#include "crdt/cell.h"
 #include "model/key_name.h"
 #include "model/op.h"
 #include "model/version_vector.h"
@@ -24,9 +24,12 @@ struct Conflict {
         kGreaterType,
         kRemoveWins,
         kDiffers,  // Regions with the same writes differ. Both sides are this region's value.
-        kSum,      // From here on: late merges. The loser is the write that came late.
+        kSum,      // These three are late merges. The loser is the write that came late.
         kUnion,
         kSiblings,
+        // A region has deleted the key by expiry, though another had renewed it (renewals.h). The
+        // loser has the dot of the renewal, and the winner that of the deletion.
+        kExpired,
     };
     struct Side {
         crdt::Type type = crdt::Type::kNone;
@@ -47,16 +50,27 @@ struct Conflict {
     // The same in all regions. Ids sort by the loser's stamp.
     [[nodiscard]] std::string id() const;
     [[nodiscard]] std::string_view rule_name() const;
-    [[nodiscard]] bool is_late_merge() const { return rule >= Rule::kSum; }
+    [[nodiscard]] bool is_late_merge() const {
+        return Rule::kSum <= rule && rule <= Rule::kSiblings;
+    }
+    [[nodiscard]] bool has_lost_value() const { return rule != Rule::kDiffers && !is_late_merge(); }
 };
 
 base::Result<void> log_conflict(Workspace& keys, Conflict conflict);
+// The same for many rows, whose places in the log then come from the disk together.
+base::Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts);
 base::Result<void> log_difference(Workspace& keys, base::ByteView name);
 
 // A region that gets only the newest cells never meets some losers, so it gets their rows too.
 // Returns whether a region that has those writes may lack this row of the log.
 bool may_lack_conflict(const model::VersionVector& seen, base::ByteView row);
 base::Result<void> take_conflict(Workspace& keys, base::ByteView row);
+
+// Only some regions see an expiry meet a renewal, but each log must have every loser: a change of
+// mode keeps only the home's. So such a row travels as a cell of the log's key, in a write of a
+// region that has it. The first function makes that cell, and the second merges it.
+base::Result<void> send_conflict(Workspace& keys, base::ByteView id);
+base::Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent);
 
 struct ConflictPage {
     std::vector<Conflict> rows;

@@ -2,10 +2,12 @@
 
 #include "base/format.h"
 #include "commands/active/conflicts.h"
+#include "commands/active/renewals.h"
 #include "commands/collections/collection.h"
 #include "commands/evaluate.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
+#include "model/hidden.h"
 #include "model/slot.h"
 
 namespace distkv::commands {
@@ -186,6 +188,10 @@ Result<void> note_if_late(Workspace& keys, const OpenKey& key, const Effect& eff
 
 Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
     const auto& [field, cell] = effect;
+    if (model::hidden_kind(key.name.key) == model::Hidden::kConflicts) {
+        TRY(receive_conflict(keys, effect));
+        return true;
+    }
     Part* const part = crdt::has_element(field.tag)
                            ? TRY(keys.part(key, crdt::value_tag(field.tag), field.element))
                            : nullptr;
@@ -201,6 +207,9 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
             TRY(keys.store(key, std::move(change)));
         }
         return true;
+    }
+    if (field.tag == Tag::kHeader && !TRY(note_renewal(keys, key, cell))) {
+        return false;
     }
     const Conflict::Side shown{crdt::type_at(key.core, key.header, {}), version_of(key.core, {})};
     const Type type = crdt::type_of(field.tag);

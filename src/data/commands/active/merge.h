@@ -24,7 +24,8 @@ base::Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
 
 // Joins a cell of another region with the key's own. The key may have debris only from a deletion
 // that left no survivors. Returns false if this cell is a deletion whose survivors are not all
-// counted yet: then nothing may use the key until it is swept.
+// counted yet, or whose losers are not all logged. Then nothing may use the key until it is swept,
+// and another call with this cell has returned true.
 base::Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
 
 // Call it before merge_cell(). If the cell comes late, and meets a write that `known` does not
@@ -46,6 +47,7 @@ base::Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& gro
 struct Remains {
     bool has_covered = false;   // Cells that the header hides.
     bool has_elements = false;  // Cells of elements, dead or alive.
+    model::Dot restored = {};   // The note of a renewal, if the walk has done all that it asks for.
 };
 // Returns the key's core without the header and summary that it no longer needs.
 crdt::KeyState bare_core(crdt::KeyState core, Remains remains, const model::VersionVector& settled);

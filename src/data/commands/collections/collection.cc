@@ -274,8 +274,9 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     TRY(check_length("a field or member", element, base::limits::kElementBytesMax));
     const bool has_expired_fields = key_->header.has_expired_fields(keys_->now());
     // First clear what has expired: the key, or this field.
-    if (!existed_ && empty() && (key_->header.any_setting_lives || has_expired_fields)) {
-        TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
+    if (!existed_ && empty() &&
+        (key_->header.any_setting_lives || has_expired_fields || keys_->writer().marks_lives)) {
+        TRY(keys_->merge(*key_, crdt::begin_life(key_->core, keys_->next_writer())));
     } else if (has_expired_fields && !MUTANT(commands_builds_on_expired_field) &&
                has_passed(expiry_of_field(*key_, *TRY(keys_->part(*key_, tag_, element))))) {
         TRY(reap(element));

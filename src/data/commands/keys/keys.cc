@@ -36,18 +36,19 @@ StepResult write(const model::Remove&, const KeyView& key_view, const crdt::Writ
 StepResult write(const model::Reap&, const KeyView& key_view, const crdt::Writer& writer) {
     constexpr time::Hlc kBeforeItsTime{};
     // Two regions have emptied a collection between them, and left its expiry behind.
-    if (writer.is_active() && writer.now != kBeforeItsTime && key_view.header.any_setting_lives &&
+    if (writer.is_active() && writer.now != kBeforeItsTime &&
+        key_view.header.newest_setting != model::Dot{} &&
         crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
         return Step{.answer = std::int64_t{0},
-                    .effects = crdt::clear_key(key_view.state, writer),
+                    .effects = crdt::end_life(key_view.state, writer),
                     .removes = true};
     }
     if (key_view.exists() || crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
         return Step{.answer = std::int64_t{0}};
     }
-    auto done = TRY(crdt::key_remove(
-        key_view.state, {.dot = writer.dot, .seen = writer.seen, .now = kBeforeItsTime}));
-    return Step{.answer = std::int64_t{1}, .effects = std::move(done.effects), .removes = true};
+    return Step{.answer = std::int64_t{1},
+                .effects = crdt::clear_key(key_view.state, writer),
+                .removes = true};
 }
 
 StepResult write(const model::GetAndRemove&, const KeyView& key_view, const crdt::Writer& writer) {

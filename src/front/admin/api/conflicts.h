@@ -56,7 +56,7 @@ struct ConflictInfo {
         return {{"id", id},
                 {"key", key},
                 {"element", element},
-                {"rule", rule, "last-writer, greater-type, remove-wins or differs."},
+                {"rule", rule, "last-writer, greater-type, remove-wins, expired or differs."},
                 {"loser", loser},
                 {"winner", winner}};
     }

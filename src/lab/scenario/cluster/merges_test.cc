@@ -41,6 +41,11 @@ TEST(PlantedBugs, AnEffectWithoutItsCauseIsNoticed) {
     expect_caught("active_forgets_causes", "without its cause", kActiveSeedsMax, write_everywhere);
 }
 
+TEST(PlantedBugs, AnExpiryThatBeatsARenewalIsNoticed) {
+    expect_caught("active_ignores_renewals", "lost data to an expiry", kActiveSeedsMax,
+                  write_everywhere);
+}
+
 TEST(PlantedBugs, AnOversoldCounterIsNoticed) {
     expect_caught("active_sells_anothers_rights", "sold more", kActiveSeedsMax, write_everywhere);
 }

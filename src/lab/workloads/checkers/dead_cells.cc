@@ -112,6 +112,9 @@ private:
         if (record.peering.backlog.kept < record.peering.backlog.end) {
             note("it has a backlog");
         }
+        if (record.peering.renewals > 0) {
+            note("it has elements to restore");
+        }
         const auto reaped =
             time::Hlc::at(sim::true_wall(bed_.planet.stage().now()) - kReapedWithin);
         const Result<KeyStates> keys = co_await all_keys_of(running.store, record.state);

@@ -30,7 +30,8 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
     const bool keeps = options.keeps_ttl && type == Type::kString;
     // The value would outdate the setting of an active region (header.cc).
-    if (keeps && (writer.is_active() || header.newest_setting.origin.is_active())) {
+    if (keeps &&
+        (writer.is_active() || header.is_inherited || header.newest_setting.origin.is_active())) {
         options.expires_ms = header.expires_ms;
     }
     if (options.expires_ms) {
@@ -91,11 +92,17 @@ Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64
     });
 }
 
+// A key that has expired here may have been renewed elsewhere. It must not return after a DEL.
 Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer) {
-    if (type_at(state, writer.now) == Type::kNone) {
+    if (type_at(state, writer.now) != Type::kNone) {
+        return Outcome<bool>{true, clear_key(state, writer)};
+    }
+    if (!writer.marks_lives || (type_at(state, {}) == Type::kNone && !has_renewal(state))) {
         return Outcome<bool>{};
     }
-    return Outcome<bool>{true, clear_key(state, writer)};
+    Writer before_expiry = writer;
+    before_expiry.now = {};
+    return Outcome<bool>{false, clear_key(state, before_expiry)};
 }
 
 Result<Outcome<Bytes>> string_add_fraction(const KeyState& state, double by, const Writer& writer) {

@@ -1,0 +1,181 @@
+// One branch of an active keyspace, without a partition around it. Its clients use the key "k".
+#pragma once
+
+#include <ranges>
+
+#include <gtest/gtest.h>
+
+#include "commands/active/merge.h"
+#include "crdt/void_cell.h"
+#include "model/slot.h"
+
+namespace distkv::commands {
+
+using model::VersionVector;
+
+struct TravellingWrite {
+    model::Dot dot;
+    VersionVector dependencies;
+    std::vector<std::pair<base::Bytes, crdt::Effect>> cells = {};  // Each with its key.
+};
+
+struct MergingRegion {
+    model::Origin origin;
+    base::ByteView merge = {};
+    time::Hlc clock = {1};
+    VersionVector seen = {};
+    std::map<base::Bytes, crdt::KeyState> keys = {};
+    std::vector<TravellingWrite> log = {};
+    std::vector<std::pair<base::Bytes, storage::RowName>> superseded = {};
+    bool expects_litter = false;
+    time::Hlc now = {1};  // Keys and fields expire by it. Nothing does in a merge.
+    bool marks_lives = true;
+    std::int64_t renewals = 0;
+
+    TravellingWrite with_workspace(const model::Origin& as,
+                                   const std::function<void(Workspace&)>& act) {
+        WholeKeys source([this](base::ByteView key) {
+            return base::Result<const crdt::KeyState*>(&keys[base::Bytes(key)]);
+        });
+        Workspace workspace(source);
+        workspace.set_active({.slots = {{0}, {model::kSlots}},
+                              .merge = merge,
+                              .marks_lives = marks_lives && as == origin});
+        workspace.begin(as == origin ? now : time::Hlc{1}, {{clock.word + 2}, as}, seen);
+        act(workspace);
+        const Written written = workspace.finish().value();
+        clock = workspace.writer().dot.hlc;
+        renewals += workspace.branch().renewals_added;
+        for (const auto& [name, key] : workspace.keys()) {
+            expects_litter |= name == "k" && key.changed && may_have_litter(key);
+        }
+        TravellingWrite write{{clock, as}, seen};
+        for (const storage::KeyChange& change : written.changes.keys) {
+            crdt::KeyState& state = keys[change.name.key];
+            state.summary = change.summary.value_or(state.summary);
+            for (const crdt::Effect& effect : change.effects) {
+                if (const auto* there = state.find(effect.field);
+                    there == nullptr || there->dot <= effect.cell.dot) {
+                    state.put(effect);
+                }
+                if (effect.cell.dot.origin == as) {
+                    write.cells.emplace_back(change.name.key, effect);
+                }
+            }
+            for (const storage::RowName& row : change.superseded) {
+                superseded.emplace_back(change.name.key, row);
+            }
+        }
+        return write;
+    }
+
+    // Until then, superseded rows can be read.
+    void trim() {
+        for (const auto& [key, row] : std::exchange(superseded, {})) {
+            if (const auto* there = keys[key].find(row.field);
+                there != nullptr && there->dot == row.dot) {
+                keys[key].erase(row.field);
+            }
+        }
+    }
+
+    std::string run(std::string_view line) {
+        model::Call call;
+        for (const auto word : std::views::split(line, ' ')) {
+            call.words.emplace_back(word.begin(), word.end());
+        }
+        return run({"k", call});
+    }
+
+    std::string run(const model::Op& op) {
+        std::string said;
+        log.push_back(with_workspace(origin, [&](Workspace& workspace) {
+            const model::OpReply reply = workspace.run(op).value();
+            const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
+            said = bytes != nullptr ? bytes->value_or("") : "refused";
+        }));
+        seen.raise(log.back().dot);
+        return said;
+    }
+
+    void merge_from(const MergingRegion& other, std::size_t writes_max) {
+        for (const TravellingWrite& write : other.log) {
+            if (seen.covers(write.dot)) {
+                continue;
+            }
+            if (writes_max-- == 0) {
+                return;
+            }
+            clock = std::max(clock, write.dot.hlc);
+            with_workspace(model::kLocalOrigin, [&](Workspace& workspace) {
+                for (const auto& [key, cell] : write.cells) {
+                    EXPECT_TRUE(merge_cell(workspace, *workspace.open(key).value(), cell).value());
+                }
+            });
+            seen.raise(write.dot);
+            log.push_back(write);
+        }
+    }
+
+    // Does for a note of a renewal what the collector does.
+    void restore() {
+        const crdt::KeyState walked = keys["k"];
+        if (!crdt::has_renewal(walked)) {
+            return;
+        }
+        now = std::max(now, clock);
+        for (const auto& [field, cell] : walked.all()) {
+            if (crdt::has_element(field.tag) && !crdt::is_derived(field.tag)) {
+                run({"k", model::Reap{std::to_underlying(field.tag), field.element}});
+            }
+        }
+        run({"k", model::Reap{.ends_strays = true}});
+        with_workspace(model::kLocalOrigin, [&](Workspace& workspace) {
+            const Remains done{.restored = walked.find(crdt::Tag::kRenewal, {}, {})->dot};
+            EXPECT_TRUE(collect(workspace, *workspace.open("k").value(), done, {}));
+        });
+    }
+
+    void collect_all(const VersionVector& settled) {
+        with_workspace(model::kLocalOrigin, [&](Workspace& workspace) {
+            OpenKey& key = *workspace.open("k").value();
+            Remains remains;
+            for (const auto& [field, cell] : keys["k"].all()) {
+                if (crdt::is_void({field, cell})) {
+                    continue;
+                }
+                remains.has_elements |= crdt::has_element(field.tag);
+                if (field.tag != crdt::Tag::kHeader && cell.dot.origin.is_active()) {
+                    remains.has_covered |= key.header.cleared.covers(cell.dot);
+                    EXPECT_TRUE(collect(workspace, key, field, settled));
+                }
+            }
+            EXPECT_TRUE(collect(workspace, key, remains, settled));
+        });
+    }
+
+    // The collector makes no walk unless a write has announced that it may find something.
+    void check_litter() {
+        MergingRegion collected{origin, merge, clock, seen, keys};
+        collected.superseded = superseded;
+        collected.trim();
+        const crdt::KeyState before = collected.keys["k"];
+        collected.collect_all(seen);
+        const bool has_litter = collected.keys["k"] != before;
+        EXPECT_TRUE(std::exchange(expects_litter, has_litter) || !has_litter);
+    }
+
+    std::string shown() {
+        std::string all;
+        for (const char* const read :
+             {"GET k", "PEXPIRETIME k", "PFCOUNT k", "HGETALL k", "SMEMBERS k", "LRANGE k 0 -1",
+              "ZRANGE k 0 -1 WITHSCORES", "XRANGE k - +", "RWSET MEMBERS k", "FLAG GET k", "HLEN k",
+              "HPEXPIRETIME k FIELDS 3 1 2 3"}) {
+            all += run(read);
+        }
+        const std::string siblings = run("SIBLINGS GET k");
+        return all + siblings.substr(0, siblings.find("context"));
+    }
+};
+
+}  // namespace distkv::commands
