@@ -117,4 +117,12 @@ raft::Membership founding_membership(const Branch& branch) {
     return membership;
 }
 
+bool may_be_dropped(const Keyspace& keyspace, const model::Origin& origin) {
+    return keyspace.drops.size() == kDropsMax ||
+           std::ranges::any_of(keyspace.drops, [&](const Drop& drop) {
+               return drop.region == origin.region &&
+                      (drop.next_group == GroupId{} || group_of(origin) < drop.next_group);
+           });
+}
+
 }  // namespace distkv::directory

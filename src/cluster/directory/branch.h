@@ -57,4 +57,8 @@ inline GroupId group_of(const model::Origin& origin) {
     return {origin.incarnation - 1};
 }
 
+// Whether that origin may have been dropped or rebuilt while the keyspace was active, and so may
+// have writes that no other region knows. That cannot be if it left in another mode.
+[[nodiscard]] bool may_be_dropped(const Keyspace& keyspace, const model::Origin& origin);
+
 }  // namespace distkv::directory

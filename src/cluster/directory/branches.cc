@@ -35,12 +35,15 @@ bool only_votes(const Contents& contents, RegionId region) {
 }
 
 // Sessions that have seen more of that region are told (model/losses.h).
-void note_drop(Keyspace& keyspace, const Drop& drop) {
+void note_drop(const Cluster& cluster, Keyspace& keyspace, Drop drop) {
     if (!keyspace.has_active() || drop.kept_until == time::kHlcMax) {
         return;
     }
     if (keyspace.drops.size() == kDropsMax) {
         keyspace.drops.erase(keyspace.drops.begin());
+    }
+    if (cluster.feature_level >= model::kFeatureLevel2) {
+        drop.next_group = GroupId{cluster.next_group};
     }
     keyspace.drops.push_back(drop);
 }
@@ -277,7 +280,7 @@ base::Result<Answer> State::run(const SetRegions& command) {
             RegionId& standby = keyspace.protection.standby;
             standby = standby == region ? RegionId{} : standby;
             const auto kept = command.kept_until.find(region);
-            note_drop(keyspace,
+            note_drop(cluster(), keyspace,
                       {region, kept == command.kept_until.end() ? time::Hlc{} : kept->second,
                        revision() + 1});
             for (const GroupId group : branches_in(command.keyspace, region)) {
@@ -346,16 +349,16 @@ base::Result<Answer> State::run(const OpenBranches& command) {
     }
     TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));
+    if (!old.empty()) {
+        note_drop(cluster(), keyspace,
+                  {.region = command.region, .kept_until = {}, .revision = revision() + 1});
+    }
     for (std::size_t i = 0; i < homes.size(); ++i) {
         if (old.empty()) {
             open_branch(homes[i], command.region, command.placement[i]);
         } else if (is_lost(old[i])) {
             rebuild_branch(old[i], command.placement[i]);
         }
-    }
-    if (!old.empty()) {
-        note_drop(keyspace,
-                  {.region = command.region, .kept_until = {}, .revision = revision() + 1});
     }
     // An empty branch may succeed the home only at version 1, when no branch can have had more.
     keyspace.policy_version += old.empty() ? 0 : 1;

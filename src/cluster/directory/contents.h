@@ -168,6 +168,7 @@ struct Drop {
     RegionId region;
     time::Hlc kept_until;  // Each other region has all that its logs had up to this stamp.
     std::uint64_t revision = 0;
+    GroupId next_group = {};  // Groups from this one on were made later. It is 0 below level 2.
 
     bool operator==(const Drop&) const = default;
 };

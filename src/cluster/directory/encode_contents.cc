@@ -62,8 +62,10 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.bits(keyspace.spreads, has_drops, keyspace.was_active, has_places, keyspace.is_opening);
     f(keyspace.changing);
     if (has_drops) {
-        f.list(keyspace.drops, kDropsMax, "drop",
-               [](auto& f, auto& drop) { f(drop.region, drop.kept_until, drop.revision); });
+        f.list(keyspace.drops, kDropsMax, "drop", [](auto& f, auto& drop) {
+            f(drop.region, drop.kept_until, drop.revision);
+            f.since(model::kFeatureLevel2, drop.next_group, GroupId{});
+        });
         f.check(!keyspace.drops.empty(), "drops are announced, and none follow");
     }
     if (has_places) {

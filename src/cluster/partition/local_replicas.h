@@ -48,6 +48,10 @@ struct PartitionOptions {
 
     // The level of the formats that all nodes can read. It never falls.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
+
+    // Whether that origin of the partition may have been dropped while it was active.
+    std::function<bool(const GroupState&, const model::Origin&)> may_be_dropped =
+        [](const GroupState&, const model::Origin&) { return true; };
 };
 
 // A replica that may answer.

@@ -1,6 +1,7 @@
 #include "node/assembly/per_reactor.h"
 
 #include "control/directory_machine.h"
+#include "directory/branch.h"
 #include "node/clients/saga_resumer.h"
 #include "node/orphan_parts.h"
 #include "node/views/runner.h"
@@ -66,6 +67,16 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
         .feature_level =
             [&, known = std::uint64_t{1}]() mutable {
                 return known = std::max(known, knowledge.copy.feature_level());
+            },
+        .may_be_dropped =
+            [&](const partition::GroupState& state, const model::Origin& origin) {
+                const directory::State& known = knowledge.copy.state();
+                const directory::Branch* const branch =
+                    known.find(directory::group_of(state.origin));
+                // A copy that is older than the partition's state may lack the drop.
+                return branch == nullptr ||
+                       known.policy_version_of(*branch) < state.policy_version ||
+                       directory::may_be_dropped(*known.find(branch->keyspace), origin);
             }};
 }
 

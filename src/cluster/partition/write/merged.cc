@@ -41,6 +41,10 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
     if (request.id.sequence == 0) {
         leading.active.treasury.is_fenced = leading.active.news.is_fenced(state);
         leading.active.treasury.leaves = state.is_paused;
+        evaluation.workspace().branch().may_be_dropped = [this,
+                                                          &state](const model::Origin& origin) {
+            return replicas_.options().may_be_dropped(state, origin);
+        };
     }
     evaluation.workspace().branch().marks_lives =
         replicas_.options().feature_level() >= model::kFeatureLevel2;

@@ -29,6 +29,10 @@ struct ActiveBranch {
     std::span<const model::Origin> peers = {};
     base::ByteView merge = {};     // As in directory::Policy.
     Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
+    // Whether that origin may have been dropped while it was active, and so may still be selling.
+    std::function<bool(const model::Origin&)> may_be_dropped = [](const model::Origin&) {
+        return true;
+    };
     bool marks_lives = false;  // As in crdt::Writer. It is set for writes, from feature level 2.
     std::int64_t renewals_added = 0;  // Notes that were made, less those dropped (renewals.h).
 };

@@ -43,6 +43,30 @@ TEST(Modes, AllTypesGoThereAndBack) {
         get /v1/cluster Healthy)");
 }
 
+// A global keyspace gives up its branches, so two regions come back as new origins. The rights that
+// Tokyo had when it was dropped must stay frozen all the same.
+TEST(Modes, AnEscrowCounterKeepsItsUnitsThroughAGlobalTime) {
+    tell_active(R"(
+        1: BCOUNTER INCRBY old 90
+        wait 3
+        regions us-east,eu-west
+        regions us-east,eu-west,asia-pac
+        1: BCOUNTER INCRBY stock 90, BCOUNTER GET old => 75
+        wait 3
+        set mode primary
+        until changed
+        set mode global
+        wait 15
+        set mode primary
+        wait 15
+        set mode active
+        until changed
+        wait 12
+        *: BCOUNTER GET stock => 90
+        *: BCOUNTER GET old => 75
+        3: BCOUNTER DECRBY stock 90 => 0)");
+}
+
 // The difference must carry what the primary keyspace has written, hidden keys too.
 TEST(Modes, ANewRegionGetsWhatThePrimaryHadAndCanBecomeTheHome) {
     tell_active(R"(

@@ -27,6 +27,12 @@ std::int64_t share_of(const EscrowRow::Shares& shares, const Origin& origin) {
     return shares.contains(origin) ? shares.at(origin) : 0;
 }
 
+bool has_heir(const Books& books, const EscrowRow& row) {
+    return !row.witnesses.empty() && std::ranges::all_of(row.witnesses, [&](const Origin& one) {
+        return books.is_member(one);
+    });
+}
+
 // Returns what this region should give to a peer. If both wait for more than they have, the lesser
 // origin comes first. While no client waits, poor regions get a fair share, to sell during a cut.
 std::int64_t gift_for(const Books& books, const Origin& peer) {
@@ -144,14 +150,29 @@ void Books::tend(time::Hlc stamp, const std::map<Origin, time::Hlc>& delivered) 
 void Books::inherit() {
     EscrowRow& own = rows[self];
     for (const auto& [origin, row] : rows) {
-        if (is_member(origin) || row.witnesses.empty() || row.witnesses.front() != self ||
-            !std::ranges::all_of(row.witnesses,
-                                 [this](const Origin& one) { return is_member(one); })) {
+        if (is_member(origin) || !has_heir(*this, row) || row.witnesses.front() != self) {
             continue;
         }
         const std::int64_t frozen = MUTANT(crdt_reclaims_slice) ? 0 : row.next_slice - row.used();
         if (const std::int64_t beyond = rights(origin) - frozen; beyond > 0) {
             own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + beyond);
+        }
+    }
+}
+
+// No rights may be taken twice. A region has one origin at a time, so there is one successor. It
+// waits until an heir has taken its part, and takes nothing if a dropped heir may have done so
+// unheard.
+void Books::succeed(const std::function<bool(const Origin&)>& may_be_dropped) {
+    EscrowRow& own = rows[self];
+    for (const auto& [origin, row] : rows) {
+        if (origin == self || !origin.is_active() || origin.region != self.region ||
+            may_be_dropped(origin) || std::ranges::any_of(row.witnesses, may_be_dropped)) {
+            continue;
+        }
+        const std::int64_t left = rights(origin);
+        if (left > 0 && (!has_heir(*this, row) || left <= row.next_slice - row.used())) {
+            own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + left);
         }
     }
 }

@@ -13,6 +13,7 @@
 // Rows must be merged in causal order.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <span>
 
@@ -67,6 +68,9 @@ struct Books {
     void tend(time::Hlc stamp, const std::map<model::Origin, time::Hlc>& delivered);
     // Call it only if no more writes of dropped regions can arrive.
     void inherit();
+    // Likewise. Takes all rights of this region's earlier origins that have left while the keyspace
+    // had another mode. Their rows are complete, since all regions had the same writes then.
+    void succeed(const std::function<bool(const model::Origin&)>& may_be_dropped);
 };
 
 }  // namespace distkv::crdt
