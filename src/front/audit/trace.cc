@@ -364,6 +364,8 @@ private:
 Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, model::KeyspaceId keyspace,
                           TraceKeys request) {
     CO_TRY(check_bounds(request));
+    // The id of a selected database only stands in for its keyspace, so the directory lacks it.
+    keyspace = CO_TRY(parts.service.cluster().journal_of(keyspace)).keyspace;
     const model::KeyspaceId holder = parts.state().holder_of(keyspace, request.keys.front());
     for (const std::string& key : request.keys) {
         if (parts.state().holder_of(keyspace, key) != holder) {

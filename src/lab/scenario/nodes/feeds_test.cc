@@ -63,9 +63,9 @@ struct FeedReader {
     std::vector<std::string> stamps = {};
 };
 
-Task<void> set_journal(world::World& world, std::string reach) {
+Task<void> set_journal(world::World& world, std::string reach, std::string keyspace = "default") {
     admin::HttpQuestion question{.method = "PUT",
-                                 .target = "/v1/keyspaces/default/journal",
+                                 .target = "/v1/keyspaces/" + keyspace + "/journal",
                                  .body = fmt::format(R"({{"journal":"{}"}})", reach),
                                  .is_json = true};
     const auto answer = co_await ask_http(world, 1, std::move(question), 10s);
@@ -152,6 +152,15 @@ TEST(Feeds, PatternsSlotsAndRightsLeaveChangesOut) {
         EXPECT_EQ(co_await FeedReader(feed).read_all("SLOTS 3300 3300"), "set b=2; ");
         const std::string said = co_await talk.say(0, "AUTH eve pw, FEED FROM " + feed.cursor);
         EXPECT_TRUE(said.contains(R"("b")") && !said.contains(R"("a")")) << said;
+    });
+}
+
+TEST(Feeds, ATraceFindsTheKeyspaceOfADatabase) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.say(0, "SELECT 1, TRACE k"), "does not exist");
+        EXPECT_SAYS(co_await talk.say(0, "SET k v, TRACE k"), "'db1' has no journal");
+        co_await set_journal(talk.world, "1h", "db1");
+        EXPECT_SAYS(co_await talk.say(0, "SET k traced, TRACE k"), "traced");
     });
 }
 
