@@ -251,10 +251,4 @@ Result<Rights> parse_rights(ByteView text) {
                                        : bad_rule("Too many selectors");
 }
 
-bool may_see(const Rights& rights, ByteView keyspace, ByteView key) {
-    return std::ranges::any_of(rights, [&](const Grant& grant) {
-        return grant.covers(keyspace) && grant.allows_key(key, KeyUse::kRead);
-    });
-}
-
 }  // namespace distkv::access

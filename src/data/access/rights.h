@@ -124,9 +124,6 @@ base::Result<Grant> parse_grant(base::ByteView rules);
 std::string to_text(std::span<const Grant> rights);
 base::Result<Rights> parse_rights(base::ByteView text);
 
-// Whether the user may learn of the key from scans, notifications and lists of orphans.
-bool may_see(const Rights& rights, base::ByteView keyspace, base::ByteView key);
-
 // Splits at each separator, and leaves out empty parts.
 std::vector<base::ByteView> split(base::ByteView text, char separator);
 std::string in_lower_case(base::ByteView text);

@@ -158,6 +158,14 @@ access::Categories categories_of(const CommandFacts& command) {
                                               : group);
 }
 
+bool may_show(const access::Rights& rights, const CommandFacts& command, ByteView keyspace,
+              ByteView key) {
+    return std::ranges::any_of(rights, [&](const Grant& grant) {
+        return grant.covers(keyspace) && grant.allows_key(key, KeyUse::kRead) &&
+               grant.allows_command(command.name, categories_of(command));
+    });
+}
+
 Permit::Permit(const access::Rights& rights, ByteView keyspace)
     : is_unlimited_(std::ranges::any_of(rights, &Grant::allows_everything)) {
     if (!is_unlimited_) {

@@ -37,6 +37,11 @@ CommandFacts facts_of(const Row<How>& row) {
 
 access::Categories categories_of(const CommandFacts& command);
 
+// Whether a command that finds keys by itself, such as SCAN or FEED, may show this one. As with a
+// key that a command names, one grant must allow both the command and the key.
+bool may_show(const access::Rights& rights, const CommandFacts& command, base::ByteView keyspace,
+              base::ByteView key);
+
 // Remembers what the rules say of each row, so it must always be asked about the same table.
 class Permit {
 public:

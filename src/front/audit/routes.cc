@@ -36,7 +36,8 @@ Task<Result<wire::Json>> answer_command(RouteParts parts, service::TraceQuery qu
 
 Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& request, Call& call) {
     if (std::ranges::any_of(request.keys, [&](const std::string& key) {
-            return model::is_hidden(key) || !call.turn.caller->may_see(request.keyspace, key);
+            return model::is_hidden(key) ||
+                   !call.turn.caller->may_see("trace", request.keyspace, key);
         })) {
         co_return call.fail(http::Problem::kForbidden,
                             "a trace needs the right to read each of its keys");

@@ -29,6 +29,25 @@ ByteView command_for(Permission permission) {
                                                       : "";
 }
 
+// The commands that a node answers or plans itself.
+const commands::Table<commands::Command>& commands_of_nodes() {
+    static const commands::Table<commands::Command> kOfNodes(
+        {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
+         {access::kKeyspaceAdmin, -1, commands::flag::kAdmin, commands::kNoKeys, {}, {}, {}, {}},
+         {"feed", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
+         {"trace", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
+         {"fence", -3, commands::flag::kWrite, commands::kOneKey, "coordination", {}, {}, {}},
+         {"idempotent",
+          -2,
+          commands::flag::kWrite,
+          commands::kOneKey,
+          "coordination",
+          {},
+          {},
+          {}}});
+    return kOfNodes;
+}
+
 // A page's script gets no Basic challenge, so that the browser opens no dialog of its own.
 HttpReply ask_for_credentials(const wire::HttpRequest& head, ByteView why) {
     HttpReply reply = http_problem(Problem::kNotLoggedIn, why);
@@ -132,20 +151,6 @@ HttpReply HttpCaller::deny(const Denial& denial) {
 }
 
 std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::RespArguments words) {
-    // The commands that a node answers or plans itself.
-    static const commands::Table<commands::Command> kOfNodes(
-        {{"scan", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
-         {"feed", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
-         {"trace", -1, commands::flag::kReadonly, commands::kNoKeys, "generic", {}, {}, {}},
-         {"fence", -3, commands::flag::kWrite, commands::kOneKey, "coordination", {}, {}, {}},
-         {"idempotent",
-          -2,
-          commands::flag::kWrite,
-          commands::kOneKey,
-          "coordination",
-          {},
-          {},
-          {}}});
     const access::Rights& rights = login_.user().rights;
     if (std::ranges::none_of(rights, [&](const auto& grant) { return grant.covers(keyspace); })) {
         return deny({Denial::Reason::kKeyspace, std::string(keyspace)});
@@ -153,7 +158,8 @@ std::optional<HttpReply> HttpCaller::check_command(ByteView keyspace, wire::Resp
     if (words.empty()) {
         return std::nullopt;
     }
-    const auto& table = kOfNodes.find(words[0]) != nullptr ? kOfNodes : commands::table();
+    const auto& table =
+        commands_of_nodes().find(words[0]) != nullptr ? commands_of_nodes() : commands::table();
     const commands::Command* const row = table.row_for(words);
     CHECK(row != nullptr && row->takes(words.size()));
     const auto denial = commands::Permit(rights, keyspace).check(table, *row, words);
@@ -173,6 +179,12 @@ Result<void> HttpCaller::check_keyspace(std::optional<ByteView> keyspace,
         }
     }
     return base::fail(Errc::kInvalid, note_denial(denial));
+}
+
+bool HttpCaller::may_see(ByteView command, ByteView keyspace, ByteView key) const {
+    const commands::Command* const row = commands_of_nodes().find(command);
+    CHECK(row != nullptr);
+    return commands::may_show(login_.user().rights, facts_of(*row), keyspace, key);
 }
 
 void HttpCaller::note_act(const wire::HttpRequest& request) {

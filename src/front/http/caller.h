@@ -31,16 +31,16 @@ public:
     [[nodiscard]] service::Login& login() { return login_; }
     [[nodiscard]] bool has_token() const { return has_token_; }
 
-    // Judges the request as that Redis command, one of commands::table() or of `kOfNodes`.
+    // Judges the request as that Redis command, one of commands::table() or of a node.
     // Without words it asks only whether the user has anything to do with the keyspace.
     std::optional<HttpReply> check_command(base::ByteView keyspace, wire::RespArguments words);
     // For Permission::kKeyspaceAdmin. nullopt stands for all keyspaces. The same grant must allow
     // that use of all keys, if one is given. An error has the detail for kForbidden.
     base::Result<void> check_keyspace(std::optional<base::ByteView> keyspace,
                                       std::optional<access::KeyUse> all_keys = {});
-    [[nodiscard]] bool may_see(base::ByteView keyspace, base::ByteView key) const {
-        return access::may_see(login_.user().rights, keyspace, key);
-    }
+    // As commands::may_show(), for "scan", "feed", "trace" or access::kKeyspaceAdmin.
+    [[nodiscard]] bool may_see(base::ByteView command, base::ByteView keyspace,
+                               base::ByteView key) const;
 
     // Notes a request that changes the cluster.
     void note_act(const wire::HttpRequest& request);

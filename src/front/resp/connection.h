@@ -178,10 +178,13 @@ struct Connection {
     [[nodiscard]] base::ByteView keyspace_name() const {
         return keyspace ? base::ByteView(keyspace->name) : service::kDefaultKeyspace;
     }
-    // Whether it may learn of a key that it has not named.
-    [[nodiscard]] bool may_see(base::ByteView its_keyspace, base::ByteView key) const {
+    // Whether that command may tell it of a key that it has not named.
+    template <class How>
+    [[nodiscard]] bool may_see(const commands::Row<How>& command, base::ByteView its_keyspace,
+                               base::ByteView key) const {
         return login &&
-               (permit.is_unlimited() || access::may_see(login.user().rights, its_keyspace, key));
+               (permit.is_unlimited() ||
+                commands::may_show(login.user().rights, facts_of(command), its_keyspace, key));
     }
 
     // In RESP2 a subscriber cannot tell messages from replies, so it may use only a few commands.

@@ -231,7 +231,8 @@ TEST(Rights, EachSelectorHasItsOwnKeyspaces) {
 }
 
 TEST(Rights, ScansAndNotificationsShowOnlyWhatTheUserMayRead) {
-    with_user("~app:* &* +@all", [](Stage& stage, Client& admin, Client& app) -> Task<void> {
+    const std::string rules = "~app:* &* +@all (~sec* +exists)";
+    with_user(rules, [](Stage& stage, Client& admin, Client& app) -> Task<void> {
         co_await hears(admin,
                        {{"SET secret 1", "OK"}, {"CONFIG SET notify-keyspace-events KEA", "OK"}});
         co_await hears(app, {{"RANDOMKEY", "(nil)"}, {"SET app:a 1", "OK"}});

@@ -164,7 +164,9 @@ Task<admin::ViewProgress> progress_of_view(Running& node, KeyspaceId id, Call& c
     }
     if (!first.trouble.empty()) {
         const auto reads_all = [&view](const access::Grant& grant) {
-            return grant.covers(view->source) && grant.allows_all_keys(access::KeyUse::kRead);
+            return grant.covers(view->source) && grant.allows_all_keys(access::KeyUse::kRead) &&
+                   (grant.allows_command(access::kMonitor, access::kAdminCategories) ||
+                    grant.allows_command(access::kKeyspaceAdmin, access::kAdminCategories));
         };
         progress.trouble = std::ranges::any_of(call.turn.caller->login().user().rights, reads_all)
                                ? first.trouble

@@ -3,6 +3,7 @@
 #include "access/rights.h"
 #include "base/format.h"
 #include "commands/families.h"
+#include "commands/permit.h"
 #include "commands/plan.h"
 #include "commands/replies.h"
 #include "commands/scan.h"
@@ -26,7 +27,7 @@ Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOp
         TRY(call.keys.count_walked(elements_to_match(options.pattern.value_or(""), name.size())));
         if ((!options.pattern || matches(*options.pattern, name)) &&
             (!options.type || type_name(std::to_underlying(type)) == *options.type) &&
-            (call.rights.empty() || access::may_see(rights, {}, name))) {
+            (call.rights.empty() || may_show(rights, facts_of(*row_for(call.words)), {}, name))) {
             names.push_back(name);
         }
     }

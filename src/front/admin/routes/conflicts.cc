@@ -84,7 +84,8 @@ Task<Result<ConflictGaps>> search_regions(const Parts& parts, const ListConflict
     }
     const directory::Keyspace keyspace = *parts.state().find(*id);
     search.is_wanted = [&, name = keyspace.name](const Conflict& row) {
-        return request.key.value_or(row.key) == row.key && call.turn.caller->may_see(name, row.key);
+        return request.key.value_or(row.key) == row.key &&
+               call.turn.caller->may_see(access::kKeyspaceAdmin, name, row.key);
     };
     search.from = request.id.value_or(request.from.value_or("")).substr(0, 64);
     search.is_of_one = request.id.has_value();
@@ -142,7 +143,7 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     const auto id = CO_TRY(active_keyspace(parts.state(), request.keyspace));
     const directory::Keyspace keyspace = id ? *parts.state().find(*id) : directory::Keyspace();
     const auto may_see = [&](const Conflict& row) {
-        return call.turn.caller->may_see(keyspace.name, row.key);
+        return call.turn.caller->may_see(access::kKeyspaceAdmin, keyspace.name, row.key);
     };
     service::ConflictSearch search{may_see, request.id.substr(0, 64), true};
     std::optional<Conflict> row;

@@ -41,7 +41,7 @@ world::Task<base::Result<HotList>> list_hot(const Parts& parts, const ListHot& r
     HotList list = co_await parts.watch.ask_for_heat(call.turn.budget);
     std::erase_if(list.keys, [&](const HotSpot& spot) {
         const auto key = spot.key ? spot.key : wire::from_base64(spot.key_base64.value_or(""));
-        return !key || !call.turn.caller->may_see(spot.keyspace, *key);
+        return !key || !call.turn.caller->may_see(access::kKeyspaceAdmin, spot.keyspace, *key);
     });
     for (std::vector<HotSpot>* const spots : {&list.partitions, &list.keys}) {
         std::erase_if(*spots, [&](const HotSpot& spot) {

@@ -114,7 +114,8 @@ Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& req
             const directory::Keyspace* const its = parts.state().find(one.keyspace);
             const bool is_hidden =
                 one.has_key() &&
-                !call.turn.caller->may_see(its == nullptr ? "" : its->name, name_of_key(one));
+                !call.turn.caller->may_see(access::kKeyspaceAdmin, its == nullptr ? "" : its->name,
+                                           name_of_key(one));
             if (is_hidden || (request.id && *request.id != one.id()) ||
                 (request.transaction && *request.transaction != id_text(one.transaction))) {
                 continue;

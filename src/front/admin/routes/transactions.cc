@@ -20,7 +20,7 @@ world::Task<base::Result<TransactionList>> list_transactions(const Parts& parts,
     for (TransactionInfo& one : list.transactions) {
         const auto is_hidden = [&](const HeldKey& held) {
             const auto key = held.key ? held.key : wire::from_base64(held.key_base64.value_or(""));
-            return !key || !call.turn.caller->may_see(one.keyspace, *key);
+            return !key || !call.turn.caller->may_see(access::kKeyspaceAdmin, one.keyspace, *key);
         };
         for (TransactionPart& part : one.partitions) {
             std::erase_if(part.keys, is_hidden);

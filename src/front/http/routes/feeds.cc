@@ -122,7 +122,7 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
     const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
     auto shows = [&caller = *turn.caller, name = context.keyspace_name,
                   pattern = Bytes(turn.target.find("match").value_or("*"))](base::ByteView key) {
-        return base::matches(pattern, key) && caller.may_see(name, key);
+        return base::matches(pattern, key) && caller.may_see("feed", name, key);
     };
     const auto feed = std::make_shared<Feed>(service.world(), service.cluster(),
                                              Feed::Options{.context = {.keyspace = context.keyspace,

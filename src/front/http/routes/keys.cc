@@ -54,7 +54,7 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
         }
         note_seen(*context, page->at);
         for (const service::ScannedKey& each : page->keys) {
-            if (!turn.caller->may_see(context->keyspace_name, each.key)) {
+            if (!turn.caller->may_see("scan", context->keyspace_name, each.key)) {
                 continue;
             }
             Json::Object key;

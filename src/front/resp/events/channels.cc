@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "resp/command_table.h"
 #include "resp/words.h"
 #include "service/database.h"
 #include "wire/resp/resp_writer.h"
@@ -31,12 +32,14 @@ void push_to(const std::map<std::uint64_t, Connection*>& clients,
     wire::RespWriter out(push);
     out.array(words.size());
     std::ranges::for_each(words, [&out](ByteView word) { out.bulk(word); });
+    const ByteView command = *words.begin() == "pmessage" ? "psubscribe" : "subscribe";
     for (const auto& [id, client] : clients) {
         if (client == nullptr) {
             continue;
         }
         push[0] = client->version == wire::RespVersion::k3 ? '>' : '*';
-        if (!about || client->may_see(about->keyspace, about->key)) {
+        if (!about ||
+            client->may_see(*command_table().find(command), about->keyspace, about->key)) {
             client->push(push);
         }
     }

@@ -166,7 +166,7 @@ void Tracking::hear(KeyspaceId keyspace, const model::Event& event) {
         const Connection& client = *clients_.at(id);
         if (std::ranges::any_of(client.tracked->prefixes,
                                 [&](ByteView each) { return event.name.starts_with(each); }) &&
-            client.may_see(watch.keyspace, event.name)) {
+            client.may_see(*command_table().find("client|tracking"), watch.keyspace, event.name)) {
             invalidate(id, event.name, event.text);
         }
     }

@@ -44,7 +44,7 @@ Task<base::Result<void>> say_conflicts(Turn& turn) {
     std::optional<base::ByteView> key;
     service::ConflictSearch search{[&](const commands::Conflict& row) {
         return key.value_or(row.key) == row.key &&
-               turn.client.may_see(turn.client.keyspace_name(), row.key);
+               turn.client.may_see(turn.command, turn.client.keyspace_name(), row.key);
     }};
     search.is_report = says(turn.words[1], "REPORT");
     for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {

@@ -106,7 +106,8 @@ void say_change(const model::Change& change, wire::RespWriter& out) {
 Task<Result<void>> say_feed(Turn& turn) {
     const FeedWords words = CO_TRY(feed_words(turn.words));
     const auto shows = [&](ByteView key) {
-        return matches(words.pattern, key) && turn.client.may_see(turn.client.keyspace_name(), key);
+        return matches(words.pattern, key) &&
+               turn.client.may_see(turn.command, turn.client.keyspace_name(), key);
     };
     service::Feed feed(turn.service.world(), turn.service.cluster(),
                        {.context = CO_TRY(context_of(turn)), .shows = shows, .slots = words.slots});

@@ -44,9 +44,9 @@ bool fits(const commands::ScanOptions& scan, const service::ScannedKey& key) {
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
 
-void hide_keys(const Connection& client, service::ScanPage& page) {
-    std::erase_if(page.keys, [&client](const service::ScannedKey& each) {
-        return !client.may_see(client.keyspace_name(), each.key);
+void hide_keys(const Turn& turn, service::ScanPage& page) {
+    std::erase_if(page.keys, [&turn](const service::ScannedKey& each) {
+        return !turn.client.may_see(turn.command, turn.client.keyspace_name(), each.key);
     });
 }
 
@@ -164,7 +164,7 @@ Task<void> scan(Turn& turn) {
     if (said_error(turn, page)) {
         co_return;
     }
-    hide_keys(turn.client, *page);
+    hide_keys(turn, *page);
     note_seen(turn, page->at);
     std::erase_if(page->keys, [&](const auto& each) { return !fits(scan->options, each); });
     const bool with_homes = scan->from.may_leave_out;
@@ -195,7 +195,7 @@ Task<void> keys(Turn& turn) {
     std::size_t bytes = 0;
     const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
         if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key) &&
-            turn.client.may_see(turn.client.keyspace_name(), key)) {
+            turn.client.may_see(turn.command, turn.client.keyspace_name(), key)) {
             bytes += key.size() + sizeof(Bytes);
             found.push_back(std::move(key));
         }
@@ -263,7 +263,7 @@ Task<void> randomkey(Turn& turn) {
     if (said_error(turn, page)) {
         co_return;
     }
-    hide_keys(turn.client, *page);
+    hide_keys(turn, *page);
     note_seen(turn, page->at);
     if (page->keys.empty()) {
         turn.out.null();

@@ -172,6 +172,23 @@ TEST(Feeds, ATraceNeedsItsOwnRight) {
     });
 }
 
+TEST(Feeds, TheKeysOfOneSelectorDoNotJoinTheCommandsOfAnother) {
+    with_a_feed([](Talk& talk, FeedReader& feed) -> Task<void> {
+        co_await talk.say(0,
+                          "SET sec hush, SET app:a open, "
+                          "ACL SETUSER default resetkeys ~app:* (~sec* +exists)");
+        feed.node = 1;
+        EXPECT_EQ(co_await feed.read_all(), "set app:a=open; ");
+        const admin::HttpQuestion trace{.method = "POST",
+                                        .target = "/v1/traces/default",
+                                        .body = R"({"keys":["sec"]})",
+                                        .is_json = true};
+        EXPECT_EQ((co_await ask_http(talk.world, 1, trace, 5s)).status, 403);
+        co_await talk.say(0, "ACL SETUSER default (~sec* +trace)");
+        EXPECT_SAYS((co_await ask_http(talk.world, 1, trace, 5s)).body, "hush");
+    });
+}
+
 TEST(Feeds, FlushdbIsAChangeAndLeavesTheEarlierOnes) {
     with_a_feed([](Talk& talk, FeedReader& feed) -> Task<void> {
         co_await talk.say(0, "SET a 1, FLUSHDB, SET a 2");
