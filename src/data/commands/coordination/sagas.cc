@@ -214,15 +214,18 @@ Result<void> saga_run(Invocation& call) {
     return {};
 }
 
-// The client's node adds the user's name as a fourth word. SAGA LIST does not.
+// The client's node adds the user's name as the last word. SAGA LIST, which wants no replies,
+// puts a colon before it; no user has that name.
 Result<void> saga_show(Invocation& call) {
     const model::MaybeBytes stored = TRY(part_of_saga(call.keys, Hidden::kSaga, call.words[2]));
     if (!stored) {
         call.out.null();
         return {};
     }
-    say_saga(call.words[2], TRY(decode_saga(*stored)),
-             call.words.size() > 3 ? std::optional(call.words[3]) : std::nullopt, call.out);
+    const SagaReader reader{.user = call.words.size() > 3 ? call.words.back() : "",
+                            .has_all_rights = call.rights.empty(),
+                            .wants_replies = call.words.size() == 4};
+    say_saga(call.words[2], TRY(decode_saga(*stored)), reader, call.out);
     return {};
 }
 
@@ -304,9 +307,10 @@ bool is_failed_step(const base::Error& error) {
     return error.code == base::Errc::kInvalid && error.detail.starts_with(kFailedStep);
 }
 
-void say_saga(ByteView id, const Saga& saga, std::optional<ByteView> user, wire::RespWriter& out) {
+void say_saga(ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter& out) {
     constexpr ByteView kStates[] = {"running", "compensating", "done", "compensated", "abandoned"};
-    const bool shows_replies = user == saga.user;
+    const bool is_own = !saga.user.empty() && reader.user == saga.user;
+    const bool shows_replies = is_own && reader.wants_replies;
     out.map(shows_replies ? 6 : 5);
     out.bulk("name");
     out.bulk(id);
@@ -319,7 +323,13 @@ void say_saga(ByteView id, const Saga& saga, std::optional<ByteView> user, wire:
     out.bulk("error");
     const Bytes& error =
         saga.compensation_error.empty() ? saga.step_error : saga.compensation_error;
-    error.empty() ? out.null() : out.bulk(error);
+    if (error.empty()) {
+        out.null();
+    } else if (is_own || reader.has_all_rights) {
+        out.bulk(error);
+    } else {
+        out.bulk(error.substr(0, error.find(':')) + ": only the user of the saga sees why");
+    }
     if (!shows_replies) {
         return;
     }

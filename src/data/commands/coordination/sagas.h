@@ -72,8 +72,13 @@ base::Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
 // compensated for that, so the error must come from a state that has existed.
 bool is_failed_step(const base::Error& error);
 
-// Writes the map of SAGA SHOW, as that user may see it.
-void say_saga(base::ByteView id, const Saga& saga, std::optional<base::ByteView> user,
-              wire::RespWriter& out);
+struct SagaReader {
+    base::ByteView user;
+    bool has_all_rights = false;
+    bool wants_replies = true;
+};
+// Writes the map of SAGA SHOW. Replies and errors may quote any key that the saga's user can read,
+// so they go only to that user. Errors also go to a reader with all rights.
+void say_saga(base::ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter& out);
 
 }  // namespace distkv::commands

@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         CHECK(commands::decode_saga(encode(*saga)).value() == *saga);
         base::Bytes said;
         wire::RespWriter out(said);
-        commands::say_saga("id", *saga, saga->user, out);
+        commands::say_saga("id", *saga, {saga->user}, out);
     }
     return 0;
 }

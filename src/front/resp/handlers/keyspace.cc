@@ -124,6 +124,11 @@ Task<Result<void>> say_hidden(Turn& turn, model::Hidden kind) {
             !turn.client.permit.check(command_table(), *command_table().row_for(words), words)) {
             shows.push_back(commands::call_of(words, flag::kReadonly, commands::kKeyOfSubcommand,
                                               turn.client.version));
+            if (kind == model::Hidden::kSaga) {  // What a saga shows depends on its reader.
+                auto& call = std::get<model::Call>(shows.back().action);
+                call.words.insert(call.words.end(), {":", turn.client.login.user().name});
+                call.rights = turn.client.permit.for_scripts();
+            }
         }
     }
     std::vector<model::OpReply> shown;

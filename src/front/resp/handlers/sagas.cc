@@ -114,7 +114,8 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
     }
     turn.client.seen = std::max(turn.client.seen, context->seen);
     if (saga) {
-        commands::say_saga(turn.words[2], *saga, user, turn.out);
+        commands::say_saga(turn.words[2], *saga, {user, turn.client.permit.is_unlimited()},
+                           turn.out);
     } else if (saga.error().code == base::Errc::kNotFound) {
         turn.out.error("NOTFOUND " + saga.error().detail);
     } else {
@@ -136,6 +137,7 @@ Result<void> saga_show(const Turn& turn, Plan& plan) {
     const ByteView words[] = {"saga", "show", turn.words[2], turn.client.login.user().name};
     plan.ops.push_back(
         commands::call_of(words, turn.command.flags, turn.command.keys, turn.client.version));
+    std::get<model::Call>(plan.ops.back().action).rights = turn.client.permit.for_scripts();
     plan.say = commands::say::encoded;
     return {};
 }

@@ -279,7 +279,7 @@ TEST(Sagas, ShowKeptRepliesInTheClientsVersion) {
     const Saga saga{.steps = 1, .user = "ann", .replies = {"*1\r\n$-1\r\n"}};
     base::Bytes said;
     wire::RespWriter out(said, wire::RespVersion::k3);
-    commands::say_saga("s", saga, "ann", out);
+    commands::say_saga("s", saga, {"ann"}, out);
     EXPECT_TRUE(said.ends_with("*1\r\n*1\r\n_\r\n")) << said;
 }
 

@@ -5,7 +5,7 @@
 
 #include "base/format.h"
 #include "model/slot.h"
-#include "scenario/nodes/three_nodes_test.h"
+#include "scenario/nodes/talk_test.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -137,6 +137,24 @@ TEST(SagasOnNodes, AStepDoesNotFailOnAWriteThatNeverCommits) {
         planet.mend({1}, {3});
         co_await node.world.sleep_for(5s);
         EXPECT_EQ(co_await ask_about_sagas(node.world, 2, "GET " + keys[0]), "\"1\"");
+    });
+}
+
+TEST(SagasOnNodes, KeepTheirErrorsFromOtherUsers) {
+    talk([](Talk& talk) -> Task<void> {
+        const std::string run = "SAGA RUN app:1 STEP 3 EVAL error(redis.call('get','sec')) 0";
+        co_await talk.say(0,
+                          "SET sec hush, ACL SETUSER eve on >pw ~app:* +@all, "
+                          "ACL SETUSER ann on >pw ~app:* ~sec +@all");
+        EXPECT_SAYS(co_await talk.say(0, "AUTH ann pw, " + run), "hush");
+        for (const char* line : {"SAGA SHOW app:1", "SAGA LIST", run.c_str()}) {
+            for (const std::string_view user : {"ann", "eve", "default"}) {
+                const std::string said =
+                    co_await talk.say(0, fmt::format("AUTH {} pw, {}", user, line));
+                EXPECT_SAYS(said, "step 1: ");
+                EXPECT_EQ(said.contains("hush"), user != "eve") << line << ": " << said;
+            }
+        }
     });
 }
 
