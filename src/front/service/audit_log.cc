@@ -13,6 +13,19 @@ bool is_power_of_ten(std::uint64_t number) {
     return number == 1 || (number % 10 == 0 && is_power_of_ten(number / 10));
 }
 
+void drop_one_of_busiest_user(std::deque<AuditEntry>& newest_first) {
+    std::map<base::ByteView, std::size_t> counts;
+    std::size_t most = 0;
+    auto oldest = newest_first.begin();
+    for (auto each = oldest; each != newest_first.end(); ++each) {
+        if (const std::size_t count = ++counts[each->user]; count >= most) {
+            most = count;
+            oldest = each;
+        }
+    }
+    newest_first.erase(oldest);
+}
+
 }  // namespace
 
 base::ByteView AuditEntry::kind_name() const {
@@ -49,7 +62,7 @@ void AuditLog::add(AuditEntry entry) {
     }
     if (keep && is_power_of_ten(entry.count)) {
         const auto left_out = entry.kind == AuditEntry::kRefusal
-                                  ? refusals_.admit(world_.mono_now())
+                                  ? refusals_[entry.user].admit(world_.mono_now())
                                   : std::optional<std::uint64_t>(0);
         if (left_out) {
             keep(entry, *left_out);
@@ -57,7 +70,7 @@ void AuditLog::add(AuditEntry entry) {
     }
     latest.push_front(std::move(entry));
     if (latest.size() > kEntriesMax) {
-        latest.pop_back();
+        drop_one_of_busiest_user(latest);
     }
 }
 

@@ -1,5 +1,6 @@
 // Who has logged in at this node, who was refused, and who has asked for an administrative act.
 // The latest entries of each kind stay in memory, so a flood of one kind pushes out no other.
+// Within a kind, the user with the most entries loses its oldest.
 // node/access/audit_file.h writes them to the disk.
 #pragma once
 
@@ -7,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "world/counterparts.h"
@@ -67,7 +69,7 @@ private:
     std::array<std::deque<AuditEntry>, AuditEntry::kKinds> latest_;
     std::array<std::uint64_t, AuditEntry::kKinds> totals_{};
     std::uint64_t next_id_ = 0;
-    world::LineBudget refusals_;
+    std::map<std::string, world::LineBudget> refusals_;  // By user.
     world::Counterparts<AuditLog> reactors_{world_, *this};
 };
 

@@ -1,8 +1,11 @@
 #include "node/access/audit_file.h"
 
+#include <map>
 #include <utility>
 
 #include "admin/api/audit.h"
+#include "base/digits.h"
+#include "base/format.h"
 #include "world/signal.h"
 
 namespace distkv::node {
@@ -15,46 +18,82 @@ namespace {
 constexpr const char* kAuditFile = "audit.log";
 constexpr std::uint64_t kAuditFileBytesMax = std::uint64_t{16} << 20;
 constexpr std::size_t kUnwrittenBytesMax = std::size_t{1} << 20;
+// For each user and kind of entry. One user needs three weeks to fill the shared file.
+constexpr std::size_t kAuditShareBytes = std::size_t{256} << 10;
+constexpr time::Duration kAuditShareLasts = std::chrono::hours(24);
+constexpr std::uint64_t kOwnAuditFileBytesMax = std::uint64_t{4} << 20;
+
+// A user's name may contain slashes and dots.
+std::string own_audit_file(const service::AuditEntry& entry) {
+    std::string user;
+    for (const char c : entry.user) {
+        const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+                              (c >= '0' && c <= '9') || c == '-' || c == '_';
+        user += is_plain ? std::string(1, c) : "%" + base::hex({&c, 1});
+    }
+    return fmt::format("audit-{}-{}.log", entry.kind_name(), user);
+}
 
 // Collects lines for as long as it lives.
 struct AuditLines {
-    AuditLines(world::World& world, service::AuditLog& its_log)
-        : log(its_log), added(world.scheduler()) {
-        log.keep = [this](const service::AuditEntry& entry, std::uint64_t left_out) {
-            missing += left_out;
-            if (text.size() > kUnwrittenBytesMax) {
-                ++missing;
-                return;
-            }
-            wire::Json::Object line = *admin::to_json(admin::audit_info(entry)).members();
-            if (missing > 0) {
-                line.emplace_back("left_out", std::exchange(missing, 0));
-            }
-            text += wire::Json(std::move(line)).line() + '\n';
-            added.wake_all();
-        };
+    AuditLines(world::World& its_world, service::AuditLog& its_log)
+        : world(its_world), log(its_log) {
+        log.keep = std::bind_front(&AuditLines::add, this);
     }
     ~AuditLines() { log.keep = nullptr; }
     AuditLines(const AuditLines&) = delete;
     AuditLines& operator=(const AuditLines&) = delete;
 
+    void add(const service::AuditEntry& entry, std::uint64_t left_out) {
+        const std::string own = own_audit_file(entry);
+        Share& share = shares[own];
+        if (world.mono_now() >= share.ends) {
+            share.ends = world.mono_now() + kAuditShareLasts;
+            share.bytes = 0;
+        }
+        const bool is_shared = share.bytes < kAuditShareBytes;
+        base::Bytes& text = unwritten[is_shared ? kAuditFile : own];
+        share.missing += left_out;
+        if (text.size() > kUnwrittenBytesMax) {
+            ++share.missing;
+            return;
+        }
+        wire::Json::Object line = *admin::to_json(admin::audit_info(entry)).members();
+        if (share.missing > 0) {
+            line.emplace_back("left_out", std::exchange(share.missing, 0));
+        }
+        share.bytes += is_shared ? wire::Json(line).line().size() : 0;
+        if (is_shared && share.bytes >= kAuditShareBytes) {
+            line.emplace_back("continued_in", own);
+        }
+        text += wire::Json(std::move(line)).line() + '\n';
+        added.wake_all();
+    }
+
+    struct Share {
+        time::MonoTime ends = time::MonoTime::min();
+        std::size_t bytes = 0;
+        std::uint64_t missing = 0;
+    };
+
+    world::World& world;
     service::AuditLog& log;
-    base::Bytes text;
-    std::uint64_t missing = 0;
-    world::Signal added;
+    std::map<std::string, Share> shares;           // By own_audit_file().
+    std::map<std::string, base::Bytes> unwritten;  // By file.
+    world::Signal added{world.scheduler()};
 };
 
 // Opens the file each time, so that an operator may move it away.
-Task<Result<void>> append_audit_lines(world::Disk& disk, base::Bytes lines) {
-    const auto file = CO_TRY(co_await disk.open(kAuditFile, world::OpenMode::kCreate));
+Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, base::Bytes lines) {
+    const auto file = CO_TRY(co_await disk.open(name, world::OpenMode::kCreate));
     const std::uint64_t before = file->size();
     if (const Result<void> appended = co_await file->append(std::move(lines)); !appended) {
         static_cast<void>(co_await file->truncate(before));
         co_return appended;
     }
     CO_TRY(co_await file->sync());
-    if (file->size() >= kAuditFileBytesMax) {
-        CO_TRY(co_await disk.rename(kAuditFile, std::string(kAuditFile) + ".1"));
+    if (file->size() >= (name == kAuditFile ? kAuditFileBytesMax : kOwnAuditFileBytesMax)) {
+        CO_TRY(co_await disk.rename(name, name + ".1"));
     }
     co_return co_await disk.sync_directory("");
 }
@@ -65,17 +104,21 @@ Task<void> write_audit_file(world::World& world, service::AuditLog& log) {
     using namespace std::chrono_literals;
     AuditLines lines(world, log);
     for (;;) {
-        while (lines.text.empty()) {
+        while (lines.unwritten.empty()) {
             co_await lines.added.wait();
         }
-        const std::size_t bytes = lines.text.size();
-        const Result<void> written = co_await append_audit_lines(world.disk(), lines.text);
-        if (written) {
-            lines.text.erase(0, bytes);
-        } else {
-            world.log().warn("audit_not_written", {{"why", written.error()}});
+        for (auto& [name, text] : lines.unwritten) {
+            const std::size_t bytes = text.size();
+            const Result<void> written = co_await append_audit_lines(world.disk(), name, text);
+            if (written) {
+                text.erase(0, bytes);
+            } else {
+                world.log().warn("audit_not_written", {{"why", written.error()}});
+            }
+            // Its syncs must not crowd out the log's.
+            co_await world.sleep_for(written ? 100ms : 5s);
         }
-        co_await world.sleep_for(written ? 100ms : 5s);  // Its syncs must not crowd out the log's.
+        std::erase_if(lines.unwritten, [](const auto& each) { return each.second.empty(); });
     }
 }
 
