@@ -348,6 +348,19 @@ TEST(Rights, SomebodyCanAlwaysManageUsers) {
     });
 }
 
+TEST(Rights, TheLastTwoManagersCannotBothResign) {
+    for (const char* const line : {"ACL SETUSER app off\r\n", "ACL DELUSER app\r\n"}) {
+        with_user("+@all", [line](Stage& stage, Client& admin, Client& app) -> Task<void> {
+            stage.cluster.round = 1s;
+            co_await admin.send("ACL SETUSER default off\r\n");
+            co_await stage.world.sleep_for(500ms);
+            co_await app.send(line);
+            EXPECT_EQ(co_await admin.reply(), "OK");
+            EXPECT_TRUE((co_await app.reply()).contains("no user would be left")) << line;
+        });
+    }
+}
+
 TEST(Rights, LimitsRefuseByName) {
     const std::string large(100'000, 'v');
     const std::string set_larger =

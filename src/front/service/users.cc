@@ -17,6 +17,7 @@ using world::Task;
 
 namespace {
 
+constexpr int kUserChangeAttemptsMax = 8;
 constexpr ByteView kNoManagerLeft =
     "ERR no user would be left who is on, has a password or nopass, and may run ACL SETUSER; "
     "create another one first";
@@ -184,10 +185,14 @@ bool Users::is_open() {
     return anybody != nullptr && anybody->accepts(Account::kNoPassword);
 }
 
-bool Users::has_manager_but(std::span<const std::string> names) const {
-    return std::ranges::any_of(all(), [names](const User* user) {
-        return is_manager(*user) && std::ranges::count(names, user->name) == 0;
-    });
+// Returns unchanged() for another manager, since a concurrent change could remove that one too.
+Result<SettingChange> Users::keep_manager_but(std::span<const std::string> names) const {
+    for (const User* user : all()) {
+        if (is_manager(*user) && std::ranges::count(names, user->name) == 0) {
+            return unchanged(user->name);
+        }
+    }
+    return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
 }
 
 // Returns a change that does nothing, but fails unless the user is as this node knows it.
@@ -212,9 +217,8 @@ Task<Result<SettingChange>> Users::confirm(const Login& by, std::uint64_t rights
 // Two changes of one user at once must not undo each other: that could revive a right.
 Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std::string> rules,
                               time::Budget budget) {
-    constexpr int kAttemptsMax = 8;
     const std::uint64_t rights_version = by.rights_version();
-    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    for (int attempt = 0; attempt < kUserChangeAttemptsMax; ++attempt) {
         SettingChange caller = CO_TRY(co_await confirm(by, rights_version, budget));
         const Account* const old = find(name);
         SettingChange change = unchanged(name);
@@ -223,14 +227,14 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
             return access::with_rules(user, rules, salt);
         };
         const User user = CO_TRY(co_await compute(world_, std::move(apply)));
-        if (!is_manager(user) && !has_manager_but({&name, 1})) {
-            co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
-        }
         change.text = access::to_setting(user);
         if (MUTANT(service_overwrites_users)) {
             change = {.name = change.name, .text = change.text};
         }
         std::vector<SettingChange> changes{std::move(caller), std::move(change)};
+        if (!is_manager(user)) {
+            changes.push_back(CO_TRY(keep_manager_but({&name, 1})));
+        }
         const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
         if (done || done.error().code != Errc::kNotFound) {
             follow();
@@ -242,20 +246,25 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
 
 Task<Result<std::size_t>> Users::remove(const Login& by, std::vector<std::string> names,
                                         time::Budget budget) {
-    SettingChange caller = CO_TRY(co_await confirm(by, by.rights_version(), budget));
-    if (!has_manager_but(names)) {
-        co_return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
-    }
-    std::vector<SettingChange> changes{std::move(caller)};
-    for (const User* user : all()) {
-        if (std::ranges::count(names, user->name) > 0) {
-            changes.push_back({.name = setting_of_user(user->name)});
+    const std::uint64_t rights_version = by.rights_version();
+    for (int attempt = 0; attempt < kUserChangeAttemptsMax; ++attempt) {
+        SettingChange caller = CO_TRY(co_await confirm(by, rights_version, budget));
+        SettingChange manager = CO_TRY(keep_manager_but(names));
+        std::vector<SettingChange> changes{std::move(caller), std::move(manager)};
+        for (const User* user : all()) {
+            if (std::ranges::count(names, user->name) > 0) {
+                changes.push_back({.name = setting_of_user(user->name)});
+            }
+        }
+        const std::size_t count = changes.size() - 2;
+        const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
+        if (done || done.error().code != Errc::kNotFound) {
+            follow();
+            CO_TRY(done);
+            co_return count;
         }
     }
-    const std::size_t count = changes.size() - 1;
-    CO_TRY(co_await cluster_.change_settings(std::move(changes), budget));
-    follow();
-    co_return count;
+    co_return base::fail(Errc::kRetry, "others keep changing the users");
 }
 
 }  // namespace distkv::service

@@ -135,7 +135,8 @@ private:
                                                             std::uint64_t rights_version,
                                                             time::Budget budget);
     [[nodiscard]] model::SettingChange unchanged(base::ByteView name) const;
-    [[nodiscard]] bool has_manager_but(std::span<const std::string> names) const;
+    [[nodiscard]] base::Result<model::SettingChange> keep_manager_but(
+        std::span<const std::string> names) const;
 
     world::World& world_;
     Cluster& cluster_;
