@@ -214,6 +214,7 @@ private:
     std::optional<ActiveBranch> branch_;
     lua::Spent spent_by_scripts_;
     bool sees_hidden_ = true;  // False while an action or command of a client runs.
+    std::uint8_t depth_ = 0;   // Counts the commands that are running, one within the other.
     std::uint64_t steps_ = 0;  // Counts the steps that wrote something.
     std::uint64_t walked_ = 0;
     std::size_t read_bytes_ = 0;

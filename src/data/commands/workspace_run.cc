@@ -23,6 +23,9 @@ using model::OpReply;
 
 namespace {
 
+// It protects the stack. Clients reach four: two guards, a script, and its command.
+constexpr std::uint8_t kCommandDepthMax = 16;
+
 // Sends the keyspace notifications of an action that has written.
 void notify_of(const model::Op& op, bool exists, Workspace& keys) {
     using Kind = model::Lifetime::Kind;
@@ -202,12 +205,17 @@ Result<void> Workspace::run(const Command& command, Invocation& call) {
     if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
         TRY(check_mode(command, is_active()));
     }
+    if (depth_ == kCommandDepthMax) {
+        return spoil({Errc::kInvalid, "ERR commands are nested too deeply; nothing happened"});
+    }
     TRY(spend(1));
     const std::uint64_t steps = steps_;
     static_cast<void>(next_writer());
     const auto* const make = std::get_if<MakePlan>(&command.how);
     const bool saw_hidden = std::exchange(sees_hidden_, (command.flags & flag::kHidden) != 0);
+    ++depth_;
     Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
+    --depth_;
     sees_hidden_ = saw_hidden;
     if (spoiled_ || (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps))) {
         source_.note_spoiled(call.words);

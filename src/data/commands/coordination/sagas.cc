@@ -19,6 +19,7 @@
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
+#include "wire/digest.h"
 #include "wire/resp/resp_reply.h"
 
 namespace distkv::commands {
@@ -56,6 +57,8 @@ using SagaState = Saga::State;
 
 constexpr std::int64_t kEndedSagaMs = std::int64_t{24} * 3600 * 1000;
 constexpr ByteView kFailedStep = "STEPFAILED ";
+constexpr ByteView kDamagedRecord = "damaged: its record is lost; use SAGA ABANDON";
+constexpr ByteView kDamagedSteps = "damaged: its steps cannot run; use SAGA ABANDON";
 
 Op move_of(ByteView id, std::vector<Bytes> rest, bool needs_room = false) {
     rest.insert(rest.begin(), {"saga", "run", Bytes(id)});
@@ -65,16 +68,50 @@ Op move_of(ByteView id, std::vector<Bytes> rest, bool needs_room = false) {
             .words = std::move(rest), .writes = true, .needs_room = needs_room, .is_wide = true}};
 }
 
+bool can_be_step(const Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    if (call == nullptr) {
+        return false;
+    }
+    const std::vector<ByteView> words(call->words.begin(), call->words.end());
+    const Command* const row = row_for(words);
+    if (row == nullptr || !row->takes(words.size())) {
+        return true;  // A later release may know it. Here it fails like any step.
+    }
+    if (row->group == "scripting") {
+        // Compiled code is cached by its digest, so a false one would replace another script.
+        const ByteView sha = words[row->name.starts_with("fcall") ? words.size() - 2 : 1];
+        return sha.empty() || sha == wire::sha1_hex(words.back());
+    }
+    return (row->flags & (kInternal | kBlocking)) == 0 && row->group != "pubsub" &&
+           row->name != "saga|run" && !std::holds_alternative<Container>(row->how);
+}
+
+// Stands in for a record that is missing or unreadable. It is stored only when it is abandoned.
+Saga damaged_saga() {
+    return {.steps = 1, .compensation_error = Bytes(kDamagedRecord)};
+}
+
 // A saga that has not ended, and the operations of a request that holds its steps: each command,
 // then its compensation. A Look stands for none.
 class RunningSaga {
 public:
-    static Result<RunningSaga> of(Workspace& keys, ByteView id, Saga saga, ByteView steps) {
-        std::vector<Op> ops = TRY(model::decode_request(steps)).ops;
-        if (ops.size() != 2 * saga.steps) {
-            return base::fail(base::Errc::kCorrupt, "a saga lacks some of its steps");
-        }
-        return RunningSaga(keys, id, std::move(saga), std::move(ops));
+    RunningSaga(Workspace& keys, ByteView id, Saga saga, ByteView steps)
+        : keys_(&keys),
+          id_(id),
+          saga_(std::move(saga)),
+          ops_(decode_saga_steps(steps).value_or(std::vector<Op>())) {}
+
+    // Whether the record and the steps fit together. Only then may it advance or fail.
+    [[nodiscard]] bool can_move() const {
+        return !saga_.has_ended() && ops_.size() == 2 * saga_.steps &&
+               std::holds_alternative<model::Call>(next().action) &&
+               (saga_.state != SagaState::kRunning || saga_.replies.size() <= saga_.position);
+    }
+
+    // Returns false if that is known already.
+    bool note_damage() {
+        return std::exchange(saga_.compensation_error, kDamagedSteps) != kDamagedSteps;
     }
 
     // A script may have written before it failed. Only a spoiled workspace drops that.
@@ -92,12 +129,12 @@ public:
     }
 
     void pass(Bytes reply) {
+        saga_.compensation_error.clear();
         if (saga_.state == SagaState::kRunning) {
             saga_.replies.push_back(reply.size() <= kSagaTextBytesMax ? std::move(reply)
                                                                       : "+(too long)\r\n");
             saga_.state = ++saga_.position == saga_.steps ? SagaState::kDone : saga_.state;
         } else {
-            saga_.compensation_error.clear();
             --saga_.position;
             find_compensation();
         }
@@ -123,7 +160,7 @@ public:
             set.lifetime = {model::Lifetime::Kind::kFor, kEndedSagaMs};
             TRY(keys_->act(model::hidden_key(Hidden::kRunningSaga, id_), model::Remove()));
         }
-        saga_.needs_room = !saga_.has_ended() && model::needs_room(next().action);
+        saga_.needs_room = can_move() && model::needs_room(next().action);
         saga_.changed = keys_->next_writer().dot.hlc;
         set.value = encode(saga_);
         TRY(keys_->act(model::hidden_key(Hidden::kSaga, id_), std::move(set)));
@@ -131,9 +168,6 @@ public:
     }
 
 private:
-    RunningSaga(Workspace& keys, ByteView id, Saga saga, std::vector<Op> ops)
-        : keys_(&keys), id_(id), saga_(std::move(saga)), ops_(std::move(ops)) {}
-
     static Bytes describe(ByteView what, std::uint64_t number, ByteView error) {
         return fmt::format("{} {}: {}", what, number, error).substr(0, kSagaTextBytesMax);
     }
@@ -160,13 +194,23 @@ private:
     std::vector<Op> ops_;
 };
 
-Result<model::MaybeBytes> part_of_saga(Workspace& keys, Hidden kind, ByteView id) {
-    return std::get<model::MaybeBytes>(
-        TRY(keys.act(model::hidden_key(kind, id), model::Get())).answer);
+// Returns no bytes unless the key is a string.
+Result<Bytes> part_of_saga(Workspace& keys, Hidden kind, ByteView id) {
+    const Bytes key = model::hidden_key(kind, id);
+    if (TRY(keys.type_of(key)) != crdt::Type::kString) {
+        return Bytes();
+    }
+    return std::get<model::MaybeBytes>(TRY(keys.act(key, model::Get())).answer).value_or("");
+}
+
+Result<std::optional<Saga>> stored_saga(Workspace& keys, ByteView id) {
+    const Bytes record = TRY(part_of_saga(keys, Hidden::kSaga, id));
+    return record.empty() ? std::nullopt
+                          : std::optional(decode_saga(record).value_or(damaged_saga()));
 }
 
 Result<SagaAnswer> begin_saga(Workspace& keys, ByteView id, ByteView saga, ByteView steps) {
-    RunningSaga running = TRY(RunningSaga::of(keys, id, TRY(decode_saga(saga)), steps));
+    RunningSaga running(keys, id, TRY(decode_saga(saga)), steps);
     TRY(keys.act(model::hidden_key(Hidden::kRunningSaga, id), model::Set{.value = Bytes(steps)}));
     return running.store();
 }
@@ -179,19 +223,22 @@ Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::Resp
                         "steps, or use another id",
                         in_quotes(id)));
     }
-    const bool is_current = move.size() > 1 && move[1] == std::to_string(saga.changed.word);
+    const bool is_current =
+        move.size() > 1 && move[1] == std::to_string(saga.changed.word) && saga != damaged_saga();
     if (saga.has_ended() || !(is_current || move[0] == "abandon")) {
         return SagaAnswer{std::move(saga)};
     }
-    const Bytes steps = TRY(part_of_saga(keys, Hidden::kRunningSaga, id)).value_or("");
-    RunningSaga running = TRY(RunningSaga::of(keys, id, saga, steps));
-    if (move[0] == "advance") {
+    const Bytes steps = TRY(part_of_saga(keys, Hidden::kRunningSaga, id));
+    RunningSaga running(keys, id, saga, steps);
+    if (move[0] == "abandon") {
+        running.abandon();
+    } else if (!running.can_move()) {
+        return running.note_damage() ? running.store() : SagaAnswer{std::move(saga)};
+    } else if (move[0] == "advance") {
         TRY(running.advance());
         if (MUTANT(saga_repeats_a_step)) {
             return SagaAnswer{std::move(saga)};
         }
-    } else if (move[0] == "abandon") {
-        running.abandon();
     } else if (MUTANT(saga_repeats_a_step) && move.back().empty()) {
         running.pass("+OK\r\n");
     } else if (!running.fail(move.back())) {
@@ -204,10 +251,13 @@ Result<void> saga_run(Invocation& call) {
     const ByteView id = call.words[2];
     const wire::RespArguments move = call.words.subspan(3);
     // Both keys are brought in together.
-    static_cast<void>(call.keys.open(model::hidden_key(Hidden::kRunningSaga, id)));
-    if (const model::MaybeBytes stored = TRY(part_of_saga(call.keys, Hidden::kSaga, id))) {
-        call.out.encoded(
-            base::to_bytes(TRY(move_saga(call.keys, id, TRY(decode_saga(*stored)), move))));
+    const auto steps = call.keys.type_of(model::hidden_key(Hidden::kRunningSaga, id));
+    std::optional<Saga> saga = TRY(stored_saga(call.keys, id));
+    if (TRY(steps) != crdt::Type::kNone && (!saga || saga->has_ended())) {
+        saga = damaged_saga();
+    }
+    if (saga) {
+        call.out.encoded(base::to_bytes(TRY(move_saga(call.keys, id, *std::move(saga), move))));
     } else if (move[0] == "begin" && move.size() == 3) {
         call.out.encoded(base::to_bytes(TRY(begin_saga(call.keys, id, move[1], move[2]))));
     }
@@ -217,7 +267,7 @@ Result<void> saga_run(Invocation& call) {
 // The client's node adds the user's name as the last word. SAGA LIST, which wants no replies,
 // puts a colon before it; no user has that name.
 Result<void> saga_show(Invocation& call) {
-    const model::MaybeBytes stored = TRY(part_of_saga(call.keys, Hidden::kSaga, call.words[2]));
+    const std::optional<Saga> stored = TRY(stored_saga(call.keys, call.words[2]));
     if (!stored) {
         call.out.null();
         return {};
@@ -225,7 +275,7 @@ Result<void> saga_show(Invocation& call) {
     const SagaReader reader{.user = call.words.size() > 3 ? call.words.back() : "",
                             .has_all_rights = call.rights.empty(),
                             .wants_replies = call.words.size() == 4};
-    say_saga(call.words[2], TRY(decode_saga(*stored)), reader, call.out);
+    say_saga(call.words[2], *stored, reader, call.out);
     return {};
 }
 
@@ -266,6 +316,17 @@ Bytes encode(const Saga& saga) {
 
 Result<Saga> decode_saga(ByteView bytes) {
     return base::from_bytes<Saga>(bytes, "a saga");
+}
+
+Result<std::vector<Op>> decode_saga_steps(ByteView bytes) {
+    std::vector<Op> ops = TRY(model::decode_request(bytes)).ops;
+    for (std::size_t i = 0; i < ops.size(); ++i) {
+        if (!can_be_step(ops[i]) &&
+            (i % 2 == 0 || !std::holds_alternative<model::Look>(ops[i].action))) {
+            return refuse(fmt::format("ERR step {} cannot be part of a saga", (i / 2) + 1));
+        }
+    }
+    return ops;
 }
 
 Op saga_move::begin(ByteView id, ByteView digest, ByteView user, std::vector<SagaStep> steps) {

@@ -34,7 +34,8 @@ struct Saga {
     base::Bytes digest;       // Of the steps, as the client has sent them.
     base::Bytes user;         // The user that has begun it. Only this user sees the replies.
     base::Bytes step_error;
-    base::Bytes compensation_error;    // Empty again once the compensation has succeeded.
+    // Empty again once the compensation has succeeded. A damaged saga also says here what is wrong.
+    base::Bytes compensation_error;
     std::vector<base::Bytes> replies;  // Of the steps that have run, in RESP2.
 
     bool operator==(const Saga&) const = default;
@@ -48,6 +49,10 @@ struct SagaStep {
     model::Op command;
     std::optional<model::Op> compensation;
 };
+
+// Reads the value of kRunningSaga: each command, then its compensation or a Look. A copy may have
+// brought any bytes, so it refuses steps that SAGA RUN would not take.
+base::Result<std::vector<model::Op>> decode_saga_steps(base::ByteView bytes);
 
 // The moves. A saga that exists is not begun again; with another digest the answer is MISMATCH.
 namespace saga_move {

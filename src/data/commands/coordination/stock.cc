@@ -123,7 +123,8 @@ Result<std::vector<FailedAttempt>> Stock::latest_failures(std::uint64_t count) {
     std::vector<FailedAttempt> failures;
     for (const StreamEntry& entry : TRY(stream.read(TRY(stream.entries()).last(count)))) {
         const std::vector<ByteView> words = TRY(fields_and_values_in(*entry.stored));
-        failures.push_back(TRY(base::from_bytes<FailedAttempt>(words.back(), {}, kFailureFields)));
+        const ByteView failure = words.empty() ? "" : words.back();
+        failures.push_back(TRY(base::from_bytes<FailedAttempt>(failure, {}, kFailureFields)));
     }
     std::ranges::reverse(failures);
     return failures;

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/collections/index.h"
+#include "commands/coordination/sagas.h"
 #include "commands/copies/fill.h"
 #include "commands/families.h"
 #include "commands/key_view.h"
@@ -102,6 +103,38 @@ Result<void> run_read_piece(Invocation& call) {
 
 // ---- Writing. The change is untrusted.
 
+// Nodes run sagas unasked, so their values are checked here. Other values are checked when a
+// command reads them.
+bool fits_hidden_key(model::Hidden kind, const Change& change) {
+    using enum model::Hidden;
+    const auto type = static_cast<Type>(change.type);
+    switch (kind) {
+        case kSaga:
+            return type == Type::kString && (!change.value || decode_saga(*change.value));
+        case kRunningSaga:
+            return type == Type::kString && (!change.value || decode_saga_steps(*change.value));
+        case kIdempotency:
+        case kLock:
+        case kStock:
+        case kSequence:
+        case kCursor:
+            return type == Type::kString || type == Type::kSiblings;
+        case kReservations:
+            return type == Type::kMap;
+        case kDeadlines:
+            return type == Type::kSortedSet;
+        case kFailures:
+            return type == Type::kStream;
+        case kCounter:
+            return type == Type::kBoundedCounter;
+        case kConflicts:
+        case kBacklog:
+        case kLateMerges:
+            break;
+    }
+    return false;
+}
+
 Result<void> write_element(Collection& collection, Type type, const Change::Element& element) {
     if (element.value &&
         (type == Type::kList ? !crdt::decode_position(element.name)
@@ -148,6 +181,12 @@ Result<void> run_write_piece(Invocation& call) {
     if (change.type >= crdt::kTypes || !model::travels(change.key) ||
         change.value.value_or("").size() > base::limits::kValueBytesMax) {
         return refuse("ERR no key can have this name, type or size");
+    }
+    if (const auto kind = model::hidden_kind(change.key);
+        kind && type != Type::kNone && !fits_hidden_key(*kind, change)) {
+        return refuse(
+            "ERR this key is reserved, and no node writes such a value to it; use an unchanged "
+            "copy");
     }
     Workspace& keys = call.keys;
     const Type found = look_at(TRY(keys.open(change.key))->core, keys.now()).type;
