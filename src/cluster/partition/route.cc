@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
+#include "commands/coordination/sagas.h"
 #include "commands/copies/fill.h"
 #include "commands/table.h"
 #include "consistency/need.h"
@@ -95,6 +96,9 @@ Result<void> check_route(const GroupState& state, const Request& request) {
         for (const model::Op& op : request.ops) {
             if (model::is_wide(op) || !has_key_for_slot(op)) {  // An evaluation checks the others.
                 for (const base::ByteView key : commands::keys_named_by(op)) {
+                    TRY(check_prefix(state, key));
+                }
+                for (const base::Bytes& key : commands::keys_of_saga_steps(op)) {
                     TRY(check_prefix(state, key));
                 }
             }

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "commands/coordination/sagas.h"
 #include "commands/table.h"
 #include "world/scope.h"
 
@@ -45,7 +46,8 @@ Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
     const auto leaves = [&](const Op& op) {
         return is_elsewhere(op.key) ||
                (model::is_wide(op) &&
-                std::ranges::any_of(commands::keys_named_by(op), is_elsewhere));
+                (std::ranges::any_of(commands::keys_named_by(op), is_elsewhere) ||
+                 std::ranges::any_of(commands::keys_of_saga_steps(op), is_elsewhere)));
     };
     if (std::ranges::any_of(ops, leaves) ||
         std::ranges::any_of(watched, is_elsewhere, &model::Watched::key)) {

@@ -356,6 +356,20 @@ Op saga_move::abandon(ByteView id) {
     return move_of(id, {"abandon"});
 }
 
+std::vector<Bytes> keys_of_saga_steps(const Op& op) {
+    std::vector<Bytes> keys;
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    if (call != nullptr && call->words.size() == 6 && call->words[0] == "saga" &&
+        call->words[3] == "begin") {
+        for (const Op& step : decode_saga_steps(call->words[5]).value_or(std::vector<Op>())) {
+            for (const ByteView key : keys_named_by(step)) {
+                keys.emplace_back(key);
+            }
+        }
+    }
+    return keys;
+}
+
 Result<SagaAnswer> saga_answer_in(const model::OpReply& reply) {
     const ByteView bytes = TRY(bytes_in(reply));
     if (bytes.empty()) {

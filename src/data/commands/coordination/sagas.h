@@ -66,6 +66,10 @@ model::Op fail(base::ByteView id, const Saga& seen, base::ByteView error);
 model::Op abandon(base::ByteView id);
 }  // namespace saga_move
 
+// Returns the keys of the steps if the operation begins a saga. The steps are stored with the id,
+// values and all, so these keys must belong to the keyspace of the id: another may be pinned.
+std::vector<base::Bytes> keys_of_saga_steps(const model::Op& op);
+
 struct SagaAnswer {
     Saga saga;
     bool has_moved = false;  // This move has changed it.
