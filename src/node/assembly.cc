@@ -429,7 +429,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
                               *storage.partitions, services.replicator, knowledge.copy,
                               plane.probes, plane.failovers, services.coordinator.heat(),
-                              services.coordinator.border()});
+                              services.coordinator.border(), services.service.sagas()});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);

@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "admin/api/audit.h"
+#include "admin/api/transactions.h"
 #include "admin/api/views.h"
 #include "base/format.h"
+#include "base/log.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/machine.h"
@@ -216,7 +218,8 @@ Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
 }
 
-// Only its partitions know how a view stands. An unhealthy cluster would keep this waiting.
+// Only its partitions know how a view or a saga stands. An unhealthy cluster would keep this
+// waiting.
 Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
     ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
     if (status.healthy) {
@@ -226,6 +229,14 @@ Task<Result<void>> cluster_status(const AdminClient& client, const Output& outpu
                 status.verdict += fmt::format(" But view '{}' has stopped: see `distkv view list`.",
                                               view.definition.name);
             }
+        }
+        const auto parked = co_await client.ask(admin::kListParkedSagas);
+        if (parked && !parked->sagas.empty()) {
+            const admin::ParkedSaga& first = parked->sagas.front();
+            status.verdict +=
+                fmt::format(" But {} in keyspace '{}' is parked: {}.{} See `distkv saga list`.",
+                            first.id ? "saga " + base::quoted(*first.id) : "a saga", first.keyspace,
+                            first.why, parked->sagas.size() > 1 ? " Others are parked too." : "");
         }
     }
     co_return show(status, print_status, output);

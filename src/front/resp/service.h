@@ -90,7 +90,7 @@ private:
     ScriptCache scripts_;
     Libraries libraries_;
     RespSessions sessions_{.world = world()};
-    service::Sagas sagas_{world(), cluster()};
+    service::Sagas sagas_{world(), cluster(), users()};
     Waiters waiters_;
     Channels channels_;
     Tracking tracking_;

@@ -20,6 +20,9 @@ constexpr time::Duration kSagaPauseMin = std::chrono::milliseconds(10);
 constexpr time::Duration kSagaPauseMax = std::chrono::seconds(2);
 constexpr time::Duration kSagaStall = std::chrono::seconds(1);
 
+constexpr ByteView kSagaLacksUser = "its user is deleted, off, or without rights in the keyspace";
+constexpr ByteView kSagaFails = "a compensation fails, or the saga is damaged";
+
 }  // namespace
 
 Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
@@ -36,10 +39,34 @@ Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
     co_return answer;
 }
 
+// The cluster's own sagas, which compensate orphans, have no user and all rights.
+Result<base::Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
+    if (saga.user.empty()) {
+        return base::Bytes();
+    }
+    users_.follow();
+    const Account* const account = users_.find(saga.user);
+    access::Rights here;
+    if (account != nullptr && account->user.is_enabled) {
+        for (const access::Grant& grant : account->user.rights) {
+            if (std::ranges::any_of(name.keyspaces,
+                                    [&grant](ByteView one) { return grant.covers(one); })) {
+                TRY(here.emplace_back(grant).apply("allkeyspaces"));
+            }
+        }
+    }
+    if (here.empty()) {
+        return base::fail(Errc::kInvalid, base::Bytes(kSagaLacksUser));
+    }
+    return access::to_text(here);
+}
+
 // A kInvalid is the step's own error, or a limit that it has passed. If instead it blames the
 // session, the clock or the deadline, the second move is refused for the same reason.
-Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga) {
-    Result<SagaAnswer> answer = co_await send(context, commands::saga_move::advance(id, saga));
+Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga,
+                                     base::Bytes rights) {
+    Result<SagaAnswer> answer =
+        co_await send(context, commands::saga_move::advance(id, saga, rights));
     if (!answer && answer.error().code == Errc::kInvalid) {
         answer = co_await send(context, commands::saga_move::fail(id, saga, answer.error().detail));
     } else if (answer && MUTANT(saga_repeats_a_step)) {
@@ -48,10 +75,14 @@ Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const
     co_return answer;
 }
 
-Task<Result<Saga>> Sagas::run(model::Context& context, ByteView id, Saga saga) {
+Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Saga saga) {
     time::Duration pause = kSagaPauseMin;
     while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
-        Result<SagaAnswer> answer = co_await step(context, id, saga);
+        const Result<base::Bytes> rights = rights_of(name, saga);
+        if (!rights) {
+            break;
+        }
+        Result<SagaAnswer> answer = co_await step(context, name.id, saga, *rights);
         // LOST would say that nothing has happened. The session hears it with its next request.
         if (!answer && model::is_lost_in_failover(answer.error())) {
             co_return base::fail(Errc::kUnknown,
@@ -79,15 +110,27 @@ Task<Result<Saga>> Sagas::run(model::Context& context, ByteView id, Saga saga) {
 }
 
 // If another runner has moved the saga meanwhile, the first step does nothing.
-Task<void> Sagas::resume(model::Context& context, ByteView id) {
+Task<ByteView> Sagas::resume(model::Context& context, const SagaName& name, bool is_parked) {
     context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
-    Result<SagaAnswer> answer = co_await send(context, commands::saga_move::look(id));
-    co_await world_.sleep_for(kSagaStall);
+    Result<SagaAnswer> answer = co_await send(context, commands::saga_move::look(name.id));
+    if (!is_parked) {
+        co_await world_.sleep_for(kSagaStall);
+    }
     for (bool is_first = true; answer && !answer->saga.has_ended(); is_first = false) {
         context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
         const Saga saga = std::move(answer->saga);
-        answer = co_await step(context, id, saga);
-        if (!answer || !answer->has_moved || !answer->saga.compensation_error.empty()) {
+        const Result<base::Bytes> rights = rights_of(name, saga);
+        if (!rights) {
+            co_return kSagaLacksUser;
+        }
+        if (!is_parked && !saga.compensation_error.empty()) {
+            co_return kSagaFails;
+        }
+        answer = co_await step(context, name.id, saga, *rights);
+        if (answer && !answer->saga.has_ended() && !answer->saga.compensation_error.empty()) {
+            co_return kSagaFails;
+        }
+        if (!answer || !answer->has_moved) {
             break;
         }
         if (is_first) {
@@ -95,6 +138,7 @@ Task<void> Sagas::resume(model::Context& context, ByteView id) {
             world_.mark(world::Mark::kSagaResumed);
         }
     }
+    co_return ByteView();
 }
 
 }  // namespace distkv::service

@@ -1,11 +1,16 @@
-// Runs sagas (commands/coordination/sagas.h) by sending their moves. It keeps nothing of a saga, so
-// any number of nodes may run the same one, and any of them may die.
+// Runs sagas (commands/coordination/sagas.h) by sending their moves. A saga needs nothing that is
+// kept here, so any number of nodes may run the same one, and any of them may die.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "commands/coordination/sagas.h"
 #include "service/cluster.h"
+#include "service/users.h"
 #include "world/world.h"
 
 namespace distkv::service {
@@ -18,31 +23,48 @@ struct SagaCounts {
     std::uint64_t resumed = 0;
 };
 
+struct SagaName {
+    base::Bytes id;
+    // The names by which a user may have rights to its keyspace. A child also has its parent's.
+    std::vector<std::string> keyspaces;
+};
+
 class Sagas {
 public:
-    Sagas(world::World& world, Cluster& cluster) : world_(world), cluster_(cluster) {}
+    Sagas(world::World& world, Cluster& cluster, Users& users)
+        : world_(world), cluster_(cluster), users_(users) {}
 
     // All three raise `context.seen` to what they have seen.
     //
     // Sends one move. Errors are those of Cluster::run() and of commands::saga_answer_in().
     world::Task<base::Result<commands::SagaAnswer>> send(model::Context& context, model::Op move);
 
-    // Runs a saga until it has ended or the budget is spent, and returns it as it was last seen.
+    // Runs a saga until it has ended, its user is gone or the budget is spent, and returns it as
+    // it was last seen.
     // It fails only if the saga is gone, or if the session must hear of a loss.
-    world::Task<base::Result<commands::Saga>> run(model::Context& context, base::ByteView id,
+    world::Task<base::Result<commands::Saga>> run(model::Context& context, const SagaName& name,
                                                   commands::Saga saga);
 
     // Watches a saga for a second. If no other runner moves it, runs it while it makes progress.
-    world::Task<void> resume(model::Context& context, base::ByteView id);
+    // Returns why it must be parked, or no text. A failing compensation may be costly, so it is
+    // repeated only if the saga `is_parked` and has its turn.
+    world::Task<base::ByteView> resume(model::Context& context, const SagaName& name,
+                                       bool is_parked = false);
+
+    // The sagas that this reactor has parked, by keyspace and id, each with the reason.
+    std::map<std::pair<model::KeyspaceId, base::Bytes>, base::ByteView> parked;
 
     [[nodiscard]] const SagaCounts& counts() const { return counts_; }
 
 private:
     world::Task<base::Result<commands::SagaAnswer>> step(model::Context& context, base::ByteView id,
-                                                         const commands::Saga& saga);
+                                                         const commands::Saga& saga,
+                                                         base::Bytes rights);
+    base::Result<base::Bytes> rights_of(const SagaName& name, const commands::Saga& saga);
 
     world::World& world_;
     Cluster& cluster_;
+    Users& users_;
     SagaCounts counts_;
 };
 

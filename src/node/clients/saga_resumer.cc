@@ -17,6 +17,9 @@ namespace {
 constexpr time::Duration kFindSagasEvery = std::chrono::seconds(1);
 constexpr time::Duration kFindSagasTimeout = std::chrono::seconds(5);  // For a page.
 constexpr std::size_t kResumedAtOnceMax = 256;
+// Each failed turn of a parked saga makes the pause before the next one longer.
+constexpr time::Duration kParkedPauseGrowsBy = std::chrono::milliseconds(500);
+constexpr time::Duration kParkedPauseMax = std::chrono::seconds(30);
 
 std::vector<GroupId> homes_with_sagas(const Running& node) {
     std::vector<GroupId> homes;
@@ -33,10 +36,24 @@ std::vector<GroupId> homes_with_sagas(const Running& node) {
 
 class SagaResumer {
 public:
-    explicit SagaResumer(Running& node) : node_(node) {}
+    explicit SagaResumer(Running& node) : node_(node) {
+        tasks_.spawn("parked_sagas", retry_parked());
+    }
+
+    Task<void> look_at_all() {
+        std::set<Name> found;
+        for (const GroupId group : homes_with_sagas(node_)) {
+            static_cast<void>(co_await look_at(group, found));  // The next round tries again.
+        }
+        std::erase_if(sagas_.parked,
+                      [&found](const auto& each) { return !found.contains(each.first); });
+    }
+
+private:
+    using Name = std::pair<model::KeyspaceId, base::Bytes>;
 
     // It scans the replica here. The coordinator would ask later partitions too, and wake them.
-    Task<base::Result<void>> look_at(GroupId group) {
+    Task<base::Result<void>> look_at(GroupId group, std::set<Name>& found) {
         const partition::GroupState state =
             CO_TRY(node_.partitions.replicas.here(group)).machine.now().state;
         model::Scan scan{.context = {.keyspace = state.keyspace, .level = model::Level::kEventual},
@@ -52,8 +69,9 @@ public:
                 while (busy_.size() >= kResumedAtOnceMax) {
                     co_await ended_.wait();
                 }
-                if (Name name(state.keyspace, model::name_in(each.key));
-                    busy_.insert(name).second) {
+                Name name(state.keyspace, model::name_in(each.key));
+                found.insert(name);
+                if (!sagas_.parked.contains(name) && busy_.insert(name).second) {
                     tasks_.spawn("resume_saga", resume(std::move(name)));
                 }
             }
@@ -62,17 +80,46 @@ public:
         co_return base::Result<void>();
     }
 
-private:
-    using Name = std::pair<model::KeyspaceId, base::Bytes>;
+    // Parked sagas take turns, so their cost does not grow with their number.
+    Task<void> retry_parked() {
+        time::Duration pause = kFindSagasEvery;
+        for (Name name;;) {
+            if (sagas_.parked.empty()) {
+                pause = kFindSagasEvery;
+                co_await ended_.wait();
+                continue;
+            }
+            const auto next = sagas_.parked.upper_bound(name);
+            name = (next == sagas_.parked.end() ? sagas_.parked.begin() : next)->first;
+            co_await resume(name);
+            if (sagas_.parked.contains(name)) {
+                co_await node_.world.sleep_for(pause);
+                pause = std::min(pause + kParkedPauseGrowsBy, kParkedPauseMax);
+            }
+        }
+    }
 
     Task<void> resume(Name name) {
+        const directory::State& state = node_.directory.state();
+        service::SagaName saga{name.second, {}};
+        for (const auto* its = state.find(name.first); its != nullptr;
+             its = state.find(its->parent)) {
+            saga.keyspaces.push_back(its->name);
+        }
         model::Context context{.keyspace = name.first, .client = {.name = "saga"}};
-        co_await node_.service.sagas().resume(context, name.second);
+        const base::ByteView why =
+            co_await sagas_.resume(context, saga, sagas_.parked.contains(name));
+        if (why.empty()) {
+            sagas_.parked.erase(name);
+        } else {
+            sagas_.parked[name] = why;
+        }
         busy_.erase(name);
         ended_.wake_all();
     }
 
     Running& node_;
+    service::Sagas& sagas_ = node_.service.sagas();
     std::set<Name> busy_;
     world::Signal ended_{node_.world.scheduler()};
     world::Scope tasks_{node_.world.scheduler()};  // Last, so its tasks end first.
@@ -84,9 +131,7 @@ Task<void> resume_sagas(Running& node) {
     SagaResumer resumer(node);
     for (;;) {
         co_await node.world.sleep_for(kFindSagasEvery);
-        for (const GroupId group : homes_with_sagas(node)) {
-            static_cast<void>(co_await resumer.look_at(group));  // The next round tries again.
-        }
+        co_await resumer.look_at_all();
     }
 }
 

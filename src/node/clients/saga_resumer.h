@@ -1,4 +1,5 @@
 // Resumes the sagas of the partitions whose home this node leads, if no other runner moves them.
+// A saga that cannot go on is *parked*: status names it, and it is retried only now and then.
 #pragma once
 
 #include "node/assembly.h"

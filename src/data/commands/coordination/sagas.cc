@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/families.h"
+#include "commands/permit.h"
 #include "commands/replies.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
@@ -115,8 +116,12 @@ public:
     }
 
     // A script may have written before it failed. Only a spoiled workspace drops that.
-    Result<void> advance() {
-        model::OpReply reply = TRY(keys_->run(next()));
+    Result<void> advance(ByteView rights) {
+        Op op = next();
+        if (!rights.empty()) {
+            TRY(limit_to(rights, std::get<model::Call>(op.action)));
+        }
+        model::OpReply reply = TRY(keys_->run(op));
         if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
             return spoil(error->detail);
         }
@@ -181,6 +186,18 @@ private:
             {base::Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
     }
 
+    // A script is judged by the commands that it runs, since EVALSHA is stored as EVAL.
+    Result<void> limit_to(ByteView rights, model::Call& call) {
+        call.rights = rights;
+        const std::vector<ByteView> words(call.words.begin(), call.words.end());
+        const Command* const row = row_for(words);
+        if (row == nullptr || !row->takes(words.size()) || row->group == "scripting") {
+            return {};
+        }
+        const auto denial = Permit::of_script(rights).check(table(), *row, words);
+        return denial ? spoil("NOPERM The user of this saga " + denial->text()) : Result<void>();
+    }
+
     void find_compensation() {
         while (saga_.position > 0 && std::holds_alternative<model::Look>(next().action)) {
             --saga_.position;
@@ -216,7 +233,8 @@ Result<SagaAnswer> begin_saga(Workspace& keys, ByteView id, ByteView saga, ByteV
 }
 
 // `move` holds the words after the id.
-Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::RespArguments move) {
+Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::RespArguments move,
+                             ByteView rights) {
     if (move[0] == "begin" && move.size() == 3 && TRY(decode_saga(move[1])).digest != saga.digest) {
         return refuse(
             fmt::format("MISMATCH the saga {} exists, and has other steps; send the same "
@@ -235,7 +253,7 @@ Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::Resp
     } else if (!running.can_move()) {
         return running.note_damage() ? running.store() : SagaAnswer{std::move(saga)};
     } else if (move[0] == "advance") {
-        TRY(running.advance());
+        TRY(running.advance(rights));
         if (MUTANT(saga_repeats_a_step)) {
             return SagaAnswer{std::move(saga)};
         }
@@ -257,7 +275,8 @@ Result<void> saga_run(Invocation& call) {
         saga = damaged_saga();
     }
     if (saga) {
-        call.out.encoded(base::to_bytes(TRY(move_saga(call.keys, id, *std::move(saga), move))));
+        call.out.encoded(
+            base::to_bytes(TRY(move_saga(call.keys, id, *std::move(saga), move, call.rights))));
     } else if (move[0] == "begin" && move.size() == 3) {
         call.out.encoded(base::to_bytes(TRY(begin_saga(call.keys, id, move[1], move[2]))));
     }
@@ -343,8 +362,10 @@ Op saga_move::look(ByteView id) {
     return advance(id, {});  // No saga has changed at 0.
 }
 
-Op saga_move::advance(ByteView id, const Saga& seen) {
-    return move_of(id, {"advance", std::to_string(seen.changed.word)}, seen.needs_room);
+Op saga_move::advance(ByteView id, const Saga& seen, ByteView rights) {
+    Op move = move_of(id, {"advance", std::to_string(seen.changed.word)}, seen.needs_room);
+    std::get<model::Call>(move.action).rights = rights;
+    return move;
 }
 
 Op saga_move::fail(ByteView id, const Saga& seen, ByteView error) {

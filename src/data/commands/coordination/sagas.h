@@ -60,7 +60,8 @@ model::Op begin(base::ByteView id, base::ByteView digest, base::ByteView user,
                 std::vector<SagaStep> steps);
 model::Op look(base::ByteView id);
 // Runs the next step or compensation. If that fails, so does the whole request, with kInvalid.
-model::Op advance(base::ByteView id, const Saga& seen);
+// `rights` are those that the saga's user has now, as in model::Call.
+model::Op advance(base::ByteView id, const Saga& seen, base::ByteView rights = {});
 // Records why advance() has failed.
 model::Op fail(base::ByteView id, const Saga& seen, base::ByteView error);
 model::Op abandon(base::ByteView id);

@@ -1,4 +1,5 @@
 // The operation that tells who holds locks, and who waits. See docs/operate/locks.md.
+// Another lists the sagas that cannot go on. See docs/guide/sagas.md.
 #pragma once
 
 #include "admin/api/operation.h"
@@ -81,5 +82,29 @@ struct TransactionList {
 inline constexpr Operation<ListTransactions, TransactionList> kListTransactions{
     {"listTransactions", "GET", "/v1/transactions", Permission::kKeyspaceAdmin,
      "Lists the transactions under way, the keys that they hold, and who waits for those."}};
+
+struct ParkedSaga {
+    std::string keyspace;
+    std::string why;
+    std::optional<std::string> id = {};
+    std::optional<std::string> id_base64 = {};
+    Fields fields() {
+        return {{"keyspace", keyspace},
+                maybe({"id", id, "Only for an administrator of that key, and inside its pin."}),
+                maybe({"id_base64", id_base64}),
+                {"why", why}};
+    }
+};
+struct ParkedSagas {
+    std::vector<ParkedSaga> sagas = {};
+    std::vector<base::NodeId> unanswered = {};
+    Fields fields() {
+        return {{"sagas", sagas, "At most 100 of each reactor."},
+                {"unanswered", unanswered, "The partitions that these nodes lead are missing."}};
+    }
+};
+inline constexpr Operation<NoFields, ParkedSagas> kListParkedSagas{
+    {"listParkedSagas", "GET", "/v1/parked-sagas", Permission::kMonitor,
+     "Lists the sagas that cannot go on, and says why."}};
 
 }  // namespace distkv::admin

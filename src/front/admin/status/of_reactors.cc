@@ -28,6 +28,31 @@ Task<TransactionList> RegionWatch::node_transactions(ListTransactions asked, bas
     co_return joined(co_await reactors_.ask_all(work), asked.limit);
 }
 
+std::vector<ParkedSaga> RegionWatch::own_parked(base::NodeId asker) const {
+    constexpr std::size_t kListedMax = 100;
+    std::vector<ParkedSaga> all;
+    for (const auto& [name, why] : parts_.sagas.parked) {
+        const directory::Keyspace* const keyspace = parts_.copy.state().find(name.first);
+        if (keyspace != nullptr && all.size() < kListedMax) {
+            all.push_back({keyspace->name, std::string(why)});
+            if (parts_.border.admits(asker, name.first)) {
+                show_bytes(name.second, all.back().id, all.back().id_base64);
+            }
+        }
+    }
+    return all;
+}
+
+Task<std::vector<ParkedSaga>> RegionWatch::node_parked(base::NodeId asker) {
+    auto each =
+        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_parked(asker); });
+    std::vector<ParkedSaga> all;
+    for (std::vector<ParkedSaga>& one : each) {
+        std::ranges::move(one, std::back_inserter(all));
+    }
+    co_return all;
+}
+
 Task<NodeLedger> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
     auto each =
         co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_ledger(keyspace); });

@@ -27,6 +27,7 @@ constexpr const char* kHeatQuestion = "\x04";
 constexpr const char* kLedgerQuestion = "\x05";
 constexpr const char* kLinksQuestion = "\x06";
 constexpr const char* kRevisionQuestion = "\x07";
+constexpr const char* kParkedQuestion = "\x08";
 
 constexpr time::Duration kDirectorySpreadsWithin = 3s;
 
@@ -93,6 +94,9 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             if (question.starts_with(kLedgerQuestion)) {
                 const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
                 co_return to_json(co_await node_ledger(asked)).line();
+            }
+            if (question == kParkedQuestion) {
+                co_return to_json(co_await node_parked(from.node)).line();
             }
             if (question == kLinksQuestion) {
                 co_return to_json(own_links()).line();
@@ -352,6 +356,22 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
     co_return all;
 }
 
+Task<ParkedSagas> RegionWatch::ask_for_parked(time::Budget budget) {
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
+    std::map<NodeId, base::Bytes> answers = co_await answers_of(
+        nodes, kParkedQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    ParkedSagas all;
+    all.sagas = co_await node_parked(parts_.world.node());
+    for (const NodeId node : nodes) {
+        if (auto more = from_json<std::vector<ParkedSaga>>(answers[node])) {
+            std::ranges::move(*more, std::back_inserter(all.sagas));
+        } else if (node != parts_.world.node()) {
+            all.unanswered.push_back(node);
+        }
+    }
+    co_return all;
+}
+
 std::vector<RoundTrip> RegionWatch::own_links() const {
     const directory::State& state = parts_.copy.state();
     const directory::Member* const here = state.find(parts_.world.node());
@@ -433,7 +453,8 @@ Task<std::map<NodeId, base::Bytes>> RegionWatch::answers_of(std::set<NodeId> nod
     std::map<NodeId, base::Bytes> answers;
     // A detour might lead these keys out of their pin.
     const bool names_keys =
-        (question.starts_with(kLocksQuestion) || question == kHeatQuestion) &&
+        (question.starts_with(kLocksQuestion) || question == kHeatQuestion ||
+         question == kParkedQuestion) &&
         std::ranges::any_of(parts_.copy.state().contents().keyspaces,
                             [](const auto& at) { return at.second.pin.is_set(); });
     const auto ask_one = [&](NodeId node) -> Task<void> {

@@ -4,7 +4,7 @@
 // answer is a TransactionList, both in JSON. Byte 4 asks for a HotList. Byte 5 and the id of a
 // keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
 // Byte 6 asks for the percentiles of links, as RoundTrips. Byte 7 and a revision of the directory
-// are answered when the node has that revision.
+// are answered when the node has that revision. Byte 8 asks for a list of ParkedSaga.
 #pragma once
 
 #include <set>
@@ -20,6 +20,7 @@
 #include "coordinator/border.h"
 #include "coordinator/heat.h"
 #include "replication/replicator.h"
+#include "service/sagas.h"
 
 namespace distkv::admin {
 
@@ -37,6 +38,7 @@ public:
         const control::Failovers& failovers;
         coordinator::Heat& heat;
         const coordinator::Border& border;
+        const service::Sagas& sagas;
     };
     explicit RegionWatch(const Parts& parts);
 
@@ -53,6 +55,9 @@ public:
 
     // Returns the spots of all nodes that answer within a second, side by side.
     world::Task<HotList> ask_for_heat(time::Budget budget);
+
+    // Returns the parked sagas of all nodes that answer within a second.
+    world::Task<ParkedSagas> ask_for_parked(time::Budget budget);
 
     // Adds the nodes that answer within a second, and names the others.
     world::Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
@@ -83,6 +88,7 @@ private:
                                                                 time::Duration timeout);
     [[nodiscard]] std::vector<RoundTrip> own_links() const;
     [[nodiscard]] HotList own_heat(base::NodeId asker) const;
+    [[nodiscard]] std::vector<ParkedSaga> own_parked(base::NodeId asker) const;
     TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
     [[nodiscard]] NodeLedger own_ledger(model::KeyspaceId keyspace) const;
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
@@ -97,6 +103,7 @@ private:
     world::Task<RegionReport> node_report();
     world::Task<HotList> node_heat(base::NodeId asker);
     world::Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
+    world::Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
     world::Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
     world::Task<void> await_reactors();
 

@@ -110,7 +110,9 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
     Result<Saga> saga = first ? Result<Saga>(std::move(first->saga))
                               : Result<Saga>(std::unexpected(std::move(first).error()));
     if (saga) {
-        saga = co_await sagas.run(*context, turn.words[2], *std::move(saga));
+        const service::SagaName name{base::Bytes(turn.words[2]),
+                                     {std::string(turn.client.keyspace_name())}};
+        saga = co_await sagas.run(*context, name, *std::move(saga));
     }
     turn.client.seen = std::max(turn.client.seen, context->seen);
     if (saga) {

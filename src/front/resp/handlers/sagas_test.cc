@@ -45,6 +45,11 @@ Task<Saga> begin_two_increments(Stage& stage) {
     co_return (co_await stage.service.sagas().send(context, two_increments())).value().saga;
 }
 
+Task<void> resume_saga(service::Sagas& sagas, model::Context& context) {
+    const service::SagaName name{"s", {"default"}};
+    EXPECT_EQ(co_await sagas.resume(context, name), "");
+}
+
 // Its compensation fails while `lock` is a list.
 constexpr const char* kStuckSaga = "SAGA RUN s STEP 2 INCR n UNDO 2 INCR lock STEP 3 LPUSH n x\r\n";
 
@@ -112,6 +117,25 @@ TEST(Sagas, CanBeAbandoned) {
     });
 }
 
+TEST(Sagas, StopWhenTheUserOfTheirClientIsDeleted) {
+    talk([](Stage& stage, Client& admin) -> Task<void> {
+        co_await admin.ask("RPUSH lock x");
+        co_await admin.ask("ACL SETUSER app on >pw ~* +@all");
+        Client app = co_await stage.connect();
+        co_await app.ask("AUTH app pw");
+        co_await app.send(kStuckSaga);
+        co_await stage.world.sleep_for(1s);
+        co_await admin.send(kStuckSaga);  // It joins, but lends the saga no rights.
+        co_await stage.world.sleep_for(1s);
+        Client other = co_await stage.connect();
+        co_await other.ask("ACL DELUSER app");
+        co_await other.ask("DEL lock");
+        EXPECT_TRUE((co_await admin.reply()).contains("compensating"));
+        co_await stage.world.sleep_for(5s);
+        EXPECT_EQ(co_await other.ask("EXISTS lock"), "0");
+    });
+}
+
 TEST(Sagas, IgnoreLateMoves) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         const Saga begun = co_await begin_two_increments(stage);
@@ -163,12 +187,12 @@ TEST(Sagas, AreResumedOnlyIfNobodyMovesThem) {
         model::Context other = context;
         service::Sagas& sagas = stage.service.sagas();
         world::Scope watching(stage.world.scheduler());
-        watching.spawn("resume", sagas.resume(other, "s"));
+        watching.spawn("resume", resume_saga(sagas, other));
         co_await stage.world.sleep_for(500ms);
         EXPECT_TRUE(co_await sagas.send(context, saga_move::advance("s", begun)));
         co_await watching.join();
         EXPECT_EQ(co_await client.ask("GET n"), "\"1\"");
-        co_await sagas.resume(context, "s");
+        co_await resume_saga(sagas, context);
         EXPECT_EQ(co_await client.ask("GET n"), "\"2\"");
         EXPECT_EQ(sagas.counts().resumed, 1U);
         EXPECT_EQ(sagas.counts().done, 1U);
@@ -190,11 +214,12 @@ TEST(Sagas, AreKeptForADayAfterTheirEnd) {
     bool has_ended = false;
     sim::Planet planet(sim::one_calm_node(50h), [&](world::World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
-        service::Sagas sagas(world, cluster);
+        service::Users users(world, cluster);
+        service::Sagas sagas(world, cluster, users);
         model::Context context{.keyspace = {1}};
         EXPECT_TRUE(co_await sagas.send(context, two_increments()));
         co_await world.sleep_for(25h);
-        co_await sagas.resume(context, "s");
+        co_await resume_saga(sagas, context);
         co_await world.sleep_for(24h - 1s);
         EXPECT_TRUE(co_await sagas.send(context, saga_move::look("s")));
         co_await world.sleep_for(2s);

@@ -1,9 +1,11 @@
 // Sagas on three nodes. Keys a, b and c are in three partitions.
 #include <ranges>
+#include <set>
 
 #include <gtest/gtest.h>
 
 #include "base/format.h"
+#include "commands/scripts.h"
 #include "model/slot.h"
 #include "scenario/nodes/talk_test.h"
 
@@ -31,7 +33,8 @@ model::Context context_for_sagas(node::Running& node, time::Duration timeout = 5
 }
 
 // Begins a saga that increments these keys, and leaves it.
-Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std::string> keys) {
+Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std::string> keys,
+                            std::string user = "default") {
     std::vector<commands::SagaStep> steps;
     for (const std::string& key : keys) {
         const base::ByteView words[] = {"incr", key};
@@ -40,7 +43,7 @@ Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std
                          {}});
     }
     model::Context context = context_for_sagas(node);
-    model::Op begin = saga_move::begin(id, "digest", "default", std::move(steps));
+    model::Op begin = saga_move::begin(id, "digest", user, std::move(steps));
     co_return (co_await node.service.sagas().send(context, std::move(begin))).value().saga;
 }
 
@@ -155,6 +158,71 @@ TEST(SagasOnNodes, KeepTheirErrorsFromOtherUsers) {
                 EXPECT_EQ(said.contains("hush"), user != "eve") << line << ": " << said;
             }
         }
+    });
+}
+
+Task<std::string> parked_sagas(Talk& talk) {
+    const admin::HttpQuestion question{.target = "/v1/parked-sagas"};
+    co_return (co_await ask_http(talk.world, 1, question, 5s)).body;
+}
+
+TEST(SagasOnNodes, RunOnlyWithTheRightsThatTheirUserHasNow) {
+    talk([](Talk& talk) -> Task<void> {
+        node::Running& node = *talk.planet.running(1);
+        co_await talk.say(0, "ACL SETUSER eve on >pw ~* +@all");
+        const std::string id = saga_led_by(node, 2);
+        const std::vector<std::string> keys{"a", "b"};
+        co_await begin_increments(node, id, keys, "eve");
+        const lua::Script script{.code = "redis.call('incr', 'c')"};
+        std::vector<commands::SagaStep> steps{
+            {commands::call_of(script, 0, wire::RespVersion::k2), {}}};
+        model::Context context = context_for_sagas(node);
+        EXPECT_TRUE(co_await node.service.sagas().send(
+            context, saga_move::begin("script", "digest", "eve", steps)));
+        co_await talk.say(0, "ACL DELUSER eve");
+        co_await talk.world.sleep_for(4s);
+        EXPECT_EQ(co_await talk.say(0, "EXISTS a b c"), "0");
+        EXPECT_SAYS(co_await parked_sagas(talk), (id + R"(","why":"its user)").c_str());
+
+        co_await talk.say(0, "ACL SETUSER default resetkeys ~?");
+        EXPECT_SAYS(co_await parked_sagas(talk), R"({"keyspace":"default","why")");
+
+        co_await talk.say(0, "ACL SETUSER default ~*, ACL SETUSER eve on >pw ~a +@all");
+        co_await talk.world.sleep_for(5s);
+        EXPECT_EQ(co_await talk.say(0, "MGET a b c"), R"(["1", (nil), (nil)])");
+        EXPECT_SAYS(co_await talk.say(0, "SAGA SHOW " + id), "step 2: NOPERM");
+        EXPECT_SAYS(co_await parked_sagas(talk), R"("sagas":[])");
+    });
+}
+
+// Each attempt leaves another error, so the test can count the sagas that were tried.
+TEST(SagasOnNodes, FailingCompensationsTakeTurns) {
+    talk([](Talk& talk) -> Task<void> {
+        constexpr int kSagas = 20;
+        node::Running& node = *talk.planet.running(1);
+        const auto call = [](base::ByteView code) {
+            return commands::call_of(lua::Script{.code = code}, 0, wire::RespVersion::k2);
+        };
+        const std::vector<commands::SagaStep> steps{
+            {call("return 1"), call("assert(redis.call('get', 'mended'), redis.call('time')[2])")},
+            {call("error('no')"), {}}};
+        for (int n = 0; n < kSagas; ++n) {
+            model::Context context = context_for_sagas(node);
+            EXPECT_TRUE(co_await node.service.sagas().send(
+                context, saga_move::begin(fmt::format("{{s}}{}", n), "digest", "default", steps)));
+        }
+        std::set<std::string> shown;
+        for (int round = 0; round < 2; ++round) {
+            co_await talk.world.sleep_for(4s);
+            for (int n = 0; n < kSagas; ++n) {
+                shown.insert(co_await talk.say(0, fmt::format("SAGA SHOW {{s}}{}", n)));
+            }
+        }
+        EXPECT_LE(shown.size() - kSagas, 4U);
+        EXPECT_SAYS(co_await parked_sagas(talk), R"("id":"{s}7")");
+        co_await talk.say(0, "SET mended 1");
+        co_await talk.world.sleep_for(6s);
+        EXPECT_FALSE((co_await talk.say(0, "SAGA LIST 0 COUNT 100")).contains("compensating"));
     });
 }
 
