@@ -16,7 +16,7 @@ using base::Result;
 namespace {
 
 constexpr std::uint64_t kCountByDefault = 10;  // As Redis.
-// Matching may take the product of both lengths. So many steps count as one element.
+// The product of both lengths bounds the steps of a match. So many steps count as one element.
 constexpr std::uint64_t kMatchStepsOfElement = 4096;
 
 struct Page {
@@ -80,20 +80,20 @@ void say_score_as_string(wire::RespWriter& out, double score) {
     out.set_version(version);
 }
 
-Result<void> keep_matching(Workspace& keys, ByteView pattern, std::vector<Item>& items) {
+Result<void> keep_matching(Workspace& keys, const base::Glob& pattern, std::vector<Item>& items) {
     std::uint64_t bytes = 0;
     for (const Item& item : items) {
         bytes += item.element.size() + 1;
     }
     TRY(keys.count_walked(elements_to_match(pattern, bytes)));
-    std::erase_if(items, [&](const Item& item) { return !matches(pattern, item.element); });
+    std::erase_if(items, [&](const Item& item) { return !pattern.matches(item.element); });
     return {};
 }
 
 }  // namespace
 
-std::uint64_t elements_to_match(ByteView pattern, std::uint64_t bytes) {
-    return bytes * pattern.size() / kMatchStepsOfElement;
+std::uint64_t elements_to_match(const base::Glob& pattern, std::uint64_t bytes) {
+    return bytes * pattern.pattern().size() / kMatchStepsOfElement;
 }
 
 Result<std::uint64_t> cursor_in(ByteView word) {
@@ -116,7 +116,7 @@ Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanne
             options.count =
                 std::min(static_cast<std::size_t>(count), base::limits::kCommandElementsMax);
         } else if (has_value && says(words[i], "MATCH")) {
-            options.pattern = words[++i];
+            options.pattern = TRY(base::Glob::parse(words[++i]));
         } else if (has_value && scanned == crdt::Type::kNone && says(words[i], "TYPE")) {
             options.type = lower_case(words[++i]);
         } else if ((scanned == crdt::Type::kMap && says(words[i], "NOVALUES")) ||

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 
+#include "base/glob.h"
 #include "commands/table.h"
 #include "crdt/field.h"
 
@@ -25,7 +26,7 @@ base::Result<std::uint64_t> cursor_in(base::ByteView word);
 
 struct ScanOptions {
     std::optional<std::size_t> count;  // Capped at what a page may hold.
-    std::optional<base::ByteView> pattern;
+    std::optional<base::Glob> pattern;
     std::optional<std::string> type;  // In lower case.
     bool only_names = false;          // NOVALUES, or NOSCORES.
 };
@@ -33,7 +34,7 @@ struct ScanOptions {
 base::Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanned);
 
 // Returns what it costs to match so many bytes, for Workspace::count_walked().
-std::uint64_t elements_to_match(base::ByteView pattern, std::uint64_t bytes);
+std::uint64_t elements_to_match(const base::Glob& pattern, std::uint64_t bytes);
 
 // Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.
 base::Result<void> scan_collection(Invocation& call, crdt::Type type);

@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/rng.h"
+
 namespace distkv::commands {
 namespace {
 
@@ -52,6 +54,35 @@ TEST(Words, NoPatternTakesForEver) {
         pattern += "a*";
     }
     EXPECT_FALSE(matches(pattern + "b", std::string(10'000, 'a')));
+}
+
+// Backtracking alone needs many minutes for this.
+TEST(Words, ALongClassIsNotReadAgainForEachByte) {
+    const std::string pattern = "*[" + std::string(1'000'000, 'z') + "]";
+    EXPECT_FALSE(matches(pattern, std::string(500'000, 'a')));
+    EXPECT_TRUE(matches(pattern, std::string(500'000, 'a') + "z"));
+}
+
+// A long class in front makes backtracking give up at once.
+TEST(Words, TheAutomatonAgreesWithBacktracking) {
+    const std::string front = "[" + std::string(3000, 'z') + "]";
+    const char* const kFitA[] = {"a", "?", "[c-a]", "[^b]", "\\a", "[\\]a]", "[\x01-\xff]"};
+    base::Rng rng(1);
+    int fitting = 0;
+    for (int n = 0; n < 300; ++n) {
+        std::string pattern;
+        std::string text;
+        for (std::uint64_t i = rng.below(200); i > 0; --i) {
+            const bool is_star = rng.below(n + 2) == 0;
+            pattern += is_star ? "*" : kFitA[rng.below(std::size(kFitA))];
+            text.append(is_star || rng.below(150) == 0 ? rng.below(3) : 1,
+                        rng.below(90) == 0 ? 'b' : 'a');
+        }
+        fitting += matches(pattern, text) ? 1 : 0;
+        EXPECT_EQ(matches(front + pattern, "z" + text), matches(pattern, text))
+            << pattern << " and " << text;
+    }
+    EXPECT_NEAR(fitting, 150, 100);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/routes.h"
 #include "base/format.h"
+#include "base/glob.h"
 #include "commands/words.h"
 #include "directory/views.h"
 #include "http/caller.h"
@@ -81,6 +82,7 @@ Result<View> view_defined_by(const admin::ViewDefinition& asked) {
         return fail(Errc::kInvalid,
                     fmt::format("partitions: give a power of two up to {}", kViewPartitionsMax));
     }
+    static_cast<void>(TRY(base::Glob::parse(asked.match)));
     return View{.source = asked.from,
                 .pattern = asked.match,
                 .reducer = asked.function.value_or(""),

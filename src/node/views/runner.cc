@@ -141,8 +141,8 @@ private:
                                 [](const auto& one) { return one.cursor.is_frozen; })) {
             co_return co_await replace("it has stopped for a rebuild");
         }
-        const auto shows = [this](base::ByteView key) {
-            return commands::matches(view_.pattern, key);
+        const auto shows = [pattern = base::Glob(view_.pattern)](base::ByteView key) {
+            return pattern.matches(key);
         };
         Feed feed(node_.world, node_.served,
                   {.context = {.keyspace = view_.start.keyspace}, .shows = shows});

@@ -120,7 +120,7 @@ TEST(Hashes, AFewWordsCannotAskForEndlessWork) {
         {"HSET long " + large + " v", "1"},
         {"HRANDFIELD h -9223372036854775807", kTooMany},
         {"HRANDFIELD long -200000", "(error) ERR the reply is too long"},
-        {"HSCAN long 0 MATCH *" + large.substr(30'000) + "y", kTooMany},
+        {"HSCAN long 0 MATCH " + large.substr(30'000) + "*y", kTooMany},
         {"HRANDFIELD h -200000 WITHVALUES",
          "(error) ERR the reply is longer than 16777216 bytes; ask for a range, or scan"},
     });

@@ -24,8 +24,9 @@ Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOp
     const access::Rights rights = access::parse_rights(call.rights).value_or(access::Rights());
     std::vector<base::Bytes> names;
     for (const auto& [name, type] : listed.keys) {
-        TRY(call.keys.count_walked(elements_to_match(options.pattern.value_or(""), name.size())));
-        if ((!options.pattern || matches(*options.pattern, name)) &&
+        TRY(call.keys.count_walked(
+            options.pattern ? elements_to_match(*options.pattern, name.size()) : 0));
+        if ((!options.pattern || options.pattern->matches(name)) &&
             (!options.type || type_name(std::to_underlying(type)) == *options.type) &&
             (call.rights.empty() || may_show(rights, facts_of(*row_for(call.words)), {}, name))) {
             names.push_back(name);
@@ -36,8 +37,9 @@ Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOp
 }
 
 Result<void> keys_in_request(Invocation& call) {
+    const base::Glob pattern = TRY(base::Glob::parse(call.words[1]));
     const ListedKeys all = TRY(call.keys.source().list_keys({0}, UINT64_MAX));
-    return say_listed(call, all, {.pattern = call.words[1]});
+    return say_listed(call, all, {.pattern = pattern});
 }
 
 // The cursor is a slot, so it survives Lua's tonumber(). A cursor of a node's SCAN works too.

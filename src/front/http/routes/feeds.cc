@@ -120,9 +120,11 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
                                    const HttpContext& context) {
     const auto limit = CO_TRY(http_number(turn.target, "limit", {1, service::kFeedCountMax}));
     const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
-    auto shows = [&caller = *turn.caller, name = context.keyspace_name,
-                  pattern = Bytes(turn.target.find("match").value_or("*"))](base::ByteView key) {
-        return base::matches(pattern, key) && caller.may_see("feed", name, key);
+    const auto text = std::make_shared<const Bytes>(turn.target.find("match").value_or("*"));
+    const base::Glob pattern = CO_TRY(base::Glob::parse(*text));
+    auto shows = [&caller = *turn.caller, name = context.keyspace_name, text,
+                  pattern](base::ByteView key) {
+        return pattern.matches(key) && caller.may_see("feed", name, key);
     };
     const auto feed = std::make_shared<Feed>(service.world(), service.cluster(),
                                              Feed::Options{.context = {.keyspace = context.keyspace,

@@ -13,6 +13,8 @@ using Kind = Subscriptions::Kind;
 namespace {
 
 constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Per connection.
+// Each message is matched with each pattern anew, at the cost of all clients.
+constexpr std::size_t kSubscribedPatternBytesMax = base::Glob::kPiecesAfterStarMax;
 
 void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
     const auto& names = turn.client.subscribed.names;
@@ -44,6 +46,11 @@ Task<void> subscribe(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     std::size_t bytes = turn.client.subscribed.bytes;
     for (const ByteView name : turn.words.subspan(1)) {
+        if (kind == Kind::kPattern && name.size() > kSubscribedPatternBytesMax) {
+            turn.out.error("ERR the pattern is too long; that of a subscription has at most " +
+                           std::to_string(kSubscribedPatternBytesMax) + " bytes");
+            co_return;
+        }
         bytes += Subscriptions::kBytesOfEach + name.size();
         if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
             turn.out.error(
@@ -97,9 +104,14 @@ void pubsub_channels(Turn& turn) {
                        in_quotes(turn.words[1]) + ". Try PUBSUB HELP.");
         return;
     }
+    const auto pattern = base::Glob::parse(turn.words.size() == 2 ? "*" : turn.words[2]);
+    if (!pattern) {
+        turn.out.error(pattern.error().detail);
+        return;
+    }
     std::vector<ByteView> found;
     for (const auto& [name, clients] : subscribers_of(turn, kind)) {
-        if (turn.words.size() == 2 || matches(turn.words[2], name)) {
+        if (pattern->matches(name)) {
             found.emplace_back(name);
         }
     }

@@ -195,12 +195,15 @@ void command_list(Turn& turn) {
         turn.out.error(kSyntaxError);
         return;
     }
+    const std::string filter =
+        options.empty() ? "" : (by_category ? "@" : "") + lower_case(options[2]);
+    const base::Glob pattern(filter);
     const auto fits = [&](const Command& each) {
         if (by_pattern) {
-            return matches(lower_case(options[2]), each.name);
+            return pattern.matches(each.name);
         }
         if (by_category) {
-            return std::ranges::count(category_names(each), "@" + lower_case(options[2])) > 0;
+            return std::ranges::count(category_names(each), filter) > 0;
         }
         return is_listed(each);
     };

@@ -197,11 +197,17 @@ Task<Result<void>> carry_out(Turn& turn) {
 
 void config_get(Turn& turn) {
     std::vector<Setting> settings = settings_of(turn);
-    std::erase_if(settings, [&](const Setting& setting) {
-        return std::ranges::none_of(turn.words.subspan(2), [&](ByteView pattern) {
-            return matches(lower_case(pattern), setting.name);
-        });
-    });
+    std::set<ByteView> wanted;
+    for (const ByteView word : turn.words.subspan(2)) {
+        const std::string text = lower_case(word);
+        const base::Glob pattern(text);
+        for (const Setting& setting : settings) {
+            if (pattern.matches(setting.name)) {
+                wanted.insert(setting.name);
+            }
+        }
+    }
+    std::erase_if(settings, [&](const Setting& one) { return !wanted.contains(one.name); });
     turn.out.map(settings.size());
     for (const Setting& setting : settings) {
         turn.out.bulk(setting.name);

@@ -20,7 +20,7 @@ constexpr ByteView kFeedSyntax =
     "[COUNT n] [BLOCK ms]";
 
 struct FeedWords {
-    ByteView pattern = "*";
+    base::Glob pattern{"*"};
     model::SlotRange slots = {{0}, {model::kSlots}};
     std::uint64_t count = service::kFeedCountUsual;
     std::uint64_t block_ms = 0;
@@ -43,7 +43,7 @@ Result<FeedWords> feed_words(wire::RespArguments words) {
     for (auto rest = words.subspan(3); !rest.empty(); rest = rest.subspan(2)) {
         const ByteView name = rest.size() > 1 ? rest[0] : "";
         if (says(name, "MATCH")) {
-            feed.pattern = rest[1];
+            feed.pattern = TRY(base::Glob::parse(rest[1]));
         } else if (says(name, "COUNT")) {
             feed.count = TRY(feed_number("COUNT", rest[1], 1, service::kFeedCountMax));
         } else if (says(name, "BLOCK")) {
@@ -106,7 +106,7 @@ void say_change(const model::Change& change, wire::RespWriter& out) {
 Task<Result<void>> say_feed(Turn& turn) {
     const FeedWords words = CO_TRY(feed_words(turn.words));
     const auto shows = [&](ByteView key) {
-        return matches(words.pattern, key) &&
+        return words.pattern.matches(key) &&
                turn.client.may_see(turn.command, turn.client.keyspace_name(), key);
     };
     service::Feed feed(turn.service.world(), turn.service.cluster(),

@@ -244,9 +244,14 @@ void function_list(Turn& turn) {
             pattern = lower_case(turn.words[i]);
         }
     }
+    const auto glob = base::Glob::parse(pattern ? base::ByteView(*pattern) : "*");
+    if (!glob) {
+        turn.out.error(glob.error().detail);
+        return;
+    }
     std::vector<const Library*> listed;
     for (const auto& [name, library] : turn.service.libraries().all()) {
-        if (!pattern || matches(*pattern, lower_case(name))) {
+        if (glob->matches(lower_case(name))) {
             listed.push_back(&library);
         }
     }

@@ -40,7 +40,7 @@ Result<ScanWords> scan_words(wire::RespArguments words) {
 }
 
 bool fits(const commands::ScanOptions& scan, const service::ScannedKey& key) {
-    return (!scan.pattern || matches(*scan.pattern, key.key)) &&
+    return (!scan.pattern || scan.pattern->matches(key.key)) &&
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
 
@@ -193,13 +193,14 @@ Task<void> scan(Turn& turn) {
 // A walk may show a key twice when partitions move meanwhile; KEYS does not.
 Task<void> keys(Turn& turn) {
     const auto context = context_of(turn);
-    if (said_error(turn, context)) {
+    const auto pattern = base::Glob::parse(turn.words[1]);
+    if (said_error(turn, context) || said_error(turn, pattern)) {
         co_return;
     }
     std::vector<Bytes> found;
     std::size_t bytes = 0;
     const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
-        if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key) &&
+        if (bytes <= base::limits::kRequestBytesMax && pattern->matches(key) &&
             turn.client.may_see(turn.command, turn.client.keyspace_name(), key)) {
             bytes += key.size() + sizeof(Bytes);
             found.push_back(std::move(key));

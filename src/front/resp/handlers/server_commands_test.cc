@@ -231,5 +231,17 @@ TEST(ServerCommands, LatencyKeepsTheWorstOfEachSecond) {
     });
 }
 
+TEST(ServerCommands, APatternThatWouldTakeLongIsRefused) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        for (const std::string command :
+             {"KEYS", "SCAN 0 MATCH", "PUBSUB CHANNELS", "FUNCTION LIST LIBRARYNAME",
+              "FEED FROM now MATCH", "LOCKS LIST 0 MATCH", "PSUBSCRIBE"}) {
+            const std::string said = co_await client.ask(command + " *" + std::string(1025, '?'));
+            EXPECT_TRUE(said.contains("ERR the pattern is too long")) << command;
+        }
+        EXPECT_EQ(co_await client.ask("KEYS " + std::string(5000, 'a') + "*"), "[]");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::resp
