@@ -92,6 +92,7 @@ public:
                                                     std::uint64_t keys_min,
                                                     std::optional<model::Hidden> hidden = {},
                                                     bool is_for_copy = false);
+    world::Task<base::Result<model::ScanPage>> scan(model::Scan scan);
     // Returns the keys from that slot on, and after the last slot from the first. No `next`.
     world::Task<base::Result<model::ScanPage>> scan_around(model::Context context,
                                                            model::SlotId from,

@@ -86,25 +86,29 @@ Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
     co_return all;
 }
 
-// A cursor within a partition shows that keys are many. Then that partition is asked alone.
 Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
                                          std::uint64_t keys_min,
                                          std::optional<model::Hidden> hidden, bool is_for_copy) {
-    CHECK(keys_min > 0);  // So a scan always advances.
+    return scan({.context = std::move(context),
+                 .from = from,
+                 .keys_min = keys_min,
+                 .hidden = hidden,
+                 .is_for_copy = is_for_copy});
+}
+
+// A cursor within a partition shows that keys are many. Then that partition is asked alone.
+Task<Result<ScanPage>> Coordinator::scan(model::Scan scan) {
+    CHECK(scan.keys_min > 0);  // So a scan always advances.
+    const ScanPlace from = scan.from;
     if (from.slot().value >= model::kSlots) {
         co_return base::fail(Errc::kInvalid, "invalid cursor");
     }
     std::vector<ScanPlace> later;
-    for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
+    for (const model::SlotRange slots : CO_TRY(partitions_of(scan.context.keyspace))) {
         if (ScanPlace::at(slots.from) >= from) {
             later.push_back(ScanPlace::at(slots.from));
         }
     }
-    model::Scan scan{.context = std::move(context),
-                     .from = from,
-                     .keys_min = keys_min,
-                     .hidden = hidden,
-                     .is_for_copy = is_for_copy};
     if (!later.empty() && later.front() == from) {
         co_return co_await scan_side_by_side(std::move(scan), std::move(later));
     }

@@ -7,6 +7,7 @@
 #include "commands/collections/set_algebra.h"
 #include "commands/replies.h"
 #include "commands/words.h"
+#include "model/scan.h"
 
 namespace distkv::commands {
 
@@ -137,6 +138,9 @@ Result<void> scan_collection(Invocation& call, crdt::Type type) {
     Page page;
     if (!collection.empty()) {  // Redis reads no options for a missing key.
         options = TRY(scan_options_in(call.words.subspan(3), type));
+        if (!collection.is_small() && cursor >> (is_sorted ? model::kCursorBits : 32) != 0) {
+            return refuse("ERR invalid cursor");
+        }
         page = TRY(collection.is_small() ? only_page(collection, type)
                    : is_sorted           ? page_of_leaves(call, collection, cursor, options)
                                          : page_at(collection, cursor, options));

@@ -21,7 +21,7 @@
 
 namespace distkv::commands {
 
-// Cursors use all 64 bits, so these are not RESP's integers.
+// Takes all 64 bits, as Redis does. DistKV's own cursors have 46 (model/scan.h).
 base::Result<std::uint64_t> cursor_in(base::ByteView word);
 
 struct ScanOptions {

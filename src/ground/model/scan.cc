@@ -14,7 +14,30 @@ namespace {
 // A page ends with the key that exceeds a limit.
 constexpr std::size_t kKeysInPageMax = kScanKeysMax + 1;
 
+constexpr unsigned kCursorCheckBits = 12;
+static_assert(((kChildrenMax + 1) * kSlots * kScanPositions) << kCursorCheckBits ==
+              std::uint64_t{1} << kCursorBits);
+
 }  // namespace
+
+// The checksum is a multiplicative hash, which maps 0 to 0.
+std::uint64_t cursor_of(ScanPlace place) {
+    const std::uint64_t child = place.hash() >> kChildShift;
+    const std::uint64_t body = (((child * kSlots) + place.slot().value) * kScanPositions) +
+                               (place.hash() % kScanPositions);
+    return body << kCursorCheckBits | (body * 0x9e3779b97f4a7c15) >> (64 - kCursorCheckBits);
+}
+
+base::Result<ScanPlace> place_of_cursor(std::uint64_t cursor) {
+    const std::uint64_t body = cursor >> kCursorCheckBits;
+    const std::uint64_t child = (body / kScanPositions / kSlots) & kChildrenMax;
+    const ScanPlace place = ScanPlace::at({body / kScanPositions % kSlots},
+                                          child << kChildShift | body % kScanPositions);
+    if (cursor_of(place) != cursor) {
+        return base::fail(base::Errc::kInvalid, "ERR invalid cursor");
+    }
+    return place;
+}
 
 // FNV-1a: the same on every node and in every version, since cursors travel between them.
 std::uint64_t scan_hash(base::ByteView key) {
@@ -27,7 +50,9 @@ std::uint64_t scan_hash(base::ByteView key) {
 }
 
 void fields(auto& f, Like<Scan> auto& scan) {
-    f.derive(scan.is_for_copy, f.version(scan.is_for_copy ? 2 : 1, 2) == 2);
+    const auto version = f.version(scan.is_for_copy ? 2 : scan.is_by_position ? 3 : 1, 3);
+    f.derive(scan.is_for_copy, version == 2);
+    f.derive(scan.is_by_position, version == 3);
     f.field(scan.context.keyspace, "keyspace");
     f.field(scan.policy_version, "policy version");
     f.field(scan.from.word, "place");

@@ -5,9 +5,14 @@
 // two slots where they can. A slot with very many keys is split after a key, which the cursor names
 // by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
-//     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least; byte
+// A client's cursor has no room for that hash (cursor_of()). So its scan goes *by position*: a
+// key's position is 16 bits of its hash, and a page of a large slot has a range of positions.
+//
+// The version of a question is 1, or 2 for a copy, or 3 by position, which needs feature level 2.
+//
+//     question: byte version; varint keyspace, policy version, place, keys wanted at least; byte
 //               level; varint greatest age; 8 bytes seen, snapshot; varint bytes at most, epoch;
-//               flag, of 1: byte kind of hidden keys; flag: for a copy
+//               flag, of 1: byte kind of hidden keys
 //     answer:   byte version, 1; varint keys in the partition; flag, of 1: varint place; varint
 //               count, then of each: bytes key, byte type; 8 bytes stamp; varint expiring, bytes,
 //               evicted
@@ -27,7 +32,7 @@
 namespace distkv::model {
 
 // The cursor. The upper 14 bits are the slot. The rest is the hash of the key to continue after, or
-// 0 for the start of the slot.
+// 0 for the start of the slot. In a scan by position, it is the lowest position still to come.
 struct ScanPlace {
     std::uint64_t word = 0;
 
@@ -44,6 +49,21 @@ struct ScanPlace {
 
 // Never 0.
 std::uint64_t scan_hash(base::ByteView key);
+inline constexpr std::uint64_t kScanPositions = std::uint64_t{1} << 16;
+
+// The cursor of SCAN, as clients see it. Some clients keep it in a double, and Lua prints only 14
+// digits, so it has 46 bits. The checksum turns a cursor that a client has changed into an error,
+// where the scan would otherwise skip keys.
+//
+//     4 bits child, 14 bits slot, 16 bits position, 12 bits checksum
+//
+// Both the beginning and the end of a scan are 0.
+inline constexpr unsigned kCursorBits = 46;
+
+// The place has a position instead of a hash, and may name a child (prefixes.h).
+std::uint64_t cursor_of(ScanPlace place);
+// kInvalid: cursor_of() never returns that number.
+base::Result<ScanPlace> place_of_cursor(std::uint64_t cursor);
 
 // Limits on the number and the total size of a page's keys. Beyond them it ends within a slot.
 inline constexpr std::size_t kScanKeysMax = 4096;
@@ -57,7 +77,8 @@ struct Scan {
     std::uint64_t bytes_max = kScanBytesMax;
     std::uint64_t epoch = 0;            // See Request::epoch.
     std::optional<Hidden> hidden = {};  // If set, it finds the keys of that kind, and no others.
-    bool is_for_copy = false;  // It finds hidden keys too, and values count towards `bytes_max`.
+    bool is_for_copy = false;     // It finds hidden keys too, and values count towards `bytes_max`.
+    bool is_by_position = false;  // Never for a copy, whose cursors are stored.
     bool operator==(const Scan&) const = default;
 };
 

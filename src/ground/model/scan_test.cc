@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
+#include "model/prefixes.h"
 
 namespace distkv::model {
 namespace {
@@ -41,6 +42,21 @@ TEST(Scan, GoldenBytesOfAQuestion) {
     for_copy.is_for_copy = true;
     EXPECT_EQ(encode(for_copy), "\2" + encode(scan).substr(1));
     EXPECT_EQ(decode_scan(encode(for_copy)).value(), for_copy);
+    Scan by_position = scan;
+    by_position.is_by_position = true;
+    EXPECT_EQ(encode(by_position), "\3" + encode(scan).substr(1));
+    EXPECT_EQ(decode_scan(encode(by_position)).value(), by_position);
+}
+
+TEST(Scan, ACursorHas46BitsAndAChecksum) {
+    const auto last =
+        ScanPlace::at({kSlots - 1}, kChildrenMax << kChildShift | (kScanPositions - 1));
+    EXPECT_EQ(cursor_of({}), 0U);
+    EXPECT_EQ(cursor_of(last), 70368744175087U);
+    EXPECT_EQ(place_of_cursor(cursor_of(last)).value(), last);
+    for (unsigned bit = 0; bit < 64; ++bit) {
+        EXPECT_FALSE(place_of_cursor(cursor_of(last) ^ std::uint64_t{1} << bit)) << bit;
+    }
 }
 
 // Cursors travel between nodes and versions.

@@ -133,7 +133,8 @@ Task<Result<service::ScanPage>> Families::scan_anywhere(model::Context context,
     co_return served_page(std::move(found));
 }
 
-Task<Result<service::ScanPage>> Families::scan(model::Context context, service::ScanFrom from) {
+Task<Result<service::ScanPage>> Families::scan(model::Context context, service::ScanFrom from,
+                                               bool is_by_position) {
     if (from.is_anywhere) {
         co_return co_await scan_anywhere(std::move(context), from.keys_max);
     }
@@ -149,9 +150,13 @@ Task<Result<service::ScanPage>> Families::scan(model::Context context, service::
         page.left_out = {state_.find(member->keyspace)->prefix};
     } else {
         const model::ScanPlace place{member->number == number ? from.cursor & ~kChildBits : 0};
-        model::ScanPage found =
-            CO_TRY(co_await coordinator_.scan(for_member(context, member->keyspace), place,
-                                              from.keys_max, from.hidden, from.is_for_copy));
+        model::Scan scan{.context = for_member(context, member->keyspace),
+                         .from = place,
+                         .keys_min = from.keys_max,
+                         .hidden = from.hidden,
+                         .is_for_copy = from.is_for_copy,
+                         .is_by_position = is_by_position};
+        model::ScanPage found = CO_TRY(co_await coordinator_.scan(std::move(scan)));
         const std::optional<model::ScanPlace> next = found.next;
         page = served_page(std::move(found));
         if (next) {

@@ -30,8 +30,9 @@ public:
 
     using Outcomes = std::vector<base::Result<model::Done>>;
     world::Task<Outcomes> run_each(model::Context context, std::span<const model::Op> ops);
+    // Its cursors are the words of places, with the number of a child.
     world::Task<base::Result<service::ScanPage>> scan(model::Context context,
-                                                      service::ScanFrom from);
+                                                      service::ScanFrom from, bool is_by_position);
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
                                                    service::Cluster::TakeKey take);
     world::Task<base::Result<model::KeyCount>> count_keys(model::Context context);

@@ -174,15 +174,16 @@ crdt::Type Scratch::type_of(const Entry& entry) const {
     return crdt::type_at(entry.core, crdt::header_of(entry.core), time::Hlc::at(world_.wall_now()));
 }
 
-// A page has whole slots, and a cursor is a slot.
+// A page has whole slots, and a cursor is the word of a place.
 service::ScanPage Scratch::scan(model::KeyspaceId keyspace, service::ScanFrom from) {
     service::ScanPage page;
-    model::SlotId slot{from.is_anywhere ? rng_.below(model::kSlots) : from.cursor};
+    model::SlotId slot{from.is_anywhere ? rng_.below(model::kSlots)
+                                        : model::ScanPlace{from.cursor}.slot().value};
     for (auto each = entries_.lower_bound({keyspace, slot});
          each != entries_.end() && each->first.keyspace == keyspace; ++each) {
         if (std::exchange(slot, each->first.slot) != each->first.slot &&
             page.keys.size() >= from.keys_max) {
-            page.next = slot.value;
+            page.next = model::ScanPlace::at(slot).word;
             break;
         }
         if (const crdt::Type type = type_of(each->second); type != crdt::Type::kNone) {

@@ -198,18 +198,26 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
 
 Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
                                                     service::ScanFrom from) {
+    // A node of release 1.0 knows no positions, and takes the word of a place as its cursor.
+    const bool is_by_position =
+        !from.is_for_copy && (is_scratch(context.level) ||
+                              copy_.state().cluster().feature_level >= model::kFeatureLevel2);
+    if (is_by_position) {
+        from.cursor = CO_TRY(model::place_of_cursor(from.cursor)).word;
+    }
+    service::ScanPage page;
     if (is_scratch(context.level)) {
         if (from.hidden) {
             co_return needs_replicas("this list");
         }
-        co_return co_await scan_scratch(context.keyspace, from);
+        page = CO_TRY(co_await scan_scratch(context.keyspace, from));
+    } else if (const auto keyspace =
+                   CO_TRY(co_await databases_.find(context.keyspace, context.budget))) {
+        context.keyspace = *keyspace;
+        page = CO_TRY(co_await families_.scan(std::move(context), from, is_by_position));
     }
-    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
-    if (!keyspace) {
-        co_return service::ScanPage{};
-    }
-    context.keyspace = *keyspace;
-    co_return co_await families_.scan(std::move(context), from);
+    page.next = is_by_position ? model::cursor_of({page.next}) : page.next;
+    co_return page;
 }
 
 Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {

@@ -38,7 +38,9 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     CO_TRY(co_await await_intents(id, strong ? newest : Basis{need}.intents_until(newest)));
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {
+        const base::Bytes before = walk.at;
         Attempt attempt = CO_TRY(try_scan(id, scan, way, walk));
+        n = walk.at > before ? 0 : n;  // A page reads all of a slot, however large that is.
         if (std::holds_alternative<Scanned>(attempt.result)) {
             CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;

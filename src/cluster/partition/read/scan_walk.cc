@@ -16,8 +16,20 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 // Hidden keys are at the end of their slots. So their scan seeks often, and reads little each time.
 constexpr storage::PageLimit kLookBetweenSeeks{.items = 8, .looked_at = 64};
 constexpr int kSeeksAtOnce = 128;
+// No cursor can point between keys of one position, so they may exceed the bytes of a page.
+constexpr std::size_t kPositionBytesMax = 8 * model::kScanBytesMax;
 
 }  // namespace
+
+// Reading a key decodes its value, so the first look reads only what was asked for, and one key
+// that shows whether the slot has ended.
+storage::PageLimit ScanWalk::next_look() {
+    const std::size_t lacking =
+        scan_.keys_min - std::min(scan_.keys_min, page.keys.size() + of_slot_.size());
+    const std::size_t most = kLookAtOnce.items;
+    const std::size_t ahead = std::exchange(look_ahead_, std::min(most, 4 * look_ahead_));
+    return {.items = std::min(lacking, most - ahead) + ahead, .looked_at = kLookAtOnce.looked_at};
+}
 
 base::Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId until) {
     for (int n = 0; n < (scan_.hidden ? kSeeksAtOnce : 1); ++n) {
@@ -31,13 +43,13 @@ base::Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId unt
             rows.from = std::max(rows.from, storage::key_prefix(first));
         }
         auto found = TRY(storage::scan_keys(
-            engine, rows, as_of, scan_.hidden ? kLookBetweenSeeks : kLookAtOnce, nullptr));
+            engine, rows, as_of, scan_.hidden ? kLookBetweenSeeks : next_look(), nullptr));
         bool full = false;
         for (auto key = found.items.begin(); key != found.items.end() && !full; ++key) {
             full = !take(std::move(*key));
         }
         if (full || !found.next) {
-            return end() ? Attempt{Scanned{}} : Attempt{Yield{}};
+            return end();
         }
         at = *std::move(found.next);
         if (!found.missing.from.empty()) {
@@ -57,8 +69,14 @@ bool ScanWalk::take(storage::ScannedKey key) {
     if (finds_) {
         return false;  // The resume key was not found; end() reports that.
     }
+    if (new_slot) {
+        close_slot();
+        if (page.next) {
+            return false;
+        }
+    }
     const bool is_cut = page.keys.size() >= model::kScanKeysMax || bytes_ >= scan_.bytes_max;
-    if (is_cut && !new_slot) {
+    if (is_cut && !new_slot && !scan_.is_by_position) {
         page.next = ScanPlace::at(slot_, model::scan_hash(page.keys.back().key));
         return false;
     }
@@ -72,20 +90,67 @@ bool ScanWalk::take(storage::ScannedKey key) {
                           : model::hidden_kind(key.name.key) != scan_.hidden) {
         ++others_;
     } else if (!key.expired) {
-        bytes_ += scan_.is_for_copy ? key.bytes : key.name.key.size();
-        page.keys.push_back(
-            {.key = std::move(key.name.key), .type = static_cast<std::uint8_t>(key.type)});
+        model::ScannedKey found{std::move(key.name.key), static_cast<std::uint8_t>(key.type)};
+        if (scan_.is_by_position) {
+            return add_by_position(std::move(found));
+        }
+        bytes_ += scan_.is_for_copy ? key.bytes : found.key.size();
+        page.keys.push_back(std::move(found));
     }
     return true;
 }
 
-bool ScanWalk::end() {
+// A slot that does not fit begins a page of its own, which keeps the lowest positions.
+bool ScanWalk::add_by_position(model::ScannedKey key) {
+    const std::uint64_t position = model::scan_hash(key.key) % model::kScanPositions;
+    if (ScanPlace::at(slot_, position) < scan_.from || position >= until_position_) {
+        return true;
+    }
+    bytes_ += key.key.size();
+    of_slot_.emplace(position, std::move(key));
+    while (page.keys.size() + of_slot_.size() > model::kScanKeysMax || bytes_ > scan_.bytes_max) {
+        if (!page.keys.empty()) {
+            of_slot_.clear();
+            page.next = ScanPlace::at(slot_);
+            return false;
+        }
+        const std::uint64_t highest = of_slot_.rbegin()->first;
+        if (highest == of_slot_.begin()->first) {
+            return of_slot_.size() <= model::kScanKeysMax && bytes_ <= kPositionBytesMax;
+        }
+        for (auto one = of_slot_.lower_bound(highest); one != of_slot_.end();
+             one = of_slot_.erase(one)) {
+            bytes_ -= one->second.key.size();
+        }
+        until_position_ = highest;
+    }
+    return true;
+}
+
+void ScanWalk::close_slot() {
+    for (auto& [position, key] : std::exchange(of_slot_, {})) {
+        page.keys.push_back(std::move(key));
+    }
+    if (until_position_ < model::kScanPositions) {
+        page.next = ScanPlace::at(slot_, until_position_);
+    }
+}
+
+base::Result<Attempt> ScanWalk::end() {
     if (std::exchange(finds_, false)) {
         at.clear();
         slot_ = scan_.from.slot();
-        return false;
+        return Attempt{Yield{}};
     }
-    return true;
+    if (of_slot_.size() > model::kScanKeysMax ||
+        (!of_slot_.empty() && bytes_ > kPositionBytesMax)) {
+        return base::fail(
+            base::Errc::kInvalid,
+            "slot " + std::to_string(slot_.value) +
+                " has more keys with the same hash than a page holds; list them with KEYS");
+    }
+    close_slot();
+    return Attempt{Scanned{}};
 }
 
 }  // namespace distkv::partition

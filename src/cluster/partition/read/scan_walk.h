@@ -1,6 +1,8 @@
 // Cuts the keys of a partition into pages of a scan (model/scan.h). Private to the module.
 #pragma once
 
+#include <map>
+
 #include "model/scan.h"
 #include "partition/attempt.h"
 #include "storage/scan.h"
@@ -10,7 +12,9 @@ namespace distkv::partition {
 class ScanWalk {
 public:
     explicit ScanWalk(const model::Scan& scan)
-        : scan_(scan), slot_(scan.from.slot()), finds_(scan.from.hash() != 0) {}
+        : scan_(scan),
+          slot_(scan.from.slot()),
+          finds_(!scan.is_by_position && scan.from.hash() != 0) {}
 
     // Looks at some more keys of the slots below `until`. Returns Scanned if the page is complete.
     base::Result<Attempt> go_on(storage::Engine& engine, model::SlotId until);
@@ -18,8 +22,8 @@ public:
     // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
 
-    // Call at the end of the keys. Returns false if the resume key is gone; its slot starts over.
-    bool end();
+    // Call at the end of the keys. Returns Yield if the resume key is gone; its slot starts over.
+    base::Result<Attempt> end();
 
     // Where to resume in the store; empty means at the beginning of slot().
     base::Bytes at;
@@ -31,11 +35,20 @@ public:
     model::ScanPage page;
 
 private:
+    storage::PageLimit next_look();
+    bool add_by_position(model::ScannedKey key);
+    void close_slot();
+
     model::Scan scan_;
     model::SlotId slot_;  // The slot of the last key.
     bool finds_;          // Still skipping keys, up to the one that ended the last page.
     std::size_t bytes_ = 0;
-    std::size_t others_ = 0;  // Keys that it has passed because they are of another kind.
+    std::size_t others_ = 0;      // Keys that it has passed because they are of another kind.
+    std::size_t look_ahead_ = 1;  // The next look reads so many keys more than the page lacks.
+
+    // In a scan by position, the keys of the present slot wait here until all of it has been read.
+    std::multimap<std::uint64_t, model::ScannedKey> of_slot_;
+    std::uint64_t until_position_ = model::kScanPositions;  // Falls when the page overflows.
 };
 
 }  // namespace distkv::partition

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "partition/leader_test.h"
+#include "storage/version_key.h"
 
 namespace distkv::partition {
 namespace {
@@ -135,6 +136,57 @@ TEST(Keys, OfOneSlotAreCutBehindAKey) {
             }
         }
         EXPECT_EQ(seen.size(), std::size_t{kKeys});
+    });
+}
+
+// A page of one byte has one position. Keys are removed as they come, which must hide no others.
+TEST(Keys, OfOneSlotComeOnceByPosition) {
+    for (const auto& [keys, bytes] :
+         {std::pair<int, std::size_t>{5000, model::kScanBytesMax}, {300, 400}, {40, 1}}) {
+        on_a_leader([&](Leader& leader) -> Task<void> {
+            std::vector<model::Op> ops;
+            for (int i = 1; i <= keys; ++i) {
+                ops.push_back(
+                    {(i % 10 == 0 ? "" : "{one}") + std::to_string(i), Set{.value = "v"}});
+                if (i % 500 == 0 || i == keys) {
+                    co_await served(leader, request_of(std::exchange(ops, {})));
+                }
+            }
+            model::Scan scan{.context = {.keyspace = {1}},
+                             .policy_version = 1,
+                             .keys_min = 100,
+                             .bytes_max = bytes,
+                             .is_by_position = true};
+            std::set<Bytes> seen;
+            bool was_cut = false;
+            for (std::optional next = ScanPlace(); next;) {
+                scan.from = *next;
+                was_cut = was_cut || next->hash() > 0;
+                EXPECT_LT(next->hash(), model::kScanPositions);
+                const auto found = (co_await leader.partitions.reads.scan(kGroup, scan)).value();
+                for (const model::ScannedKey& each : found.keys) {
+                    EXPECT_TRUE(seen.insert(each.key).second);
+                }
+                co_await served(leader, request_of({{found.keys.at(0).key, model::Remove{}}}));
+                next = found.next;
+            }
+            EXPECT_EQ(std::ssize(seen), keys);
+            EXPECT_TRUE(was_cut);
+        });
+    }
+}
+
+// The last row cannot be decoded, so a page that reads that far fails.
+TEST(Keys, APageReadsOnlyItsOwn) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        for (int i = 0; i < 20; ++i) {
+            co_await set(leader, "k" + std::to_string(i));
+        }
+        const model::SpaceId space = leader.store.find(kGroup)->now().state.space();
+        storage::Batch damage;
+        damage.put(storage::summary_key({space, {model::kSlots - 1}, "z"}), "\xff");
+        EXPECT_TRUE(leader.store.engine().apply(damage).has_value());
+        EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 10U);
     });
 }
 

@@ -52,6 +52,8 @@ TEST(ListedKeys, IncludePendingAndOwnWrites) {
         EXPECT_EQ(to_string(last_value(*replies.at(1).at(0))), R"(["old", "own", "pending"])");
         EXPECT_EQ(last_value(*replies.at(2).at(0)).integer, 3);  // "late" is not reaped yet.
         EXPECT_EQ(co_await text_of(leader, "KEYS *"), R"(["more", "old"])");
+        const Reply refused = co_await served(leader, request_with({"SCAN 7"}));
+        EXPECT_EQ(first_answer<base::Error>(refused).detail, "ERR invalid cursor");
         EXPECT_EQ(co_await text_of(leader, "SCAN 0 TYPE set"), R"(["0", ["more"]])");
         EXPECT_EQ(co_await text_of(leader, "DBSIZE"), "3");
     });

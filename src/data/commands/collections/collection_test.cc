@@ -59,7 +59,7 @@ TEST(Hashes, APageDoesNotEndBetweenEqualHashes) {
         {"HSET h " + one + " " + value, "1"},
         {"HSET h " + other + " " + value, "1"},
         {"HSCAN h 0 COUNT 1 MATCH " + other, R"(["0", [")" + other + R"(", ")" + value + R"("]])"},
-        {"HSCAN h 18446744073709551615", R"(["0", []])"},
+        {"HSCAN h 18446744073709551615", "(error) ERR invalid cursor"},
     });
 }
 

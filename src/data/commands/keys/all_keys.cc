@@ -42,15 +42,15 @@ Result<void> keys_in_request(Invocation& call) {
     return say_listed(call, all, {.pattern = pattern});
 }
 
-// The cursor is a slot, so it survives Lua's tonumber(). A cursor of a node's SCAN works too.
+// A page has whole slots. So after a node's SCAN that has ended within a slot, that slot repeats.
 Result<void> scan_in_request(Invocation& call) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[1]));
     const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), crdt::Type::kNone));
-    const model::SlotId from =
-        cursor < model::kSlots ? model::SlotId{cursor} : model::ScanPlace{cursor}.slot();
+    const model::SlotId from = TRY(model::place_of_cursor(cursor)).slot();
     const ListedKeys page = TRY(call.keys.source().list_keys(from, options.count.value_or(10)));
+    const auto next = model::ScanPlace::at({page.until.value % model::kSlots});
     call.out.array(2);
-    call.out.bulk(std::to_string(page.until.value % model::kSlots));
+    call.out.bulk(std::to_string(model::cursor_of(next)));
     return say_listed(call, page, options);
 }
 

@@ -107,6 +107,14 @@ Task<void> list_many_keys(Lister& lister) {
     co_await lister.fill("{tag}" + std::string(1000, 'x'), 100);
     co_await lister.world.sleep_for(2s);
     co_await lister.ask({"CONSISTENCY", "eventual"});
+    for (const char* const cursor : {"7", "9223372036854775807"}) {
+        const auto page = co_await lister.client.ask({"SCAN", cursor}, kListTimeout);
+        EXPECT_EQ(page ? "" : page.error().detail, "ERR invalid cursor");
+    }
+    EXPECT_EQ(
+        (co_await ask_http(lister.world, 3, {.target = "/v1/keyspaces/shop/keys?after=7"}, 5s))
+            .status,
+        400);
     EXPECT_EQ((co_await lister.ask({"KEYS", "*"})).items.size(), 1600U);
     for (const char* const count : {"10", "100", "5000"}) {
         std::multiset<std::string> seen;
@@ -114,6 +122,7 @@ Task<void> list_many_keys(Lister& lister) {
         do {
             const RespValue page = co_await lister.ask({"SCAN", cursor, "COUNT", count});
             cursor = page.items.at(0).text;
+            EXPECT_LT(std::stoull(cursor), std::uint64_t{1} << 46);
             for (const RespValue& key : page.items.at(1).items) {
                 seen.insert(key.text);
             }
