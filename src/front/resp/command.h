@@ -61,4 +61,13 @@ constexpr bool only_asks_reactors(const auto& command) {
            command.name == "slowlog|get" || command.name == "slowlog|len";
 }
 
+inline bool blocks(const Command& command) {
+    return (command.flags & flag::kBlocking) != 0;
+}
+
+// Whether a limit may drop a large reply. A command that a node answers at once writes no key.
+inline bool may_lose_reply(const Command& command) {
+    return (command.flags & flag::kReadonly) != 0 || std::holds_alternative<AnswerNow>(command.how);
+}
+
 }  // namespace distkv::resp

@@ -42,7 +42,8 @@ struct Transaction {
     std::vector<Queued> queue;
     std::size_t ops = 0;
     std::size_t bytes = 0;
-    bool refused = false;  // A command could not be queued: EXEC does nothing.
+    std::size_t memory = 0;  // Those bytes, and what the queue needs to keep them.
+    bool refused = false;    // A command could not be queued: EXEC does nothing.
 };
 
 // From BEGIN to COMMIT or ROLLBACK.
@@ -164,6 +165,11 @@ struct Connection {
         }
         pushes += encoded;
         on_push();
+    }
+
+    // What it keeps for EXEC counts as in flight.
+    [[nodiscard]] std::size_t queued_bytes() const {
+        return (transaction ? transaction->memory : 0) + (watched.empty() ? 0 : watched_bytes);
     }
 
     // Whatever transaction it is in will not commit.

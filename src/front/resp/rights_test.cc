@@ -389,6 +389,42 @@ TEST(Rights, LimitsRefuseByName) {
         });
 }
 
+TEST(Rights, LimitsHoldInATransaction) {
+    with_user("~* +@all maxreply=150kb maxinflight=300kb",
+              [](Stage& stage, Client& admin, Client& app) -> Task<void> {
+                  const std::string sha =
+                      co_await admin.ask("SCRIPT LOAD --" + std::string(60'000, 'x'));
+                  const auto queue = [](Client& client, std::string line,
+                                        int times) -> Task<std::string> {
+                      std::string said = co_await client.ask("MULTI");
+                      for (int i = 0; i < times && !said.contains("error"); ++i) {
+                          said = co_await client.ask(line);
+                      }
+                      co_return said;
+                  };
+                  const std::string call = "EVALSHA " + sha + " 0";
+                  EXPECT_EQ(co_await queue(app, call, 3), "QUEUED");
+                  EXPECT_GT(stage.service.users().bytes_in_flight.value(), 180'000U);
+                  co_await hears(app, {{"DISCARD", "OK"}});
+                  EXPECT_TRUE((co_await queue(app, call, 6)).contains("maxinflight"));
+                  EXPECT_TRUE((co_await queue(admin, call, 300)).contains("too large"));
+                  EXPECT_EQ(stage.service.users().bytes_in_flight.value(), 0U);
+                  co_await hears(app, {{"EXEC", "EXECABORT"}});
+
+                  EXPECT_EQ(co_await queue(app, "COMMAND DOCS", 20), "QUEUED");
+                  co_await hears(app, {{"INCR a", "QUEUED"}, {"CLIENT SETNAME me", "QUEUED"}});
+                  const std::string replies = co_await app.ask("EXEC");
+                  EXPECT_LT(replies.size(), 160'000U);
+                  EXPECT_TRUE(replies.contains("maxreply") && replies.ends_with("1, OK]"));
+                  std::string names;
+                  for (int i = 0; i < 1100; ++i) {
+                      names += " acl";
+                  }
+                  co_await hears(app, {{"COMMAND DOCS" + names, "maxreply"},
+                                       {"COMMAND INFO" + names + names, "too many"}});
+              });
+}
+
 TEST(Rights, TheLogsSayWhoDidWhatAndHoldNoPassword) {
     with_user("+ping", [](Stage& stage, Client& admin, Client& app) -> Task<void> {
         std::string kept;

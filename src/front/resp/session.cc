@@ -34,10 +34,6 @@ bool is_http(RespArguments words) {
     return says(words[0], "POST") || says(words[0], "HOST:");
 }
 
-bool blocks(const Command& command) {
-    return (command.flags & flag::kBlocking) != 0;
-}
-
 }  // namespace
 
 RespSession::RespSession(RespService& service, world::Stream& stream, bool chooses_nodes)
@@ -85,7 +81,7 @@ Task<void> RespSession::run() {
         if (client_.wants_notices() && !pushing_) {
             pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
         }
-        static_cast<void>(client_.login.hold(decoder_.pending()));  // It only shrinks here.
+        static_cast<void>(client_.login.hold(client_.queued_bytes() + decoder_.pending()));
         become_idle();
         if (client_.subscribed.empty() && !service_.sessions().monitors.contains(client_.id)) {
             begin_waiting();
@@ -121,7 +117,8 @@ bool RespSession::take_in(base::ByteView received) {
     if (!is_greeted_) {
         greet();
     }
-    if (const auto held = client_.login.hold(decoder_.pending() + received.size()); !held) {
+    const std::size_t bytes = client_.queued_bytes() + decoder_.pending() + received.size();
+    if (const auto held = client_.login.hold(bytes); !held) {
         RespWriter(replies_, client_.version).error(error_text(held.error(), false));
         return false;
     }
@@ -143,7 +140,7 @@ void RespSession::limit_reply(base::Bytes& replies, std::size_t from, const Comm
     const std::size_t most = client_.login.reply_bytes_max();
     const base::Result<void> held =
         client_.login.hold(std::max(client_.login.held(), replies.size()));
-    if ((command.flags & flag::kReadonly) != 0 && (bytes > most || !held)) {
+    if (may_lose_reply(command) && (bytes > most || !held)) {
         replies.resize(from);
         replies.shrink_to_fit();
         service_.users().overloads.add(held ? 1 : 0);

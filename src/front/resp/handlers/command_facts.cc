@@ -122,6 +122,16 @@ void write_docs(const Command& command, RespWriter& out) {
     }
 }
 
+// A reply is judged only once it is whole, and each name may add kilobytes to it.
+bool refuses_many_names(Turn& turn) {
+    constexpr std::size_t kNamesMax = 2048;
+    const bool are_many = turn.words.size() - 2 > kNamesMax;
+    if (are_many) {
+        turn.out.error("ERR too many commands; name at most " + std::to_string(kNamesMax));
+    }
+    return are_many;
+}
+
 }  // namespace
 
 void command(Turn& turn) {
@@ -150,6 +160,9 @@ void command_count(Turn& turn) {
 }
 
 void command_info(Turn& turn) {
+    if (refuses_many_names(turn)) {
+        return;
+    }
     const auto names = turn.words.subspan(2);
     if (names.empty()) {
         command(turn);
@@ -166,6 +179,9 @@ void command_info(Turn& turn) {
 }
 
 void command_docs(Turn& turn) {
+    if (refuses_many_names(turn)) {
+        return;
+    }
     std::vector<const Command*> wanted;
     if (turn.words.size() == 2) {
         for (const Command& each : all_commands()) {

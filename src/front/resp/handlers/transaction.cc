@@ -28,12 +28,28 @@ using world::Task;
 
 namespace {
 
+// An error would save little memory beside such a reply, which may confirm a change.
+constexpr std::size_t kShortReplyBytes = 256;
+
 std::size_t bytes_of(wire::RespArguments words) {
     std::size_t bytes = 0;
     for (const base::ByteView word : words) {
         bytes += word.size();
     }
     return bytes;
+}
+
+// A plan can be far larger than its words: that of EVALSHA carries the script.
+void count_queued(Transaction& transaction, const Queued& queued, wire::RespArguments words) {
+    std::size_t bytes = queued.refusal.size();
+    for (const model::Op& op : queued.plan.ops) {
+        bytes += model::bytes_of(op);
+    }
+    bytes = std::max(bytes, bytes_of(words));
+    transaction.ops += queued.answers;
+    transaction.bytes += bytes;
+    transaction.memory += bytes + sizeof queued + (words.size() * sizeof(Bytes)) +
+                          (queued.answers * sizeof(model::Op));
 }
 
 std::vector<model::Op> ops_of(Transaction& transaction) {
@@ -66,11 +82,26 @@ std::vector<model::Watched> watched_by(const Connection& client) {
     return watched;
 }
 
-// Writes each command's reply from its part of the answers.
+// Returns the error for replies of that size, if they exceed a limit.
+std::optional<std::string> refusal_of_replies(Turn& turn, std::size_t bytes) {
+    service::Login& login = turn.client.login;
+    if (login && bytes > login.reply_bytes_max()) {
+        turn.service.users().overloads.add(1);
+        return model::reply_too_large(login.reply_bytes_max());
+    }
+    const auto held = login.hold(std::max(login.held(), bytes));
+    return held ? std::nullopt : std::optional(error_text(held.error(), false));
+}
+
+// Writes each command's reply from its part of the answers. A partition bounds its answers, so only
+// the node's own are limited here. A command whose reply was dropped does not run again, which
+// bounds the time too.
 Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.out.array(transaction.queue.size());
     std::span<const model::OpReply> answers = reply.answers;
     std::vector<base::ByteView> words;
+    const std::size_t began = turn.out.bytes();
+    std::map<const Command*, std::string> dropped;
     for (const Queued& queued : transaction.queue) {
         if (!queued.refusal.empty()) {
             turn.out.error(queued.refusal);
@@ -78,7 +109,11 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
             count_guard(turn.service, queued.plan.say, answers);
             queued.plan.say({.of = answers.first(queued.answers), .at = reply.at}, turn.out);
             answers = answers.subspan(queued.answers);
+        } else if (const auto why = dropped.find(queued.command); why != dropped.end()) {
+            turn.out.error(why->second);
+            answers = answers.subspan(queued.answers);
         } else {
+            const std::size_t before = turn.out.bytes();
             words.assign(queued.words.begin(), queued.words.end());
             Turn part{turn.service, turn.client, *queued.command, words, turn.out};
             if (const auto* const now = std::get_if<AnswerNow>(&queued.command->how)) {
@@ -88,6 +123,13 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
             } else {
                 co_await answer::info_in_transaction(part, answers.front());
                 answers = answers.subspan(1);
+            }
+            if (turn.out.bytes() - before <= kShortReplyBytes) {
+                continue;
+            }
+            if (const auto refusal = refusal_of_replies(turn, turn.out.bytes() - began)) {
+                turn.out.take_back_to(before);
+                turn.out.error(dropped[queued.command] = *refusal);
             }
         }
     }
@@ -127,7 +169,7 @@ Task<void> say_guarded_replies(Turn& turn, const Transaction& transaction, const
 void queue(Turn& turn) {
     Transaction& transaction = *turn.client.transaction;
     const auto refuse_because = [&](base::ByteView why) {
-        transaction.refused = true;
+        transaction = {.refused = true};  // It will not be executed, so its memory is freed.
         turn.out.error(why);
     };
     Queued queued{.command = &turn.command};
@@ -150,18 +192,23 @@ void queue(Turn& turn) {
             return;
         }
     }
+    if (transaction.refused) {
+        turn.out.simple("QUEUED");
+        return;
+    }
     queued.answers = queued.plan.ops.size();
-    transaction.bytes += bytes_of(turn.words);
-    transaction.ops += queued.answers;
+    count_queued(transaction, queued, turn.words);
     if (transaction.queue.size() >= kCommandElementsMax || transaction.ops > kCommandElementsMax ||
         transaction.bytes > kRequestBytesMax) {
-        transaction.queue.clear();  // It will not be executed, so its memory is freed.
         refuse_because("ERR the transaction is too large");
         return;
     }
-    if (!transaction.refused) {
-        transaction.queue.push_back(std::move(queued));
+    service::Login& login = turn.client.login;
+    if (const auto held = login.hold(std::max(login.held(), turn.client.queued_bytes())); !held) {
+        refuse_because(error_text(held.error(), false));
+        return;
     }
+    transaction.queue.push_back(std::move(queued));
     turn.out.simple("QUEUED");
 }
 

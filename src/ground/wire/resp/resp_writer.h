@@ -59,6 +59,7 @@ public:
         out_ += reply;
     }
     [[nodiscard]] std::size_t bytes() const { return out_.size(); }
+    void take_back_to(std::size_t bytes) { out_.resize(bytes); }
 
     void array(std::size_t items) { header('*', items); }
     void map(std::size_t pairs);
