@@ -46,8 +46,9 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
                .counters = service.http_counters(),
                .refusal = [&service] { return too_many_clients(service.world()); },
                .begin =
-                   [this, &service](world::Stream& stream, std::uint64_t /*id*/) {
-                       return std::make_unique<HttpSession>(service, routes_, stream);
+                   [this, &service, unchecked = world::Tally()](world::Stream& stream,
+                                                                std::uint64_t /*id*/) {
+                       return std::make_unique<HttpSession>(service, routes_, stream, unchecked);
                    }}) {}
 
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,

@@ -23,6 +23,12 @@ using world::Task;
 
 namespace {
 
+// Only a very long key makes a head that counts. Over a hundred of the longest fit.
+constexpr service::UncheckedBytes::Budget kUnfinishedHeads{
+    .name = "unfinished requests",
+    .free_bytes = base::limits::kRespStrangerBytesMax,
+    .bytes_max = std::size_t{32} << 20};
+
 // Guards against cross-site requests. A browser lets any page send requests to whatever it can
 // reach, even a database behind a firewall. It only hides the answer, which a write does not need.
 // But it sends the page's Origin, and no page can change that. HttpCaller checks Host.
@@ -67,24 +73,25 @@ HttpReply too_long(const HttpRoute& route) {
 
 }  // namespace
 
-HttpSession::HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream)
+HttpSession::HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream,
+                         world::Tally unchecked)
     : service_(service),
       routes_(routes),
       stream_(stream),
       peer_(stream.peer()),
       caller_(service, stream),
-      decoder_({.body_bytes_max = service::kCopyBytesMax}) {}
+      decoder_({.body_bytes_max = service::kCopyBytesMax}),
+      unchecked_(std::move(unchecked), kUnfinishedHeads) {}
 
 Task<void> HttpSession::run() {
     for (;;) {
-        const bool goes_on = co_await answer_all();
+        const bool goes_on = co_await answer_all() && keep_unfinished();
         if (!co_await send()) {
             co_return;
         }
         if (!goes_on || (leaving_ && decoder_.pending() == 0)) {
             break;
         }
-        decoder_.space(0);  // Frees the buffer of a long body.
         idle_ = decoder_.pending() == 0;
         if (idle_ && !awaits_body_) {
             static_cast<void>(caller_.login().hold(0));
@@ -103,7 +110,25 @@ Task<void> HttpSession::run() {
         decoder_.feed(*received);
     }
     idle_ = true;
+    decoder_ = HttpRequestDecoder();
+    target_ = {};
+    unchecked_.release();
     co_await service::send_away(service_.world(), stream_);
+}
+
+// Frees what the answered requests have left, and counts the next one unless its user does. Returns
+// false, with an error among the answers, if there is no room for it.
+bool HttpSession::keep_unfinished() {
+    decoder_.shrink();
+    if (!awaits_body_) {
+        target_ = {};
+    }
+    const auto held = unchecked_.hold(awaits_body_ && caller_.login() ? 0 : decoder_.pending());
+    if (!held) {
+        service_.users().overloads.add(1);
+        append(http_problem(held.error(), false), {.keep_alive = false});
+    }
+    return held.has_value();
 }
 
 // Returns false if the connection is to be closed.
@@ -259,8 +284,10 @@ Task<std::optional<HttpReply>> HttpSession::judge(const HttpRequest& head) {
     if (service::Login& login = caller_.login()) {
         rights_version_ = login.rights_version();
         limit_silence(std::chrono::seconds(login.user().limits.idle_seconds));
-        const auto held = login.hold(
-            head.framing.has_body() ? head.framing.length.value_or(route_->body_bytes_max) : 0);
+        const auto held = login.hold(head.framing.has_body()
+                                         ? head.target.size() +
+                                               head.framing.length.value_or(route_->body_bytes_max)
+                                         : 0);
         if (!held) {
             co_return http_problem(held.error(), false);
         }

@@ -15,6 +15,7 @@
 #include "http/route_table.h"
 #include "service/service.h"
 #include "service/session.h"
+#include "service/unchecked_bytes.h"
 #include "wire/http/http_request.h"
 
 namespace distkv::http {
@@ -25,8 +26,9 @@ public:
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
     static constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 
-    // The arguments must outlive the session.
-    HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream);
+    // The arguments must outlive the session. All sessions of a server share `unchecked`.
+    HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream,
+                world::Tally unchecked);
 
     world::Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
@@ -35,6 +37,7 @@ public:
 
 private:
     world::Task<bool> answer_all();
+    bool keep_unfinished();
     world::Task<bool> take_in(const wire::HttpRequest& head);
     world::Task<bool> answer(const wire::HttpRequest& request);
     std::optional<HttpReply> find_route(const wire::HttpRequest& head);
@@ -50,6 +53,7 @@ private:
     const std::string peer_;
     HttpCaller caller_;
     wire::HttpRequestDecoder decoder_;
+    service::UncheckedBytes unchecked_;
     base::Bytes replies_;
     service::Stopwatch stopwatch_;
     // These three belong to the request that was judged last.

@@ -83,7 +83,7 @@ Bytes answered(ByteView input, std::size_t piece) {
     }
     const HttpRoutes routes(std::move(all));
     memory_cluster::Recorded stream(input, piece, kWriteBytesMax);
-    HttpSession session(service, routes, stream);
+    HttpSession session(service, routes, stream, {});
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
     world.run();

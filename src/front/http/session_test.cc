@@ -263,5 +263,26 @@ TEST(Losses, ARequestGetsATokenToGoOnWith) {
     });
 }
 
+TEST(HttpSession, UnfinishedHeadsShareABudget) {
+    play_http([](HttpStage& stage) -> Task<void> {
+        const std::string line = "GET /health?" + std::string(200'000, 'a');
+        std::vector<HttpClient> strangers;
+        for (int i = 0; i < 175; ++i) {
+            strangers.push_back(co_await stage.connect());
+            co_await strangers.back().send(line);
+            co_await stage.world.sleep_for(10ms);
+        }
+        EXPECT_EQ(stage.service.users().overloads.value(), 8U);
+        HttpClient user = co_await stage.connect();
+        EXPECT_TRUE(
+            (co_await user.ask("PUT /v1/kv/default/a", "", line + line)).starts_with("201"));
+        EXPECT_TRUE((co_await user.ask(line)).contains("overloaded"));
+        strangers.clear();
+        co_await stage.world.sleep_for(1s);
+        user = co_await stage.connect();
+        EXPECT_FALSE((co_await user.ask(line)).contains("overloaded"));
+    });
+}
+
 }  // namespace
 }  // namespace distkv::http

@@ -43,6 +43,15 @@ void ReceiveBuffer::make_room(std::size_t bytes_min) {
     end_ = held;
 }
 
+void ReceiveBuffer::shrink() {
+    constexpr std::size_t kSpareBytes = std::size_t{16} << 10;
+    if (capacity_ > (2 * size()) + kSpareBytes) {
+        ReceiveBuffer smaller;
+        smaller.feed(view());
+        *this = std::move(smaller);
+    }
+}
+
 void ReceiveBuffer::filled(std::size_t bytes) {
     CHECK(bytes <= capacity_ - end_);
     end_ += bytes;

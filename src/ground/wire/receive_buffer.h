@@ -35,6 +35,8 @@ public:
 
     // Removes the bytes from `from` to `to`, and closes the gap.
     void erase(std::size_t from, std::size_t to);
+    // Gives back the room of earlier messages, so that a limit on size() bounds the memory too.
+    void shrink();
 
 private:
     void make_room(std::size_t bytes_min);

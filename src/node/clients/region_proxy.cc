@@ -1,5 +1,3 @@
-#include "node/clients/region_proxy.h"
-
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -9,7 +7,9 @@
 #include "admin/http_call.h"
 #include "http/problem.h"
 #include "http/server.h"
+#include "node/clients/region_proxy.h"
 #include "service/copies.h"
+#include "service/unchecked_bytes.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_writer.h"
 #include "world/deadline.h"
@@ -29,6 +29,11 @@ namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
+
+// The router knows no users, so all requests count. Seven of the largest fit.
+constexpr service::UncheckedBytes::Budget kRoutedRequests{.name = "the requests in the router",
+                                                          .free_bytes = access::kSmallBytes,
+                                                          .bytes_max = std::size_t{128} << 20};
 
 // A machine that is gone does not refuse a connection. This allows for one lost packet.
 constexpr time::Duration kConnectsWithin = 2s;
@@ -132,8 +137,12 @@ class ProxySession final : public service::Session {
 public:
     ProxySession(world::World& world, const std::vector<WatchedNode>& nodes,
                  const std::function<bool()>& is_ready, std::string_view region_by_address,
-                 world::Stream& stream)
-        : world_(world), nodes_(nodes), is_ready_(is_ready), stream_(stream) {
+                 world::Stream& stream, world::Tally unchecked)
+        : world_(world),
+          nodes_(nodes),
+          is_ready_(is_ready),
+          stream_(stream),
+          unchecked_(std::move(unchecked), kRoutedRequests) {
         if (const auto place = place_of(nodes, region_by_address)) {
             place_by_address_ = *place;
         }
@@ -143,6 +152,8 @@ public:
         while (co_await go_on()) {
         }
         idle_ = true;
+        decoder_ = HttpRequestDecoder();
+        unchecked_.release();
         co_await service::send_away(world_, stream_);
     }
     [[nodiscard]] bool is_idle() const override { return idle_; }
@@ -168,6 +179,11 @@ private:
     }
 
     Task<bool> hear() {
+        decoder_.shrink();
+        if (const auto held = unchecked_.hold(decoder_.pending()); !held) {
+            co_await refuse(http::http_problem(held.error(), false), {.keep_alive = false});
+            co_return false;
+        }
         idle_ = decoder_.pending() == 0;
         begin_waiting();
         const auto received = co_await stream_.read(kReadBytes);
@@ -264,6 +280,7 @@ private:
     world::Stream& stream_;
     std::optional<geo::Coordinates> place_by_address_;
     HttpRequestDecoder decoder_{{.body_bytes_max = service::kCopyBytesMax}};
+    service::UncheckedBytes unchecked_;
     bool idle_ = false;
     bool leaving_ = false;
 };
@@ -281,10 +298,11 @@ RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
                .counters = counters_,
                .refusal = [&world] { return http::too_many_clients(world); },
                .begin =
-                   [this, &world](world::Stream& stream, std::uint64_t /*id*/) {
+                   [this, &world, unchecked = world::Tally()](world::Stream& stream,
+                                                              std::uint64_t /*id*/) {
                        return std::make_unique<ProxySession>(
                            world, nodes_, is_ready_, region_of_client(networks_, stream.peer()),
-                           stream);
+                           stream, unchecked);
                    }}) {
     for (const ProxiedNode& node : nodes) {
         nodes_.push_back({node, node.endpoint});

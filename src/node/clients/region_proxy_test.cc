@@ -188,5 +188,29 @@ TEST(RegionProxy, EndsALoop) {
     EXPECT_TRUE(ended);
 }
 
+TEST(RegionProxy, UnfinishedBodiesShareABudget) {
+    EXPECT_TRUE(sim::run_on_one_node([](world::World& world) -> Task<void> {
+        RegionProxy proxy(world, {.endpoint = kProxy}, {}, {});
+        EXPECT_TRUE((co_await proxy.start()).has_value());
+        const std::string head = "PUT /a HTTP/1.1\r\nHost: a\r\nContent-Length: 16000001\r\n\r\n";
+        std::vector<std::unique_ptr<world::Stream>> strangers;
+        for (int i = 0; i < 9; ++i) {
+            strangers.push_back(*co_await world.streams().connect(kProxy));
+            static_cast<void>(
+                co_await strangers.back()->write(head + std::string(16'000'000, 'x')));
+        }
+        EXPECT_TRUE((co_await TestClient(world).ask("PUT")).contains("no nodes"));
+        for (const auto& [i, answer] : {std::pair(8, "overloaded"), {7, "no nodes"}}) {
+            static_cast<void>(co_await strangers[i]->write("x"));
+            std::string said;
+            while (!said.contains('}')) {
+                said += (co_await strangers[i]->read(1000)).value_or("}");
+            }
+            EXPECT_TRUE(said.contains(answer)) << said;
+        }
+        co_await proxy.stop();
+    }));
+}
+
 }  // namespace
 }  // namespace distkv::node

@@ -36,6 +36,7 @@ public:
     std::span<char> space(std::size_t bytes_min) { return reader_.buffer().space(bytes_min); }
     void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
     void feed(base::ByteView bytes) { reader_.buffer().feed(bytes); }
+    void shrink() { reader_.buffer().shrink(); }
 
     enum class Found : std::uint8_t {
         // `request` is complete, and valid until the next call of any member.
