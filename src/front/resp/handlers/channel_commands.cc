@@ -16,14 +16,18 @@ constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Per conne
 // Each message is matched with each pattern anew, at the cost of all clients.
 constexpr std::size_t kSubscribedPatternBytesMax = base::Glob::kPiecesAfterStarMax;
 
+// A confirmation is a push, so CLIENT REPLY does not silence it.
 void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
     const auto& names = turn.client.subscribed.names;
-    turn.out.push(3);
-    turn.out.bulk(lower_case(turn.words[0]));
-    name ? turn.out.bulk(*name) : turn.out.null();
-    turn.out.integer(kind == Kind::kShard
-                         ? std::ssize(names[kind])
-                         : std::ssize(names[Kind::kChannel]) + std::ssize(names[Kind::kPattern]));
+    base::Bytes push;
+    wire::RespWriter out(push, turn.out.version());
+    out.push(3);
+    out.bulk(lower_case(turn.words[0]));
+    name ? out.bulk(*name) : out.null();
+    out.integer(kind == Kind::kShard
+                    ? std::ssize(names[kind])
+                    : std::ssize(names[Kind::kChannel]) + std::ssize(names[Kind::kPattern]));
+    turn.client.mute.is_on() ? turn.client.push(push) : turn.out.encoded(push);
 }
 
 Kind kind_of_subscription(const Command& command) {

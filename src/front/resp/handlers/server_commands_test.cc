@@ -176,6 +176,16 @@ TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
     });
 }
 
+TEST(ServerCommands, ASubscriptionIsConfirmedWhileRepliesAreOff) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        co_await client.send("CLIENT REPLY OFF\r\nINCR a\r\n");
+        EXPECT_EQ(co_await client.ask("SUBSCRIBE news"), R"(["subscribe", "news", 1])");
+        co_await client.send("PING\r\nUNSUBSCRIBE\r\nINCR a\r\nCLIENT REPLY ON\r\n");
+        EXPECT_EQ(co_await client.reply(), R"(["unsubscribe", "news", 0])");
+        EXPECT_EQ(co_await client.reply(), "OK");
+    });
+}
+
 TEST(ServerCommands, RepliesCanBeSkippedOrTurnedOff) {
     for (const time::Duration between : {0s, 1s}) {
         talk([between](Stage& stage, Client& client) -> Task<void> {
