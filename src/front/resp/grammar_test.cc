@@ -70,6 +70,16 @@ void blur_stream_facts(RespValue& value) {
     }
 }
 
+// Where Redis 7.0 shows a negative lag, DistKV must not (docs/reference/commands.md).
+void mend_negative_lags(const RespValue& ours, RespValue& theirs) {
+    for (std::size_t i = 0; i < std::min(ours.items.size(), theirs.items.size()); ++i) {
+        if (i > 0 && theirs.items[i - 1].text == "lag" && theirs.items[i].integer < 0) {
+            theirs.items[i] = ours.items[i].integer >= 0 ? ours.items[i] : RespValue();
+        }
+        mend_negative_lags(ours.items[i], theirs.items[i]);
+    }
+}
+
 bool are_near(double one, double other) {
     return one == other || std::abs(one - other) <= 1e-12 * std::abs(one);
 }
@@ -183,6 +193,7 @@ Line Grammar::any_line(base::Rng& rng) const {
 }
 
 bool are_alike(RespValue one, RespValue other, const std::set<std::string>& marks) {
+    mend_negative_lags(one, other);
     if (marks.contains("stream")) {
         blur_stream_facts(one);
         blur_stream_facts(other);

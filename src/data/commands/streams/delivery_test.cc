@@ -118,5 +118,15 @@ TEST(Streams, AnIdThatIsUsedAgainLeavesNothingOfItsFormerEntry) {
     }
 }
 
+TEST(StreamLag, IsNeverNegative) {
+    Client client;
+    client.ask("XADD s 1 f v");
+    client.ask("XADD s 2 f v");
+    client.ask("XGROUP CREATE s g 0 ENTRIESREAD 9");
+    EXPECT_TRUE(client.ask("XINFO GROUPS s").contains(R"("lag", 2)"));
+    client.ask("XREADGROUP GROUP g c STREAMS s >");
+    EXPECT_TRUE(client.ask("XINFO GROUPS s").contains(R"("lag", 0)"));
+}
+
 }  // namespace
 }  // namespace distkv::commands

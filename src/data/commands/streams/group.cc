@@ -70,8 +70,11 @@ void StreamHistory::advance(GroupFacts& group, EntryId id) const {
     group.last_id = id;
 }
 
+// ENTRIESREAD and XSETID can claim that a group has read more entries than were ever added. Such a
+// count says nothing.
 std::optional<std::uint64_t> StreamHistory::lag_of(const GroupFacts& group) const {
-    const bool has_counted = group.entries_read && added() > 0 && !has_gap_from(group.last_id);
+    const bool has_counted =
+        group.entries_read && *group.entries_read <= added() && !has_gap_from(group.last_id);
     const auto read = has_counted ? group.entries_read : added_up_to(group.last_id);
     return read ? std::optional(added() - *read) : std::nullopt;
 }
