@@ -14,6 +14,25 @@ using base::fail;
 using base::Result;
 using world::Task;
 
+namespace {
+
+// Whether the command was made for a version of its keyspace that has passed.
+bool is_outdated(const directory::Command& command, const directory::State& state) {
+    const auto judge = [&state](const auto& one) {
+        if constexpr (requires {
+                          one.keyspace;
+                          one.expected_version;
+                      }) {
+            const directory::Keyspace* const keyspace = state.find(one.keyspace);
+            return keyspace != nullptr && keyspace->policy_version > one.expected_version;
+        }
+        return false;
+    };
+    return std::visit(judge, command);
+}
+
+}  // namespace
+
 Routes routes(const Parts& parts) {
     Routes all;
     for (const auto family : {cluster_routes, keyspace_routes, region_routes, failover_routes,
@@ -44,12 +63,21 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
                              std::function<Result<Commands>()> decide) {
     const time::Budget budget =
         CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
-    Commands commands = CO_TRY(decide());
     Changed done;
-    for (directory::Command& command : commands) {
-        const directory::Answer answer =
-            CO_TRY(co_await parts.directory.submit(std::move(command), budget));
-        done.changed = done.changed || answer.changed;
+    Commands commands = CO_TRY(decide());
+    for (std::size_t i = 0; i < commands.size();) {
+        const auto answer = co_await parts.directory.submit(commands[i], budget);
+        // The cluster changes keyspaces too, as when one spreads. The caller has named no version,
+        // so the request is decided again, with all its checks, until the budget is spent.
+        if (!answer && answer.error().code == Errc::kInvalid &&
+            (co_await parts.directory.catch_up(budget)).has_value() &&
+            is_outdated(commands[i], parts.state()) && !budget.spent(parts.world.mono_now())) {
+            commands = CO_TRY(decide());
+            i = 0;
+        } else {
+            done.changed = CO_TRY(answer).changed || done.changed;
+            ++i;
+        }
     }
     co_return done;
 }

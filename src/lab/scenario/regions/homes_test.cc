@@ -215,6 +215,22 @@ TEST(Tags, AHomeKeepsItsLastStandbyAndComesBackAfterAFailover) {
     EXPECT_EQ(globe.unprotected, 0U);
 }
 
+TEST(KeyspaceSet, RepeatsAChangeThatCollides) {
+    Globe globe(1);
+    globe.tell(3, [](Globetrotter& here) -> Task<void> {
+        const auto set = [&here](std::string name, std::string json) -> Task<void> {
+            EXPECT_EQ(co_await here.try_set(name, json), "OK");
+        };
+        world::Scope both(here.node.world.scheduler());
+        both.spawn("one", set("sun_patience", R"("7s")"));
+        both.spawn("other", set("sun_dry_run", "true"));
+        co_await both.join();
+        EXPECT_EQ(here.state().find(kDefaultKeyspace)->sun.patience_ms, 7000U);
+        EXPECT_TRUE(here.state().find(kDefaultKeyspace)->sun.is_dry_run);
+    });
+    globe.play();
+}
+
 TEST(Sun, TheScheduleMovesTheHomeWithAShortPause) {
     Globe globe(1);
     time::Duration began{};
