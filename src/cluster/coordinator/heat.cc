@@ -7,15 +7,21 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::uint64_t kSampleEvery = 128;
+constexpr std::uint64_t kSamplesOfEachWeight = 8;
 constexpr time::Duration kHeatPeriod = 5s;
 constexpr std::size_t kHotKeysMax = 128;
 constexpr std::uint64_t kHotReadsPerSecond = 200;
 
 }  // namespace
 
+// Each period begins with every operation and then thins out, so that a light load is seen too.
 // A fixed step could fall in with the rhythm of a client.
 bool Heat::draw_next() {
-    until_sample_ = 1 + rng_.below((2 * kSampleEvery) - 1);
+    weight_ = std::exchange(next_weight_, 1 + (drawn_ / kSamplesOfEachWeight));
+    if (next_weight_ < kSampleEvery) {
+        ++drawn_;
+    }
+    until_sample_ = static_cast<std::uint16_t>(1 + rng_.below((2 * next_weight_) - 1));
     return true;
 }
 
@@ -23,9 +29,11 @@ void Heat::advance(time::MonoTime now) {
     if (now - turned_at_ >= 2 * kHeatPeriod) {
         former_ = present_ = {};
         turned_at_ = now;
+        drawn_ = 0;
     } else if (now - turned_at_ >= kHeatPeriod) {
         former_ = std::exchange(present_, {});
         turned_at_ += kHeatPeriod;
+        drawn_ = 0;
     }
 }
 
@@ -34,7 +42,10 @@ void Heat::add(const Partition& partition, base::ByteView key, bool writes, time
     advance(now);
     const auto kind = writes ? &Uses::writes : &Uses::reads;
     auto& keys = present_.keys;
-    ++(present_.partitions[partition].*kind);
+    present_.partitions[partition].*kind += weight_;
+    if (rng_.below(kSampleEvery) >= weight_) {
+        return;  // Each count of a key stands for kSampleEvery operations.
+    }
     ++(keys[{partition, base::Bytes(key.substr(0, kKeyBytesMax))}].*kind);
     if (keys.size() > kHotKeysMax) {
         for (auto& [name, uses] : keys) {
@@ -44,10 +55,9 @@ void Heat::add(const Partition& partition, base::ByteView key, bool writes, time
     }
 }
 
-std::uint64_t Heat::rate_of(std::uint64_t samples, time::MonoTime now) const {
+std::uint64_t Heat::rate_of(std::uint64_t uses, time::MonoTime now) const {
     const time::Duration span = now - turned_at_ + (former_.partitions.empty() ? 0s : kHeatPeriod);
-    return samples * kSampleEvery * 1000 /
-           static_cast<std::uint64_t>(std::max<time::Duration>(span, 1s) / 1ms);
+    return uses * 1000 / static_cast<std::uint64_t>(std::max<time::Duration>(span, 1s) / 1ms);
 }
 
 Heat::Table Heat::rates(time::MonoTime now) {
@@ -57,14 +67,23 @@ Heat::Table Heat::rates(time::MonoTime now) {
             both[name].reads += uses.reads;
             both[name].writes += uses.writes;
         }
-        // One or two samples are chance.
-        std::erase_if(both, [](const auto& at) { return at.second.reads + at.second.writes < 3; });
-        for (auto& [name, uses] : both) {
-            uses = {rate_of(uses.reads, now), rate_of(uses.writes, now)};
-        }
         return both;
     };
-    return {join(former_.partitions, present_.partitions), join(former_.keys, present_.keys)};
+    Table all{join(former_.partitions, present_.partitions), join(former_.keys, present_.keys)};
+    // One or two samples of a key are chance.
+    std::erase_if(all.keys, [](const auto& at) { return at.second.reads + at.second.writes < 3; });
+    for (const auto kind : {&Uses::reads, &Uses::writes}) {
+        for (auto& [name, uses] : all.keys) {
+            uses.*kind = rate_of(uses.*kind * kSampleEvery, now);
+        }
+        std::uint64_t sum = 0;  // Rounding each partition alone would lose a load that is spread.
+        for (auto& [name, uses] : all.partitions) {
+            const std::uint64_t before = rate_of(sum, now);
+            sum += uses.*kind;
+            uses.*kind = rate_of(sum, now) - before;
+        }
+    }
+    return all;
 }
 
 bool Heat::is_hot(const Partition& partition, time::MonoTime now) {

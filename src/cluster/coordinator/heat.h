@@ -31,7 +31,7 @@ public:
     bool samples() { return --until_sample_ == 0 && draw_next(); }
     void add(const Partition& partition, base::ByteView key, bool writes, time::MonoTime now);
 
-    // Returns estimates for each second, over the last 5 to 10 s.
+    // Returns estimates for each second, over the last 5 to 10 s. Those of partitions add up.
     Table rates(time::MonoTime now);
     // Whether its reads are worth spreading. That costs each replica its polls.
     bool is_hot(const Partition& partition, time::MonoTime now);
@@ -39,12 +39,15 @@ public:
 private:
     bool draw_next();
     void advance(time::MonoTime now);
-    [[nodiscard]] std::uint64_t rate_of(std::uint64_t samples, time::MonoTime now) const;
+    [[nodiscard]] std::uint64_t rate_of(std::uint64_t uses, time::MonoTime now) const;
 
     base::Rng rng_;
-    std::uint64_t until_sample_ = 1;  // Invariant: at least 1.
-    Table present_;                   // The samples since `turned_at_`,
-    Table former_;                    // and those of the period before.
+    std::uint16_t until_sample_ = 1;  // Invariant: at least 1.
+    std::uint16_t weight_ = 1;        // The last sample stands for so many operations,
+    std::uint16_t next_weight_ = 1;   // and the next one for so many.
+    std::uint16_t drawn_ = 0;  // Samples of this period, until their weight is at its greatest.
+    Table present_;            // The samples since `turned_at_`,
+    Table former_;             // and those of the period before.
     time::MonoTime turned_at_{};
 };
 

@@ -27,5 +27,23 @@ TEST(Heat, FindsOneKeyAmongManyAndForgetsIt) {
     EXPECT_TRUE(heat.rates(now + 10s).partitions.empty());
 }
 
+TEST(Heat, ALoadThatIsSpreadEvenlyAddsUp) {
+    for (const int per_second : {10, 300, 5000}) {
+        Heat heat(base::Rng(1));
+        time::MonoTime now{100s};
+        for (std::uint64_t i = 0; now < time::MonoTime{118s};
+             ++i, now += 1'000'000us / per_second) {
+            if (heat.samples()) {
+                heat.add({{1}, {i % 64 * 256}}, std::to_string(i), true, now);
+            }
+        }
+        double sum = 0;
+        for (const auto& [partition, uses] : heat.rates(now).partitions) {
+            sum += static_cast<double>(uses.writes);
+        }
+        EXPECT_NEAR(sum, per_second, 0.2 * per_second);
+    }
+}
+
 }  // namespace
 }  // namespace distkv::coordinator

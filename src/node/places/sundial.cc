@@ -10,6 +10,7 @@ namespace {
 
 // One report may be lost. A region that is missing for longer begins again.
 constexpr time::Duration kSunGapMax = std::chrono::seconds(5);
+constexpr time::Duration kSunMemoryMax = std::chrono::minutes(10);
 
 RegionId scheduled(const directory::Sun& sun, time::Hlc wall) {
     const std::uint64_t minute = wall.micros() / 60'000'000 % directory::kMinutesOfDay;
@@ -46,6 +47,21 @@ RegionId better_by_load(RegionId home, const Daylight& seen) {
 
 }  // namespace
 
+// Among many reads, the sample of some seconds may have few writes or none. Such noise must not
+// restart the patience, so the writes of several looks are added up. Only their ratios matter.
+Daylight Sundial::with_recent_writes(Daylight seen, time::Duration span) {
+    writes_.emplace_back(seen.now, std::exchange(seen.writes_per_s, {}));
+    while (seen.now - writes_.front().first > std::min(span, kSunMemoryMax)) {
+        writes_.pop_front();
+    }
+    for (const auto& [at, by_region] : writes_) {
+        for (const auto& [region, writes] : by_region) {
+            seen.writes_per_s[region] += writes;
+        }
+    }
+    return seen;
+}
+
 std::optional<RegionId> Sundial::look(const directory::Keyspace& keyspace, const Daylight& seen) {
     std::erase_if(keeping_up_,
                   [&](const auto& at) { return seen.now - at.second.last > kSunGapMax; });
@@ -55,8 +71,9 @@ std::optional<RegionId> Sundial::look(const directory::Keyspace& keyspace, const
     const directory::Sun& sun = keyspace.sun;
     const time::Duration patience = std::chrono::milliseconds(sun.patience_ms);
     const RegionId home = keyspace.places().front();
-    const RegionId wanted =
-        sun.follows_load ? better_by_load(home, seen) : scheduled(sun, seen.wall);
+    const RegionId wanted = sun.follows_load
+                                ? better_by_load(home, with_recent_writes(seen, patience / 5))
+                                : scheduled(sun, seen.wall);
     if (std::exchange(better_, wanted) != wanted) {
         better_since_ = seen.now;
     }

@@ -2,6 +2,7 @@
 // directory tells it what it sees, about once a second. A new leader begins with a new one.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -36,6 +37,9 @@ private:
         time::MonoTime last;
     };
 
+    Daylight with_recent_writes(Daylight seen, time::Duration span);
+
+    std::deque<std::pair<time::MonoTime, std::map<model::RegionId, std::uint64_t>>> writes_;
     std::map<model::RegionId, Spell> keeping_up_;
     model::RegionId better_;  // Than the home, by load; 0: none.
     time::MonoTime better_since_{};

@@ -60,7 +60,17 @@ TEST(Sundial, LoadMustSaveEnoughForLongEnough) {
     day.seen.writes_per_s = {{kEast, 75}, {kWest, 100}};
     EXPECT_FALSE(day.wait(10min));
     day.seen.writes_per_s[kEast] = 65;
-    EXPECT_EQ(day.wait(10min), 5min);
+    EXPECT_EQ(day.wait(10min), 5min + 30s) << "the last minute's writes count together";
+}
+
+TEST(Sundial, GapsInTheSampleDoNotRestartThePatience) {
+    SunDay day;
+    day.keyspace.sun.follows_load = true;
+    for (int i = 0; i < 32; ++i) {
+        day.seen.writes_per_s = {{kWest, i % 3 == 0 ? 20 : 0}};
+        day.wait(9s);
+    }
+    EXPECT_EQ(day.keyspace.regions.front(), kWest);
 }
 
 TEST(Sundial, ANewLeaderRestsAfterTheLastMoveToo) {

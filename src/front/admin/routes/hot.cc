@@ -9,6 +9,8 @@ namespace distkv::admin {
 
 namespace {
 
+constexpr std::uint64_t kBusyPerSecond = 30;  // Nodes report quiet partitions too.
+
 // Adds up what several nodes say of the same spot, and puts the busiest first.
 void rank(std::vector<HotSpot>& spots, std::uint64_t limit) {
     const auto name_of = [](const HotSpot& spot) {
@@ -29,6 +31,9 @@ void rank(std::vector<HotSpot>& spots, std::uint64_t limit) {
     }
     std::ranges::sort(spots, std::greater(),
                       [](const HotSpot& spot) { return spot.reads_per_s + spot.writes_per_s; });
+    std::erase_if(spots, [](const HotSpot& spot) {
+        return spot.reads_per_s + spot.writes_per_s < kBusyPerSecond;
+    });
     spots.resize(std::min(spots.size(), limit));
 }
 

@@ -302,5 +302,20 @@ TEST(Sun, TheLeadersOfAGlobalKeyspaceFollowTheWrites) {
     globe.play();
 }
 
+TEST(Sun, FollowsFewWritesThatAreSpreadEvenly) {
+    Globe globe(1);
+    globe.tell(3, [&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(
+                      R"("name":"desk","home":"us-east","sun":"load","sun_patience":"8s")"),
+                  "OK");
+        co_await here.say("SELECT desk");
+        for (int i = 0; i < 60; ++i, co_await here.node.world.sleep_for(100ms)) {
+            EXPECT_EQ(co_await here.say(fmt::format("SET k{} v", i)), "OK");
+        }
+        EXPECT_SAYS(co_await here.get("/v1/keyspaces/desk"), R"("home":"asia-pac")");
+    });
+    globe.play();
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
