@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/operate/deploy.md on four machines. Each is a network and a mount namespace, with an
+# Follows docs/operate/deploy.md on five machines. Each is a network and a mount namespace, with an
 # /etc and a /var/lib of its own. `ssh` enters a machine. `systemctl` runs the command of the
 # package's unit as its user; install.sh tries that unit under a real systemd. Needs root.
 set -euo pipefail
@@ -40,7 +40,7 @@ ip link set lo up
 ip link add internet type bridge
 ip address add 10.0.0.1/16 dev internet
 ip link set internet up
-for host in 10.0.1.1 10.0.2.1 10.0.3.1 10.0.2.2; do
+for host in 10.0.1.1 10.0.2.1 10.0.3.1 10.0.2.2 10.0.2.3; do
     machine=$WORK/$host
     mkdir -p "$machine"/{etc,etc.work,lib/distkv}
     # The first process of a machine keeps its namespaces alive, and says when they are there.

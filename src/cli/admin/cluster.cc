@@ -279,6 +279,13 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
             ? "This cluster asks for a certificate, too: add the [tls] that `distkv cert node` "
               "prints.\n"
             : "");
+    const auto status = co_await client.ask(admin::kClusterStatus, {});
+    if (status && std::ranges::count(status->nodes, machine.region, &NodeInfo::region) == 1) {
+        output.err << fmt::format(
+            "{} will have two nodes. A majority of two needs both, so the death of either "
+            "takes\nthe region out. Add a third node there.\n",
+            machine.region);
+    }
     co_return Result<void>();
 }
 
