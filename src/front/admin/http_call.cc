@@ -8,6 +8,7 @@
 #include "wire/http/http_writer.h"
 #include "wire/json.h"
 #include "world/deadline.h"
+#include "world/scope.h"
 
 namespace distkv::admin {
 
@@ -56,8 +57,19 @@ base::Error explain(const base::Bytes& begin, base::Error error) {
                                   : "this port does not speak HTTP; use the node's HTTP port"};
 }
 
-Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
+Task<void> pass_on_hang_up(const HangsUp& hangs_up, world::Stream& stream) {
+    if (co_await hangs_up()) {
+        static_cast<void>(co_await stream.finish());
+    }
+}
+
+Task<Result<HttpCallResult>> exchange(world::World& world, std::unique_ptr<world::Stream> stream,
+                                      base::Bytes request, const HangsUp& hangs_up) {
     CO_TRY(co_await stream->write(std::move(request)));
+    world::Scope watching(world.scheduler());
+    if (hangs_up) {
+        watching.spawn("pass_on_hang_up", pass_on_hang_up(hangs_up, *stream));
+    }
     wire::HttpResponseDecoder decoder({.body_bytes_max = service::kCopyBytesMax});
     base::Bytes begin;
     for (;;) {
@@ -108,6 +120,11 @@ bool HttpCallResult::is_problem(http::Problem kind) const {
 
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                        time::Budget budget) {
+    return http_call(world, std::move(question), budget, {});
+}
+
+Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                       time::Budget budget, HangsUp hangs_up) {
     base::Bytes request = encode(question);
     const time::MonoTime now = world.mono_now();
     const time::MonoTime connected_by = now + std::min(question.connects_within, budget.left(now));
@@ -117,8 +134,9 @@ Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion questio
         co_return base::fail(stream.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
                              question.endpoint + ": " + stream.error().detail);
     }
-    auto said = co_await world::with_deadline(world.scheduler(), budget.deadline(),
-                                              exchange(*std::move(stream), std::move(request)));
+    auto said = co_await world::with_deadline(
+        world.scheduler(), budget.deadline(),
+        exchange(world, *std::move(stream), std::move(request), hangs_up));
     if (!said) {
         said.error().detail.insert(0, question.endpoint + ": ");
     }

@@ -1,6 +1,7 @@
 // Makes one HTTP request. A node uses it to join a cluster, and the program to query one.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -42,5 +43,10 @@ struct HttpCallResult {
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
 world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                                     time::Budget budget);
+// The same on behalf of a client. If `hangs_up` returns true, the call closes its own sending side
+// too, and still waits for the answer.
+using HangsUp = std::function<world::Task<bool>()>;
+world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                                    time::Budget budget, HangsUp hangs_up);
 
 }  // namespace distkv::admin

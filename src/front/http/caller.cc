@@ -7,6 +7,7 @@
 #include "base/format.h"
 #include "commands/words.h"
 #include "http/problem.h"
+#include "service/session.h"
 #include "wire/base64.h"
 #include "wire/http.h"
 
@@ -216,15 +217,7 @@ HttpRoute login_route(service::Service& service) {
 }
 
 world::Task<bool> HttpCaller::hangs_up() {
-    constexpr std::size_t kEarlyBytesMax = std::size_t{64} << 10;
-    while (early_.size() < kEarlyBytesMax) {
-        const auto received = co_await stream_.read(kEarlyBytesMax);
-        if (!received || received->empty()) {
-            co_return true;
-        }
-        early_ += *received;
-    }
-    co_return false;
+    return service::hangs_up(stream_, early_);
 }
 
 }  // namespace distkv::http

@@ -104,7 +104,7 @@ Task<void> HttpSession::run() {
         end_waiting();
         idle_ = false;
         if (!received || received->empty()) {
-            co_return;
+            break;  // A client that has closed only its own side still reads the last answer.
         }
         stopwatch_.received(service_.world());
         decoder_.feed(*received);

@@ -43,6 +43,10 @@ Task<bool> RespSession::sit_out_pause(const Command& command) {
 
 // The timeout never ends an attempt: that could lose an element that it has taken.
 Task<void> RespSession::block(Turn& turn) {
+    if (client_.outer != nullptr && client_.outer->has_hung_up && plan_.writes()) {
+        turn.out.null_array();
+        co_return;
+    }
     const time::MonoTime began = service_.world().mono_now();
     model::Op& op = plan_.ops.front();
     std::vector<base::ByteView> keys = command_->keys.in(turn.words);

@@ -100,6 +100,7 @@ struct OuterRequest {
     time::MonoTime blocks_until;  // A blocking command times out then at the latest.
     model::Certificate* certificate = nullptr;
     model::Explanation* explanation = nullptr;
+    bool has_hung_up = false;  // Then its later blocking commands take nothing.
 };
 
 struct Connection {

@@ -25,4 +25,16 @@ Task<void> send_away(world::World& world, world::Stream& stream) {
         world.scheduler(), world.mono_now() + kLingerTimeout, drain(stream)));
 }
 
+Task<bool> hangs_up(world::Stream& stream, base::Bytes& early) {
+    constexpr std::size_t kEarlyBytesMax = std::size_t{64} << 10;
+    while (early.size() < kEarlyBytesMax) {
+        const auto received = co_await stream.read(kEarlyBytesMax);
+        if (!received || received->empty()) {
+            co_return true;
+        }
+        early += *received;
+    }
+    co_return false;
+}
+
 }  // namespace distkv::service

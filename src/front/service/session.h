@@ -51,4 +51,8 @@ private:
 // stream, then for a while reads and discards what the client sends until it closes.
 world::Task<void> send_away(world::World& world, world::Stream& stream);
 
+// For a request that waits: returns true when the client has gone. What it sends meanwhile is added
+// to `early`. Returns false if that is too much.
+world::Task<bool> hangs_up(world::Stream& stream, base::Bytes& early);
+
 }  // namespace distkv::service

@@ -118,19 +118,24 @@ struct BatchRequest {
     service::Consistency consistency;
     bool wants_certificate = false;
     bool only_reads = true;
+    bool may_block = false;
 };
 
-bool is_read(const std::vector<Bytes>& command) {
+template <auto Flag>
+bool has_command_flag(const std::vector<Bytes>& command) {
     const std::vector<ByteView> words(command.begin(), command.end());
     const resp::Command* const row = resp::command_table().row_for(words);
-    return row != nullptr && (row->flags & resp::flag::kReadonly) != 0;
+    return row != nullptr && (row->flags & Flag) != 0;
 }
 
 Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& turn,
                                    http::HttpContext& context, CommandBatch batch) {
     BatchRequest request;
     request.batch = std::move(batch);
-    request.only_reads = std::ranges::all_of(request.batch.commands, is_read);
+    request.only_reads =
+        std::ranges::all_of(request.batch.commands, has_command_flag<resp::flag::kReadonly>);
+    request.may_block =
+        std::ranges::any_of(request.batch.commands, has_command_flag<resp::flag::kBlocking>);
     if (turn.request.method != "GET" && turn.request.method != "HEAD") {
         request.batch.guard_with(TRY(http::guard_words(turn.request.fields)));
     }
@@ -163,11 +168,11 @@ Task<void> unblock_at_stop(world::World& world, std::function<void()> unblock) {
     unblock();
 }
 
-// A client that has gone must not take an element. Most requests end before this begins to look.
-Task<void> unblock_at_hang_up(world::World& world, http::HttpCaller& caller,
+// A client that has gone must not take an element.
+Task<void> unblock_at_hang_up(resp::OuterRequest& outer, http::HttpCaller& caller,
                               std::function<void()> unblock) {
-    co_await world.sleep_for(std::chrono::milliseconds(10));
     if (co_await caller.hangs_up()) {
+        outer.has_hung_up = true;
         unblock();
     }
 }
@@ -179,7 +184,7 @@ Task<Result<void>> until_empty(world::Scope& scope) {
 
 // Runs the session until it ends, is killed, or is far beyond its budget.
 Task<void> run_session(resp::RespService& service, resp::RespSession& session,
-                       resp::OuterRequest& outer, http::HttpCaller& caller) {
+                       resp::OuterRequest& outer, http::HttpCaller& caller, bool may_block) {
     const auto unblock = [&] {
         outer.blocks_until = service.world().mono_now();
         if (resp::Waiters::Waiter* const waiter = service.waiters().find(session.client().id)) {
@@ -189,7 +194,9 @@ Task<void> run_session(resp::RespService& service, resp::RespSession& session,
     world::Scheduler& scheduler = service.world().scheduler();
     world::Scope watching(scheduler);
     watching.spawn("unblock_at_stop", unblock_at_stop(service.world(), unblock));
-    watching.spawn("unblock_at_hang_up", unblock_at_hang_up(service.world(), caller, unblock));
+    if (may_block) {
+        watching.spawn("unblock_at_hang_up", unblock_at_hang_up(outer, caller, unblock));
+    }
     world::Scope running(scheduler);
     session.cancel = [&running] { running.cancel(); };
     running.spawn("commands", session.run());
@@ -272,7 +279,7 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     if (run.open != nullptr) {
         client.open = std::move(*run.open);  // Only now: a login fails an open transaction.
     }
-    co_await run_session(service, session, outer, *turn.caller);
+    co_await run_session(service, session, outer, *turn.caller, request->may_block);
     if (run.open != nullptr) {
         *run.open = std::move(client.open);
     }

@@ -6,8 +6,10 @@
 #include "admin/http_call.h"
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
+#include "node/clients/region_proxy.h"
 #include "resp/session.h"
 #include "sim/one_node.h"
+#include "wire/http/http_writer.h"
 
 namespace distkv::node {
 namespace {
@@ -223,6 +225,37 @@ TEST(CommandsRoute, ABlockingCommandEndsBeforeItsRequest) {
             co_return;
         });
     });
+}
+
+TEST(CommandsRoute, AClientThatHasGoneTakesNoElement) {
+    for (const char* const endpoint : {"node-1:8009", "node-1:8000"}) {
+        SCOPED_TRACE(endpoint);
+        play_commands([endpoint](CommandStage& stage) -> Task<void> {
+            RegionProxy router(stage.world, {.endpoint = "node-1:8000"},
+                               {{.region = "us-east", .endpoint = "node-1:8009"}}, {});
+            EXPECT_TRUE((co_await router.start()).has_value());
+            co_await stage.expect({{R"({"command":["RPUSH","b","x"]})", "200 "}});
+            const auto client = *co_await stage.world.streams().connect(endpoint);
+            base::Bytes request;
+            wire::append_http_ask(request,
+                                  {.method = "POST",
+                                   .target = "/v1/commands/default",
+                                   .host = "node-1:8009",
+                                   .body = R"({"commands":[["BLPOP","a",0],["BLPOP","b",0]]})"});
+            EXPECT_TRUE(co_await client->write(request));
+            EXPECT_TRUE(co_await client->finish());
+            co_await stage.world.sleep_for(3ms);
+            co_await stage.expect({{R"({"command":["RPUSH","a","x"]})", "200 "}});
+            std::string said;
+            while (!said.contains("]}")) {
+                const base::Bytes more = (co_await client->read(1000)).value_or("");
+                said += more.empty() ? "]}" : more;
+            }
+            EXPECT_TRUE(said.contains(R"([{"result":null},{"result":null}])")) << said;
+            co_await stage.expect({{R"({"command":["EXISTS","a","b"]})", R"({"result":2})"}});
+            co_await router.stop();
+        });
+    }
 }
 
 TEST(CommandsRoute, TheRepliesOfARequestAreBoundedTogether) {

@@ -1,3 +1,5 @@
+#include "node/clients/region_proxy.h"
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -7,7 +9,6 @@
 #include "admin/http_call.h"
 #include "http/problem.h"
 #include "http/server.h"
-#include "node/clients/region_proxy.h"
 #include "service/copies.h"
 #include "service/unchecked_bytes.h"
 #include "wire/http/http_request.h"
@@ -83,7 +84,8 @@ Task<void> follow_name(world::World& world, WatchedNode& node) {
 }
 
 Task<Result<admin::HttpCallResult>> call_node(world::World& world, const WatchedNode& node,
-                                              admin::HttpQuestion question, time::Duration within) {
+                                              admin::HttpQuestion question, time::Duration within,
+                                              admin::HangsUp hangs_up = {}) {
     if (node.address.empty()) {
         co_return base::fail(Errc::kRetry, node.endpoint + " cannot be reached");
     }
@@ -93,7 +95,8 @@ Task<Result<admin::HttpCallResult>> call_node(world::World& world, const Watched
     question.host = question.host.empty() ? node.address : question.host;
     question.connects_within = kConnectsWithin;
     auto said = co_await admin::http_call(world, std::move(question),
-                                          time::Budget::starting(world.mono_now(), within));
+                                          time::Budget::starting(world.mono_now(), within),
+                                          std::move(hangs_up));
     if (!said) {
         // kInvalid: the handshake has failed, or the port speaks no HTTP. So no node was asked.
         // Half an answer says nothing about the outcome.
@@ -184,6 +187,10 @@ private:
             co_await refuse(http::http_problem(held.error(), false), {.keep_alive = false});
             co_return false;
         }
+        if (!early_.empty()) {
+            decoder_.feed(std::exchange(early_, {}));
+            co_return true;
+        }
         idle_ = decoder_.pending() == 0;
         begin_waiting();
         const auto received = co_await stream_.read(kReadBytes);
@@ -259,7 +266,9 @@ private:
         question.fields.push_back({"X-Region", node.region});
         question.fields.push_back({std::string(kVia.name), std::string(kVia.value)});
         question.host = wire::find_field(request.fields, "Host").value_or("");
-        return call_node(world_, node, std::move(question), time::kDefaultTimeout);
+        // A blocking command must take no element for a client that has gone.
+        return call_node(world_, node, std::move(question), time::kDefaultTimeout,
+                         [this] { return service::hangs_up(stream_, early_); });
     }
 
     Task<bool> refuse(const http::HttpReply& reply, const wire::HttpManner& manner) {
@@ -281,6 +290,7 @@ private:
     std::optional<geo::Coordinates> place_by_address_;
     HttpRequestDecoder decoder_{{.body_bytes_max = service::kCopyBytesMax}};
     service::UncheckedBytes unchecked_;
+    base::Bytes early_;  // Received while a request, which is in the decoder, was passed on.
     bool idle_ = false;
     bool leaving_ = false;
 };
