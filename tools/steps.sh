@@ -205,7 +205,10 @@ step_same_as_newer() { with_newer_servers compare_with_newer; }
 step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() { timeout 180 tests/system/try_page.sh docs/operate/backup.md; }
-step_backup_faults() { timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned; }
+step_backup_faults() {
+    timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned \
+        omitted exported_children
+}
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches seaweedfs" && return; }

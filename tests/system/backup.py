@@ -338,6 +338,93 @@ def whole_cluster(stack, folder):
     expect("which lacks the lost write", list(dump(small, "survivor")) == ["after"])
 
 
+def exported(node, words):
+    """Returns the exit code, the commands and the messages."""
+    ran = subprocess.run([PROGRAM, "export", *words.split(), "--at", at(node)], capture_output=True, check=False)
+    return ran.returncode, ran.stdout.decode("latin-1"), ran.stderr.decode()
+
+
+def only_region(node):
+    return json.loads(http(node.http, "/v1/regions")[1])["regions"][0]["name"]
+
+
+def set_mode(node, keyspace, mode):
+    distkv(at(node), f"keyspace set {keyspace} mode={mode} --yes")
+
+
+def omitted(stack, folder):
+    """One key has siblings that are too large for a backup."""
+    (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
+    distkv(at(node), f"keyspace create carts partitions=2 mode=active merge=siblings regions={only_region(node)}")
+    client = connect(node, "carts")
+    for key, values in {"bid": ["70", "50"], "huge": ["a" * (5 << 20), "b" * (5 << 20)]}.items():
+        context = client.ask(["SIBLINGS", "GET", key])[-1]
+        ask_all(client, [["SIBLINGS", "SET", key, value, context] for value in values])
+    ask_all(client, [["SET", "plain", "1"], ["BCOUNTER", "INCRBY", "seats", "9"], ["FLAG", "ENABLE", "open"]])
+    expect("a run names what it omits", 'lacks key "huge"' in tried(f"backup run {folder}", node)["error"])
+    expect("and counts as no backup", client.ask(["LASTSAVE"]) == ":0")
+    expect("verify names it too", '"huge"' in done(f"backup verify {folder} --deep")["notes"])
+    notes = done(f"restore {folder}", new)["notes"]
+    expect("a restore says what it lacks and forgets", '"huge"' in notes and "forget all sales" in notes)
+    bid, *rest = ask_all(connect(new, "carts"), [["SIBLINGS", "GET", "bid"], ["DBSIZE"], ["BCOUNTER", "GET", "seats"]])
+    expect("all else is saved", "70" in str(bid) and "50" in str(bid) and rest == [":3", ":9"])
+    code, commands, said = exported(node, "--keyspace carts")
+    expect("an export names what Redis cannot hold, and goes on",
+           code == 1 and "plain" in commands and all(f'"{key}"' in said for key in ("bid", "huge", "open")))
+
+    distkv(at(node), "keyspace set carts merge=last-writer")
+    set_mode(node, "carts", "primary")
+    distkv(at(node), "keyspace set carts journal=1h")
+    backup = f"backup run {folder} --keyspace carts"
+    expect("a later run does not hide the gap",
+           all('siblings of key "huge"' in tried(backup, node)["error"] for _ in range(2)))
+    ask_all(client, [["DEL", "huge"]])
+    done(backup, node)
+    distkv(at(node), "keyspace create twin partitions=2 journal=1h")
+    done(f"backup run {folder} --keyspace twin", node)
+    done(f"restore {folder} --keyspace carts --as twin", node)
+    expect("restored siblings can be replaced", ask_all(connect(node, "twin"), [
+        ["APPEND", "bid", "0"], ["GET", "bid"], ["DEL", "bid"], ["EXISTS", "bid"]]) == [":3", "500", ":1", ":0"])
+    done(f"backup run {folder} --keyspace twin", node)
+    done(f"restore {folder} --keyspace twin", new)
+    distkv(at(new), f"keyspace set twin journal=0s regions={only_region(new)}")
+    set_mode(new, "twin", "active")
+    expect("an escrow counter outlasts primary keyspaces",
+           connect(new, "twin").ask(["BCOUNTER", "DECRBY", "seats", "9"]) == ":0")
+
+
+def start_family(node):
+    distkv(at(node), "keyspace create shop partitions=2 journal=1h")
+    distkv(at(node), "keyspace create items parent=shop prefix=item: partitions=2 journal=1h")
+    distkv(at(node), f"keyspace create eu parent=shop prefix=eu: partitions=2 journal=1h allow={only_region(node)}")
+    client = connect(node, "shop")
+    ask_all(client, [["MSET", "note", "hello", "item:tea", "3", "eu:anna", "Berlin"]])
+    return client
+
+
+def exported_children(stack, folder):
+    node, = start_nodes(stack, 1)
+    client = start_family(node)
+    code, commands, said = exported(node, "--keyspace shop")
+    expect("an export has the children, and names the pinned one",
+           code == 1 and "item:tea" in commands and "eu:anna" not in commands and "Child eu is left out" in said)
+    code, commands, _ = exported(node, "--keyspace shop --no-children")
+    expect("or has the parent alone", code == 0 and "note" in commands and "item:tea" not in commands)
+    out = folder / "commands"
+    following = subprocess.Popen([PROGRAM, "export", "--keyspace", "shop", "--follow", "--at", at(node),
+                                  "--region", only_region(node)], stdout=stack.enter_context(out.open("w")))
+    stack.callback(following.kill)
+    wait("it has all keys", lambda: all(key in out.read_text() for key in ("note", "item:tea", "eu:anna")))
+    ask_all(connect(node, "items"), [["FLUSHDB"]])
+    ask_all(client, [["SET", "item:rice", "2"]])
+    for keyspace in ("shop", "items", "eu"):
+        distkv(at(node), f"keyspace set {keyspace} access=readonly")
+    must(following.wait(60) == 0, "the export has failed")
+    commands = out.read_text().rpartition("FLUSHDB")[2]
+    expect("it follows them, and a flush of one writes all again",
+           "item:tea" not in commands and all(key in commands for key in ("note", "item:rice", "eu:anna")))
+
+
 def start_seaweed(stack, folder):
     """Returns its ports for HTTP and HTTPS. It checks signatures."""
     tool = ROOT / "build" / "s3" / "tool"
@@ -452,7 +539,8 @@ def memory(stack, folder):
            all(large <= small * 1.25 for small, large in zip(*peaks)))
 
 
-CASES = {case.__name__: case for case in (under_load, killed, archived, whole_cluster, pinned, s3, memory)}
+CASES = {case.__name__: case for case in (
+    under_load, killed, archived, whole_cluster, omitted, exported_children, pinned, s3, memory)}
 
 
 def main():

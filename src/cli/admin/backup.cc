@@ -104,9 +104,15 @@ public:
     BackupTeller(const BackupTeller&) = delete;
     BackupTeller& operator=(const BackupTeller&) = delete;
 
-    // Prints the result: the text, or with --json the answer.
-    Result<void> end(const Json& answer, const std::string& text, const Output& output) {
+    // Prints the result: the text, or with --json the answer. If the work `lacks` something, it
+    // fails, and the error is the only JSON.
+    Result<void> end(const Json& answer, const std::string& text, const Output& output,
+                     const std::string& lacks = {}) {
         bar_.reset();
+        if (!lacks.empty()) {
+            (output.json ? output.err : output.out) << text << std::flush;
+            return base::fail(Errc::kInvalid, lacks);
+        }
         output.out << (output.json ? answer.line() + "\n" : text);
         return {};
     }
@@ -129,11 +135,11 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
-    const std::vector<backup::Saved> all =
+    const backup::Outcome all =
         CO_TRY(co_await backup::run(calls, archive, {keyspace, options.is_full, oldest}, teller));
     Json::Array items;
     std::string text;
-    for (const backup::Saved& saved : all) {
+    for (const backup::Saved& saved : all.saved) {
         items.emplace_back(Json::Object{{"keyspace", saved.keyspace},
                                         {"full", saved.is_full},
                                         {"until", to_string(saved.until)},
@@ -153,7 +159,8 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
         pruned.error().detail.insert(0, "the backup is made, but old ones are not pruned: ");
     }
     const Json answer = Json::Object{{"keyspaces", items}, {"pruned", CO_TRY(pruned)}};
-    co_return teller.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output);
+    co_return teller.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output,
+                         all.lacks);
 }
 
 Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOptions& options,

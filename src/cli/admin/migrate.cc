@@ -43,6 +43,8 @@ struct ImportOptions {
 struct ExportOptions {
     std::string keyspace = "default";
     bool follows = false;
+    bool is_alone = false;
+    std::string region;
 };
 
 // Shows one stage at a time.
@@ -214,7 +216,8 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
     };
     const migrate::Keyspace from = keyspace_to_move(client, options.keyspace);
     MoveProgress progress(output);
-    const migrate::Export job{from, options.follows, write, progress.report()};
+    const migrate::Export job{
+        from, options.follows, write, progress.report(), !options.is_alone, options.region};
     const migrate::Exported done = CO_TRY(co_await migrate::export_keyspace(job));
     progress.end();
     std::string text = fmt::format("Exported: {}, then {}.", counted(done.keys, "key"),
@@ -222,6 +225,11 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
     text += done.hidden > 0 ? " Left out: " + counted(done.hidden, "record") +
                                   " of locks, sequences and their kin."
                             : "";
+    if (done.omitted > 0) {
+        output.err << text << std::endl;
+        co_return base::fail(Errc::kInvalid,
+                             "the export lacks the keys or children that are named above");
+    }
     co_return report(
         Json::Object{{"keys", done.keys}, {"changes", done.changes}, {"left_out", done.hidden}},
         text, {.out = output.err, .err = output.err, .json = output.json});
@@ -259,6 +267,8 @@ void add_migrate_verbs(AdminVerbs& verbs) {
   distkv export --keyspace shop --follow | redis-cli -h new.example.com --pipe)");
     verbs.add("export", "Move out to Redis or Valkey", out, move_out)
         .option({"--keyspace", "NAME"}, out.keyspace, "The keyspace (default: default)")
+        .flag("--no-children", out.is_alone, "Leave out the keys of its children")
+        .option({"--region", "REGION"}, out.region, "Where Redis is. Pinned children need it")
         .flag("--follow", out.follows, "Also write the changes, until the keyspace is read-only");
 }
 

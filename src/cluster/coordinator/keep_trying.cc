@@ -212,8 +212,8 @@ struct Coordinator::Errand {
     // An active branch that has no copy yet says kNotFound. The nearest other one then serves,
     // unless an attempt may have taken effect. Returns whether there is one to ask.
     bool avoids_copying(const Route& where, model::SlotId slot, Errc refusal) {
-        if (refusal != Errc::kNotFound || !where.is_active() || came_with_branch ||
-            (request != nullptr && request->is_repeated)) {
+        if (refusal != Errc::kNotFound || !where.is_active() || where.is_closed ||
+            came_with_branch || (request != nullptr && request->is_repeated)) {
             return false;
         }
         copying.insert(where.group);

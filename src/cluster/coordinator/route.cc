@@ -74,6 +74,11 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
                    : std::unexpected(allowed.error());
     }
     GroupId group = context.branch;
+    // A step of a fill must run once, but a region learns of another's cursor only later. Two
+    // regions would each grant all units of an escrow counter. So one branch takes all steps.
+    if (group == GroupId{} && first.is_closed) {
+        group = first.group;
+    }
     if (group == GroupId{}) {
         const auto there = directory.branch_of(context.keyspace, slot, region_of(context));
         const bool is_near = there && !directory.is_paused(*directory.find(*there)) &&

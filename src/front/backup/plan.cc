@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format.h"
+#include "model/hidden.h"
 
 namespace distkv::backup {
 
@@ -43,6 +44,7 @@ Result<void> Plan::examine(const Teller& teller) {
         for (std::uint64_t slot = change->slot.value; slot < change->flushed_until.value; ++slot) {
             flushed.at(slot) = number;
         }
+        has_counters = has_counters || model::hidden_kind(change->key) == model::Hidden::kCounter;
         teller.progress(what, reader.files_begun() - 1, manifest.files.size());
     }
     return {};

@@ -16,12 +16,13 @@ struct Plan {
     time::Hlc moment;
     // For each slot, the number of its last flush. Changes are numbered from 1.
     std::vector<std::uint64_t> flushed = {};
+    bool has_counters = false;  // Escrow counters.
 
     // Without a moment it takes the newest. A copy that was made without a journal also stands for
     // the time until the next backup, so the plan may have an earlier moment.
     static base::Result<Plan> choose(Folder folder, std::optional<time::Hlc> moment);
 
-    // Reads all files that are needed, which shows that they are sound, and fills `flushed`.
+    // Reads all files that are needed, which shows that they are sound, and fills the last two.
     base::Result<void> examine(const Teller& teller);
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
     [[nodiscard]] bool applies(const model::Change& change, std::uint64_t number) const {

@@ -5,6 +5,7 @@
 
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
+#include "backup/facts.h"
 #include "backup/plan.h"
 #include "backup/upkeep.h"
 #include "base/format.h"
@@ -84,13 +85,36 @@ public:
         }
         CO_TRY(co_await fill());
         // These come last: a limit would evict during the fill, and a journal would double it.
-        CO_TRY(co_await settle(without(settings, {"partitions", "regions", "home", "replication",
-                                                  "access", "allow", "parent", "prefix"})));
+        CO_TRY(co_await settle(
+            without(settings, {"partitions", "regions", "home", "replication", "access", "allow",
+                               "parent", "prefix", kFactsSetting})));
+        for (const std::string& what : Facts::of(plan_.manifest).omitted) {
+            note("was saved without " + what + ".");
+        }
+        if (plan_.has_counters) {
+            note(
+                "has escrow counters, which forget all sales after the backup. Take those off by "
+                "BCOUNTER DECRBY, or their units are sold again.");
+        }
         co_return Restored{name_, plan_.moment};
     }
 
+    // One region of an active keyspace has taken the fill. It waits until the node's own has it
+    // too.
     Task<Result<void>> open() {
-        co_return was_done_ ? Result<void>() : co_await calls_.set(name_, "access=readwrite");
+        using namespace std::chrono_literals;
+        if (was_done_) {
+            co_return Result<void>();
+        }
+        CO_TRY(co_await calls_.set(name_, "access=readwrite"));
+        world::World& world = calls_.world();
+        for (const auto due = world.mono_now() + 1min; mode() == "active" && world.mono_now() < due;
+             co_await world.sleep_for(100ms)) {
+            if (CO_TRY(co_await copies_.fill_cursor()).position == kFilled) {
+                break;
+            }
+        }
+        co_return Result<void>();
     }
 
 private:

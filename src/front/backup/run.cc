@@ -5,8 +5,12 @@
 
 #include "admin/api/views.h"
 #include "audit/anchor.h"
+#include "backup/facts.h"
 #include "base/format.h"
+#include "base/log.h"
+#include "commands/copies/pieces.h"
 #include "model/hidden.h"
+#include "service/feed.h"
 
 namespace distkv::backup {
 
@@ -28,6 +32,7 @@ constexpr std::string_view kLentJournal = "journal=1441m";
 constexpr time::Duration kPageWait = 100ms;
 constexpr time::Duration kStalledAfter = 1min;
 constexpr int kBaseAttemptsMax = 3;
+constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names all.
 // A journal below this never outgrows its base, however small that is.
 constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
 constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
@@ -38,7 +43,16 @@ public:
     KeyspaceRun(Calls& calls, const Archive& archive, RunOptions options, const Teller& teller)
         : calls_(calls), archive_(archive), options_(std::move(options)), teller_(teller) {}
 
-    Task<Result<Saved>> run() {
+    Task<Result<void>> add_to(Outcome& outcome) {
+        const Result<void> whole = co_await run();
+        if (saved_.until != time::Hlc{}) {
+            outcome.saved.push_back(saved_);
+        }
+        co_return whole;
+    }
+
+private:
+    Task<Result<void>> run() {
         const std::string& name = options_.keyspace;
         settings_ = CO_TRY(co_await calls_.settings_of(name));
         if (value_in(settings_, "access") == "closed") {
@@ -67,15 +81,30 @@ public:
             static_cast<void>(CO_TRY(made));
             CO_TRY(taken_back);
         }
+        CO_TRY(co_await keep_anchor());
+        if (!facts_.omitted.empty()) {
+            co_return base::fail(
+                Errc::kInvalid,
+                fmt::format("its backup lacks {}{}", facts_.omitted.front(),
+                            facts_.omitted.size() > 1 ? ", and more that is named above" : ""));
+        }
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
         CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds}));
-        CO_TRY(co_await keep_anchor());
-        co_return saved_;
+        co_return Result<void>();
     }
 
-private:
     void note(const std::string& predicate) const {
         teller_.note(fmt::format("Keyspace {} {}", options_.keyspace, predicate));
+    }
+
+    void omit(base::ByteView part, base::ByteView key, base::ByteView reason) {
+        const std::string what =
+            fmt::format("{} {} ({})", part,
+                        base::quoted(model::is_hidden(key) ? model::name_in(key) : key), reason);
+        note("is saved without " + what + ".");
+        if (facts_.omitted.size() < kOmittedMax) {
+            facts_.omitted.push_back(what);
+        }
     }
 
     // It is plain, so that `distkv audit verify` can read it.
@@ -124,6 +153,8 @@ private:
             if (last->journal_bytes + (last->files.size() * kCostOfAFile) >
                 std::max(last->base_bytes, kJournalBytesFree)) {
                 note("gets a new base: the changes have outgrown the old one.");
+            } else if (!facts_.omitted.empty()) {
+                note("gets a new base: the old one is not whole.");
             } else if (last->from.physical() < options_.oldest) {
                 note("gets a new base: the old one is older than --keep.");
             } else {
@@ -175,6 +206,7 @@ private:
         world::World& world = calls_.world();
         const admin::CopiesClient copies = calls_.copies(options_.keyspace);
         const std::uint64_t stored_before = before.stored_bytes;
+        facts_ = Facts::of(before);
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
         std::optional<time::Hlc> began;
@@ -197,6 +229,7 @@ private:
             }
         }
         manifest.settings = settings_;
+        manifest.settings.push_back(facts_.as_setting());
         manifest.cursor = has_journal_ ? manifest.cursor : "";
         CO_TRY(writer.finish());
         saved_.until = manifest.until;
@@ -205,9 +238,24 @@ private:
         co_return std::move(manifest);
     }
 
-    Result<void> take(const service::CopyPage& page, time::Hlc began, Writer& writer) const {
+    Result<void> take(const model::Change& change, Writer& writer) {
+        if (change.event == service::kOmittedEvent) {
+            omit("key", change.key, change.value.value_or(""));
+            return {};
+        }
+        if (change.event.contains(commands::kRestoreStateEvent)) {
+            return base::fail(Errc::kInvalid, "a restore has written siblings or escrow counters");
+        }
+        if (commands::lacks_siblings(change)) {
+            omit("the siblings of key", change.key,
+                 "they are too large; only what GET shows is saved");
+        }
+        return writer.add(change);
+    }
+
+    Result<void> take(const service::CopyPage& page, time::Hlc began, Writer& writer) {
         for (const model::Change& change : page.changes) {
-            TRY(model::is_copied(change.key) ? writer.add(change) : Result<void>());
+            TRY(model::is_copied(change.key) ? take(change, writer) : Result<void>());
         }
         Manifest& manifest = writer.manifest();
         manifest.cursor = page.cursor;
@@ -234,15 +282,26 @@ private:
     const RunOptions options_;
     const Teller& teller_;
     Settings settings_;
+    Facts facts_;  // Of the backup that is being written, or was written last.
     bool is_active_ = false;
     bool has_journal_ = false;  // One of its own.
     Saved saved_{.keyspace = options_.keyspace};
     time::Hlc has_all_until_;
 };
 
-// Its manifest comes last, so each keyspace that it names has a backup.
-Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& archive,
-                                                 RunOptions options, const Teller& teller) {
+Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions options,
+                           const Teller& teller, Outcome& outcome) {
+    KeyspaceRun one(calls, archive, options, teller);
+    if (const Result<void> whole = co_await one.add_to(outcome); !whole) {
+        outcome.lacks += fmt::format("{}keyspace {}: {}", outcome.lacks.empty() ? "" : "; ",
+                                     options.keyspace, whole.error().detail);
+    }
+    co_return Result<void>();
+}
+
+// Its manifest comes last, so each keyspace that it names has a backup, if only an earlier one.
+Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOptions options,
+                                   const Teller& teller, Outcome& outcome) {
     const Folder folder = CO_TRY(Folder::open(archive, {}));
     if (const std::vector<std::string> backups = folder.backups(); !backups.empty()) {
         const Result<Manifest> last = folder.read(backups.back());
@@ -256,8 +315,6 @@ Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& ar
         views.insert(view.definition.name);
         manifest.settings.push_back(admin::to_json(view.definition).line());
     }
-    std::vector<Saved> all;
-    std::string failed;
     for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
         if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.") ||
             keyspace.name.starts_with("_view.") || views.contains(keyspace.name)) {
@@ -271,34 +328,29 @@ Task<Result<std::vector<Saved>>> run_for_cluster(Calls& calls, const Archive& ar
             continue;
         }
         options.keyspace = keyspace.name;
-        KeyspaceRun one(calls, archive, options, teller);
-        if (const Result<Saved> saved = co_await one.run()) {
-            all.push_back(*saved);
+        CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+        if (!CO_TRY(Folder::open(archive, keyspace.name)).backups().empty()) {
             manifest.keyspaces.push_back(keyspace.name);
-            manifest.from = manifest.until = std::max(manifest.until, saved->until);
-        } else {
-            failed += fmt::format("keyspace {}: {}; ", keyspace.name, saved.error().detail);
         }
     }
-    if (!failed.empty()) {
-        co_return base::fail(Errc::kUnknown,
-                             fmt::format("{}other keyspaces backed up: {}", failed, all.size()));
+    for (const Saved& saved : outcome.saved) {
+        manifest.from = manifest.until = std::max(manifest.until, saved.until);
     }
     Writer writer(archive, std::move(manifest), {}, calls.world().rng().next());
-    CO_TRY(writer.finish());
-    co_return all;
+    co_return outcome.saved.empty() ? Result<void>() : writer.finish();
 }
 
 }  // namespace
 
-Task<Result<std::vector<Saved>>> run(Calls& calls, const Archive& archive, RunOptions options,
-                                     const Teller& teller) {
-    if (options.keyspace.empty()) {
-        co_return co_await run_for_cluster(calls, archive, std::move(options), teller);
+Task<Result<Outcome>> run(Calls& calls, const Archive& archive, RunOptions options,
+                          const Teller& teller) {
+    Outcome outcome;
+    const auto save = options.keyspace.empty() ? run_for_cluster : run_for;
+    CO_TRY(co_await save(calls, archive, std::move(options), teller, outcome));
+    if (outcome.saved.empty()) {
+        co_return base::fail(Errc::kInvalid, outcome.lacks);
     }
-    KeyspaceRun one(calls, archive, std::move(options), teller);
-    const Saved saved = CO_TRY(co_await one.run());
-    co_return std::vector{saved};
+    co_return outcome;
 }
 
 }  // namespace distkv::backup

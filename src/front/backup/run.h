@@ -25,8 +25,14 @@ struct Saved {
     std::uint64_t stored_bytes = 0;  // By this run.
 };
 
-// A keyspace that fails does not keep the others from being backed up.
-world::Task<base::Result<std::vector<Saved>>> run(admin::Calls& calls, const Archive& archive,
-                                                  RunOptions options, const Teller& teller);
+struct Outcome {
+    std::vector<Saved> saved = {};
+    std::string lacks =
+        {};  // What is not saved, and why. Unless this is empty, the run has failed.
+};
+
+// A key or a keyspace that fails does not keep the others from being backed up.
+world::Task<base::Result<Outcome>> run(admin::Calls& calls, const Archive& archive,
+                                       RunOptions options, const Teller& teller);
 
 }  // namespace distkv::backup

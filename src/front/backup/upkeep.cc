@@ -4,6 +4,7 @@
 #include <set>
 
 #include "admin/calls.h"
+#include "backup/facts.h"
 #include "base/format.h"
 #include "base/log.h"
 #include "commands/copies/pieces.h"
@@ -39,6 +40,10 @@ struct Verifier {
             TRY(folders_of(archive, keyspace));
         }
         TRY(folder.check_has_files(manifest));
+        for (const std::string& omitted : Facts::of(manifest).omitted) {
+            teller.note(fmt::format("The backup of {} from {} was saved without {}.",
+                                    folder.keyspace(), manifest.from, omitted));
+        }
         const std::string what = folder.keyspace() + ": files checked";
         const bool is_active = admin::value_in(manifest.settings, "mode") == "active";
         Reader reader(folder, manifest, time::kHlcMax);

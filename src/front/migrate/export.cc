@@ -2,6 +2,8 @@
 // others the key is read again.
 #include "migrate/export.h"
 
+#include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 #include <utility>
@@ -27,11 +29,19 @@ namespace {
 
 constexpr time::Duration kExportPatience = std::chrono::milliseconds(200);
 
+// Exports one keyspace, page by page.
 class Exporter {
 public:
-    explicit Exporter(const Export& job) : job_(job) {}
+    Exporter(const Export& job, Keyspace from, Exported& counts)
+        : job_(job), from_(std::move(from)), counts_(counts) {}
 
-    Task<Result<Exported>> run();
+    // kSessionLost: what was written no longer holds, so the whole export must begin again.
+    Task<Result<void>> step(time::Duration patience);
+    void give_up(const std::string& why);
+
+    [[nodiscard]] const std::string& name() const { return from_.name(); }
+    [[nodiscard]] bool is_done() const { return is_done_; }
+    [[nodiscard]] bool has_all_keys() const { return is_done_ || mark_; }
 
 private:
     // A key that was read again may have another type than the changes before that stamp.
@@ -41,14 +51,16 @@ private:
     };
 
     [[nodiscard]] bool needs_reading(const model::Change& change) const;
+    Result<void> add(const model::Change& change);
     Task<Result<void>> take(const CopyPage& page);
     Task<Result<void>> read_again(Words keys);
-    Result<void> start_over(const std::string& why);
     Task<Result<void>> look_for_end();
 
     const Export& job_;
+    const Keyspace from_;
+    Exported& counts_;
     RedisWriter writer_;
-    Exported counts_;
+    bool is_done_ = false;
     std::string cursor_ = "snapshot";
     std::optional<time::Hlc> mark_;  // Until there is one, any key may be ahead.
     std::map<Bytes, Ahead> ahead_;
@@ -56,37 +68,58 @@ private:
     time::MonoTime looks_at_;
 };
 
-Task<Result<Exported>> Exporter::run() {
-    const std::optional<Keyspace::Settings> settings = CO_TRY(co_await job_.from.settings());
-    if (!settings || settings->access == "closed") {
-        co_return base::fail(Errc::kInvalid,
-                             fmt::format("keyspace '{}' {}", job_.from.name(),
-                                         settings ? "has access=closed" : "does not exist"));
-    }
-    for (;;) {
-        const Result<CopyPage> page = co_await job_.from.copies().read(cursor_, kExportPatience);
-        if (!page && page.error().code == Errc::kSessionLost) {
-            CO_TRY(start_over("A failover has lost writes"));
-            continue;
-        }
-        if (!page) {
-            co_return std::unexpected(page.error());
-        }
-        if (job_.follows && !page->has_journal) {
+Task<Result<void>> Exporter::step(time::Duration patience) {
+    if (cursor_ == "snapshot") {
+        const std::optional<Keyspace::Settings> settings = CO_TRY(co_await from_.settings());
+        if (!settings || settings->access == "closed") {
             co_return base::fail(Errc::kInvalid,
-                                 fmt::format("--follow needs a journal; run `distkv keyspace set "
-                                             "{} journal=1h`",
-                                             job_.from.name()));
-        }
-        CO_TRY(co_await take(*page));
-        if (job_.follows ? end_ && mark_ >= end_
-                         : mark_ || (!page->has_journal && page->scanned_slots == model::kSlots)) {
-            co_return counts_;
-        }
-        if (job_.follows && mark_) {
-            CO_TRY(co_await look_for_end());
+                                 fmt::format("keyspace '{}' {}", name(),
+                                             settings ? "has access=closed" : "does not exist"));
         }
     }
+    Result<CopyPage> read = co_await from_.copies().read(cursor_, patience);
+    if (!read && read.error().code == Errc::kSessionLost) {
+        read.error().detail = "A failover has lost writes";
+    }
+    const CopyPage page = CO_TRY(std::move(read));
+    if (job_.follows && !page.has_journal) {
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("--follow needs a journal; run `distkv keyspace set {} journal=1h`",
+                        name()));
+    }
+    CO_TRY(co_await take(page));
+    is_done_ = job_.follows ? end_ && mark_ >= end_
+                            : mark_ || (!page.has_journal && page.scanned_slots == model::kSlots);
+    if (job_.follows && mark_) {
+        CO_TRY(co_await look_for_end());
+    }
+    co_return Result<void>();
+}
+
+void Exporter::give_up(const std::string& why) {
+    job_.report.say(fmt::format("Child {} is left out: {}.", name(), why));
+    ++counts_.omitted;
+    is_done_ = true;
+}
+
+Result<void> Exporter::add(const model::Change& change) {
+    const auto type = static_cast<Type>(change.type);
+    const std::string why = change.event == service::kOmittedEvent ? change.value.value_or("")
+                            : type == Type::kSiblings
+                                ? "it has several values; replace them by SIBLINGS SET"
+                            : type == Type::kFlag || type == Type::kRemoveWinsSet
+                                ? fmt::format("Redis lacks the type '{}'", crdt::name_of(type))
+                                : "";
+    if (why.empty()) {
+        counts_.keys += change.is_whole && change.event == service::kSnapshotEvent ? 1 : 0;
+        return writer_.add(change);
+    }
+    if (change.is_whole || type == Type::kNone) {
+        job_.report.say(fmt::format("Key {} is left out: {}.", base::quoted(change.key), why));
+        ++counts_.omitted;
+    }
+    return {};
 }
 
 // The elements of a list have no names in Redis, and XADD only appends. Redis may have expired a
@@ -105,9 +138,10 @@ bool Exporter::needs_reading(const model::Change& change) const {
 Task<Result<void>> Exporter::take(const CopyPage& page) {
     std::set<Bytes> again;
     for (const model::Change& change : page.changes) {
-        const bool is_scanned = change.event == service::kSnapshotEvent;
+        const bool is_scanned =
+            change.event == service::kSnapshotEvent || change.event == service::kOmittedEvent;
         if (change.is_flush()) {  // It comes by partition, and Redis cannot flush a part.
-            co_return start_over("The keyspace was flushed");
+            co_return base::fail(Errc::kSessionLost, "The keyspace was flushed");
         }
         if (model::is_hidden(change.key)) {
             counts_.hidden += is_scanned && change.is_whole ? 1 : 0;
@@ -119,8 +153,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
                     "Stream {} lacks its archived events; `distkv stream recall` brings them back.",
                     base::quoted(change.key)));
             }
-            counts_.keys += change.is_whole ? 1 : 0;
-            CO_TRY(writer_.add(change));
+            CO_TRY(add(change));
             continue;
         }
         ++counts_.changes;
@@ -131,7 +164,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
             if (change.is_whole) {
                 ahead_.erase(change.key);
             }
-            CO_TRY(writer_.add(change));
+            CO_TRY(add(change));
         }
     }
     cursor_ = page.cursor;
@@ -141,12 +174,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
         CO_TRY(co_await read_again({again.begin(), again.end()}));
         writer_.end_key();
     }
-    if (!std::exchange(mark_, page.mark) && mark_ && job_.follows) {
-        job_.report.say(fmt::format(
-            "It has written all keys, and follows. It ends after `distkv keyspace set {} "
-            "access=readonly`.",
-            job_.from.name()));
-    }
+    mark_ = page.mark;
     std::erase_if(ahead_,
                   [this](const auto& each) { return !mark_ || each.second.until <= mark_; });
     co_return job_.write(writer_.take());
@@ -157,50 +185,110 @@ Task<Result<void>> Exporter::read_again(Words keys) {
         if (piece.is_whole) {
             ahead_[piece.key].type = piece.type;
         }
-        TRY(writer_.add(piece));
+        TRY(add(piece));
         return job_.write(writer_.take());
     };
-    const time::Hlc until = CO_TRY(co_await job_.from.read(keys, write));
+    const time::Hlc until = CO_TRY(co_await from_.read(keys, write));
     for (const Bytes& key : keys) {
         ahead_[key].until = until;
     }
     co_return Result<void>();
 }
 
-Result<void> Exporter::start_over(const std::string& why) {
-    if (!job_.follows) {
-        return base::fail(Errc::kInvalid, why + " during the export; empty Redis and run it again");
-    }
-    job_.report.say(why + ". It empties the database, and writes all keys again.");
-    writer_ = {};
-    writer_.command({"FLUSHDB"});
-    counts_ = {};
-    cursor_ = "snapshot";
-    mark_.reset();
-    ahead_.clear();
-    return job_.write(writer_.take());
-}
-
 // A partition answers for its cursor only once it knows the new setting.
 Task<Result<void>> Exporter::look_for_end() {
-    const time::MonoTime now = job_.from.world().mono_now();
+    const time::MonoTime now = from_.world().mono_now();
     if (end_ || now < looks_at_) {
         co_return Result<void>();
     }
     looks_at_ = now + kExportPatience;
-    const auto settings = co_await job_.from.settings();  // The next page tells of an error.
+    const auto settings = co_await from_.settings();  // The next page tells of an error.
     if (settings && *settings && (*settings)->access != "readwrite") {
-        static_cast<void>(CO_TRY(co_await job_.from.copies().fill_cursor()));
-        end_ = CO_TRY(co_await job_.from.copies().read("now")).now;
+        static_cast<void>(CO_TRY(co_await from_.copies().fill_cursor()));
+        end_ = CO_TRY(co_await from_.copies().read("now")).now;
     }
     co_return Result<void>();
+}
+
+Task<Result<void>> add_new_children(const Export& job, std::deque<Exporter>& all,
+                                    Exported& counts) {
+    const std::vector<Keyspace::Child> children = CO_TRY(co_await job.from.children());
+    for (const auto& [name, allow] : children) {
+        if (job.takes_children && std::ranges::count(all, name, &Exporter::name) == 0) {
+            all.emplace_back(job, job.from.other(name), counts);
+            if (allow != "any" && !("," + allow + ",").contains("," + job.region + ",")) {
+                all.back().give_up("it is pinned to " + allow +
+                                   ", and --region does not say that Redis is there");
+            }
+        }
+    }
+    co_return Result<void>();
+}
+
+void say_that_it_follows(const Export& job, const std::deque<Exporter>& all) {
+    std::string children;
+    for (const Exporter& one : all) {
+        if (&one != &all.front() && !one.is_done()) {
+            children += (children.empty() ? ", and the same for " : ", ") + one.name();
+        }
+    }
+    job.report.say(
+        fmt::format("It has written all keys, and follows. It ends after `distkv keyspace set {} "
+                    "access=readonly`{}.",
+                    job.from.name(), children));
+}
+
+// The parent and its children have no key in common, so their pages can take turns.
+Task<Result<Exported>> export_family(const Export& job) {
+    Exported counts;
+    std::deque<Exporter> all;
+    all.emplace_back(job, job.from, counts);
+    CO_TRY(co_await add_new_children(job, all, counts));
+    const auto is_done = [&all] { return std::ranges::all_of(all, &Exporter::is_done); };
+    for (bool follows = false; !is_done();) {
+        for (Exporter& one : all) {
+            if (one.is_done()) {
+                continue;
+            }
+            const bool waits = follows || !one.has_all_keys();
+            const Result<void> made =
+                co_await one.step(waits ? kExportPatience / std::ssize(all) : time::Duration());
+            if (!made && (&one == &all.front() || made.error().code == Errc::kSessionLost)) {
+                co_return std::unexpected(made.error());
+            }
+            if (!made) {
+                one.give_up(made.error().detail);
+            }
+        }
+        if (job.follows && !follows && std::ranges::all_of(all, &Exporter::has_all_keys)) {
+            follows = true;
+            say_that_it_follows(job, all);
+        }
+        if (is_done()) {
+            CO_TRY(co_await add_new_children(job, all, counts));
+        }
+    }
+    co_return counts;
 }
 
 }  // namespace
 
 Task<Result<Exported>> export_keyspace(const Export& job) {
-    Exporter exporter(job);
-    co_return co_await exporter.run();
+    for (;;) {
+        const Result<Exported> done = co_await export_family(job);
+        if (done || done.error().code != Errc::kSessionLost) {
+            co_return done;
+        }
+        const std::string& why = done.error().detail;
+        if (!job.follows) {
+            co_return base::fail(Errc::kInvalid,
+                                 why + " during the export; empty Redis and run it again");
+        }
+        job.report.say(why + ". It empties the database, and writes all keys again.");
+        RedisWriter writer;
+        writer.command({"FLUSHDB"});
+        CO_TRY(job.write(writer.take()));
+    }
 }
 
 }  // namespace distkv::migrate

@@ -1,4 +1,5 @@
-// Writes a keyspace as commands for `redis-cli --pipe` (docs/decisions/0046-moving.md).
+// Writes a keyspace and its children as commands for `redis-cli --pipe`
+// (docs/decisions/0046-moving.md).
 #pragma once
 
 #include <functional>
@@ -14,12 +15,15 @@ struct Export {
     bool follows = false;
     std::function<base::Result<void>(base::ByteView commands)> write;
     Report report;
+    bool takes_children = true;
+    std::string region = {};  // Where the operator says that Redis is. A pinned child needs it.
 };
 
 struct Exported {
     std::uint64_t keys = 0;
     std::uint64_t changes = 0;
-    std::uint64_t hidden = 0;  // Locks, sequences and their kin are left out.
+    std::uint64_t hidden = 0;   // Locks, sequences and their kin are left out.
+    std::uint64_t omitted = 0;  // Keys and children that Redis does not get. The report names each.
 };
 
 world::Task<base::Result<Exported>> export_keyspace(const Export& job);

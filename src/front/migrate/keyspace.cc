@@ -26,6 +26,19 @@ Task<Result<std::optional<Keyspace::Settings>>> Keyspace::settings() const {
     co_return std::nullopt;
 }
 
+Task<Result<std::vector<Keyspace::Child>>> Keyspace::children() const {
+    const auto list = CO_TRY(co_await calls_.ask(admin::kListKeyspaces, {.rpo = false}));
+    std::vector<Child> found;
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        if (each.state == "active" && !each.policy.text("prefix").empty() &&
+            each.policy.text("parent") == name_) {
+            found.push_back({each.name, each.policy.text("allow")});
+            std::erase(found.back().allow, ' ');
+        }
+    }
+    co_return found;
+}
+
 Task<Result<time::Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
     service::CopyPage page;
     for (std::span<const Bytes> left = keys; !left.empty();) {

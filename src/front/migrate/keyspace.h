@@ -30,6 +30,14 @@ public:
     };
     // Returns nullopt if there is no such keyspace.
     world::Task<base::Result<std::optional<Settings>>> settings() const;
+    struct Child {
+        std::string name;
+        std::string allow;  // As the setting has it.
+    };
+    world::Task<base::Result<std::vector<Child>>> children() const;
+    [[nodiscard]] Keyspace other(std::string name) const {
+        return {calls_, node_, std::move(name)};
+    }
     world::Task<base::Result<void>> create_closed() const {
         return calls_.create(name_, {"access=closed"});
     }

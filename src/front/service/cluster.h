@@ -250,6 +250,10 @@ public:
     virtual base::Result<Region> find_region(base::ByteView name) = 0;
     // Returns the region of clients with that address; its id is 0 if none is configured.
     virtual Region region_of_client(base::ByteView address) = 0;
+    // Whether that origin was dropped from the keyspace, so that some of its writes may be unknown.
+    virtual bool was_dropped(model::KeyspaceId /*keyspace*/, model::Origin /*origin*/) {
+        return false;
+    }
 };
 
 }  // namespace distkv::service

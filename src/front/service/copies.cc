@@ -19,7 +19,9 @@ using commands::Fill;
 using world::Task;
 
 void fields(auto& f, base::Like<CopyPage> auto& page) {
-    f.version(1);
+    // A program of release 1.0 would take an omitted key for a deleted one, so it must fail there.
+    f.version(std::ranges::count(page.changes, kOmittedEvent, &model::Change::event) > 0 ? 2 : 1,
+              2);
     f.list(page.changes, base::kUnbounded, "change");
     f.bytes(page.cursor, kCopyBytesMax);
     f.maybe(page.mark, "has a mark");

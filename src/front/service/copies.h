@@ -18,7 +18,7 @@ inline constexpr std::size_t kCopyBytesMax = std::size_t{40} << 20;
 // A page of a feed, with hidden keys and all elements as they are stored. The pages from
 // "snapshot" on, applied in order, give the keyspace as of any mark or any later change's stamp.
 struct CopyPage {
-    std::vector<model::Change> changes;  // Those of the scan have the event kSnapshotEvent.
+    std::vector<model::Change> changes;  // Those of the scan have kSnapshotEvent or kOmittedEvent.
     std::string cursor;                  // Where the next page begins.
     // No change at or below it follows. It is unset until all that the scan has seen is passed.
     std::optional<time::Hlc> mark = {};

@@ -20,6 +20,8 @@ inline constexpr std::size_t kFeedCountUsual = 100;
 inline constexpr std::size_t kFeedCountMax = 5000;  // Each call asks all partitions anew.
 inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
 inline constexpr base::ByteView kSnapshotEvent = "snapshot";
+// The scan of a copy could not read this key. The value of the change says why.
+inline constexpr base::ByteView kOmittedEvent = "omitted";
 // For one call to a partition. It is longer than a failover without loss.
 inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/fields.h"
 #include "base/mutant.h"
 #include "model/slot.h"
 #include "service/feed.h"
@@ -22,6 +23,15 @@ constexpr std::size_t kWorkOfAScan = 2500;   // So a call has eight steps, which
 // for steps that have waited for the network.
 constexpr int kScanRestFactor = 7;
 constexpr time::Duration kScanRestMax = std::chrono::milliseconds(200);
+
+void freeze_dropped_rights(Cluster& cluster, model::KeyspaceId keyspace, model::Change& counter) {
+    for (model::Change::Element& rights : counter.elements) {
+        const auto origin = base::from_bytes<model::Origin>(rights.name, {}, base::ByType{});
+        if (origin && cluster.was_dropped(keyspace, *origin)) {
+            rights.name = commands::kFrozenUnits;
+        }
+    }
+}
 
 }  // namespace
 
@@ -91,9 +101,16 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base
     }
     Piece piece = CO_TRY(commands::piece_in(read->reply, key));
     newest = std::max(newest, read->at);
+    if (piece.change && model::hidden_kind(key) == model::Hidden::kCounter) {
+        freeze_dropped_rights(cluster, context.keyspace, *piece.change);
+    }
     if (piece.lacks_value) {
         std::vector<model::Op> get(1, {std::move(key), model::Get{}});
         model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
+        if (const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
+            error != nullptr && error->detail.starts_with("SIBLINGS")) {
+            co_return base::fail(base::Errc::kRetry, "a key has got siblings while it was read");
+        }
         auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
         piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
         piece.change = piece.change->value ? std::move(piece.change) : std::nullopt;
@@ -105,13 +122,31 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base
 Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& read,
                                     Batch& batch) {
     time::Hlc at;
-    Piece piece = CO_TRY(co_await piece_of_read(cluster_, context_of_scan(), key, read, at));
+    Piece piece;
+    const auto omit = [&](base::Bytes reason) {
+        piece.change = {
+            .key = key, .event = base::Bytes(kOmittedEvent), .value = std::move(reason)};
+    };
+    const auto* const refusal = read ? std::get_if<base::Error>(&read->reply.answer) : nullptr;
+    if (refusal != nullptr && options_.is_copy) {
+        omit(refusal->detail);
+    } else {
+        piece = CO_TRY(co_await piece_of_read(cluster_, context_of_scan(), key, read, at));
+    }
+    if (!piece.change && model::hidden_kind(key) == model::Hidden::kCounter) {
+        omit("release 1.0 reads no escrow counter of a primary keyspace; upgrade all nodes");
+    }
+    if (piece.change && piece.change->value && !options_.is_copy) {
+        piece.change->elements.clear();  // A feed shows what GET does, and no other siblings.
+    }
     cursor_.scanned_until = std::max(cursor_.scanned_until, at);
     cursor_.scan = {ScanPlace::at(model::slot_of(key), model::scan_hash(key)),
                     piece.next.empty() ? base::Bytes() : std::move(key), std::move(piece.next)};
     if (piece.change) {
         piece.change->at = at;
-        piece.change->event = kSnapshotEvent;
+        if (piece.change->event.empty()) {
+            piece.change->event = kSnapshotEvent;
+        }
         batch.add(*std::move(piece.change), cursor_);
     }
     co_return Result<void>();

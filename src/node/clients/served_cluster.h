@@ -56,6 +56,7 @@ public:
     world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
         return coordinator_.read_journal(std::move(query));
     }
+    bool was_dropped(model::KeyspaceId chosen, model::Origin origin) override;
     base::ByteView view_of(model::KeyspaceId keyspace) override;
     world::Task<base::Result<service::ScanPage>> scan(model::Context context,
                                                       service::ScanFrom from) override;

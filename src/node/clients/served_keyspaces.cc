@@ -1,5 +1,8 @@
 // Says what a keyspace has beside its keys: a journal, a view, children, homes and regions.
+#include <algorithm>
+
 #include "base/format.h"
+#include "directory/branch.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
 #include "node/clients/served_cluster.h"
@@ -57,6 +60,16 @@ std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
     const auto region =
         keyspace.regions.empty() ? keyspace.span.front() : state.find(*group)->region;
     return state.cluster().regions.at(region).name;
+}
+
+// A region that leaves a primary keyspace loses its groups too, but that is no drop.
+bool ServedCluster::was_dropped(KeyspaceId chosen, model::Origin origin) {
+    const auto* const keyspace = copy_.state().find(databases_.known(chosen).value_or(chosen));
+    if (keyspace == nullptr || !origin.is_active()) {
+        return false;
+    }
+    return copy_.state().find(directory::group_of(origin)) == nullptr &&
+           directory::may_be_dropped(*keyspace, origin);
 }
 
 base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {

@@ -1,6 +1,8 @@
 #include "commands/active/counters.h"
 
+#include "base/fields.h"
 #include "base/format.h"
+#include "commands/copies/pieces.h"
 #include "commands/families.h"
 #include "commands/words.h"
 #include "crdt/types/bounded_counter.h"
@@ -21,7 +23,8 @@ Result<OpenKey*> open_counter(Invocation& call) {
 }
 
 Result<Books> books_of(Workspace& keys, const OpenKey& key) {
-    Books books{keys.branch().origin, keys.branch().peers};
+    Books books = keys.is_active() ? Books{keys.branch().origin, keys.branch().peers}
+                                   : Books{keys.writer().dot.origin, {}};
     books.rows[books.self] = {};
     for (const auto& [field, cell] : key.core.group(crdt::Tag::kEscrow)) {
         books.rows[field.owner] = TRY(crdt::decode_row(cell.value));
@@ -99,18 +102,15 @@ Result<void> bcounter_get(Invocation& call) {
 Result<void> bcounter_rights(Invocation& call) {
     const Books books = TRY(books_of(call.keys, *TRY(open_counter(call))));
     const crdt::EscrowRow& own = books.rows.at(books.self);
-    std::int64_t granted = 0;
     std::int64_t sold = 0;
     for (const auto& [origin, row] : books.rows) {
-        granted += row.granted;
         sold += row.spent;
     }
-    const std::pair<base::ByteView, std::int64_t> facts[] = {
-        {"value", books.value()},
-        {"here", books.rights(books.self)},
-        {"alone", own.slice - own.used()},
-        {"sold", sold},
-        {"frozen", granted - sold - books.value()}};
+    const std::pair<base::ByteView, std::int64_t> facts[] = {{"value", books.value()},
+                                                             {"here", books.rights(books.self)},
+                                                             {"alone", own.slice - own.used()},
+                                                             {"sold", sold},
+                                                             {"frozen", books.frozen()}};
     call.out.map(std::size(facts));
     for (const auto& [name, number] : facts) {
         call.out.bulk(name);
@@ -155,6 +155,7 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     if (treasury.is_fenced) {
         books.inherit();
         books.succeed(keys.branch().may_be_dropped);
+        books.adopt(stamp);
     }
     books.tend(stamp, treasury.delivered);
     if (own != before && !key.is_gone()) {
@@ -167,15 +168,53 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     return {};
 }
 
-Result<std::int64_t> units_in_counter(Workspace& keys, const OpenKey& key) {
-    return TRY(books_of(keys, key)).value();
+Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into) {
+    const Books books = TRY(books_of(keys, key));
+    std::int64_t frozen = books.frozen();
+    if (keys.is_active()) {
+        into.value = std::to_string(books.value());
+    } else {
+        frozen += books.value();
+        for (const auto& [origin, row] : books.rows) {
+            if (const std::int64_t rights = books.rights(origin); rights > 0) {
+                into.elements.push_back(
+                    {base::to_bytes(origin, base::ByType{}), std::to_string(rights)});
+                frozen -= rights;
+            }
+        }
+    }
+    if (frozen > 0) {
+        into.elements.push_back({base::Bytes(kFrozenUnits), std::to_string(frozen)});
+    }
+    return {};
 }
 
-Result<void> fill_counter(Workspace& keys, OpenKey& key, std::int64_t units) {
+Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& from) {
     Books books = TRY(books_of(keys, key));
-    if (units <= books.value() || !books.grant(units - books.value())) {
+    std::int64_t sellable = -books.value();
+    std::int64_t frozen = -books.frozen();
+    const auto too_many = [] {
+        return refuse(fmt::format("ERR a restored counter has 0 to {} units", crdt::kEscrowMax));
+    };
+    const auto add = [&](std::int64_t& sum, const model::MaybeBytes& text) -> Result<void> {
+        const std::int64_t units = TRY(integer_in(text.value_or("0")));
+        if (units < 0 || units > crdt::kEscrowMax - sum) {
+            return too_many();
+        }
+        sum += units;
+        return {};
+    };
+    TRY(add(sellable, from.value));
+    for (const model::Change::Element& part : from.elements) {
+        TRY(add(part.name == kFrozenUnits ? frozen : sellable, part.value));
+    }
+    if (sellable <= 0 && frozen <= 0) {
         return {};
     }
+    if ((sellable > 0 && !books.grant(sellable)) || (frozen > 0 && !books.grant_frozen(frozen))) {
+        return too_many();
+    }
+    books.rows.at(books.self).leaves = !keys.is_active();  // A region will adopt the rights.
     books.tend(keys.writer().dot.hlc, {});
     return write_books(keys, key, books);
 }

@@ -3,14 +3,15 @@
 #pragma once
 
 #include "commands/workspace.h"
+#include "model/journal.h"
 
 namespace distkv::commands {
 
 // Takes the counter's next step for no client. Once it is at rest, it leaves Treasury::open.
 base::Result<void> tend_counter(Workspace& keys, OpenKey& key);
 
-// For copies, and only in an active keyspace. The second grants what is missing.
-base::Result<std::int64_t> units_in_counter(Workspace& keys, const OpenKey& key);
-base::Result<void> fill_counter(Workspace& keys, OpenKey& key, std::int64_t units);
+// For copies (copies/pieces.h), in any mode. The second grants what is missing.
+base::Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into);
+base::Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& from);
 
 }  // namespace distkv::commands

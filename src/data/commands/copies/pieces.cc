@@ -1,10 +1,12 @@
 #include "commands/copies/pieces.h"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
 #include "base/check.h"
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/collections/index.h"
@@ -18,7 +20,9 @@
 #include "crdt/elements.h"
 #include "crdt/position.h"
 #include "crdt/types/flag.h"
+#include "crdt/types/sibling_values.h"
 #include "crdt/types/sketch.h"
+#include "crdt/types/string.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 
@@ -50,6 +54,11 @@ bool has_elements(Type type) {
     return type != Type::kNone && crdt::has_element(crdt::tag_of(type));
 }
 
+bool has_more_than_a_value(const Change& change) {
+    return change.type < crdt::kTypes && !has_elements(static_cast<Type>(change.type)) &&
+           !change.elements.empty();
+}
+
 // A piece goes on at a sort key. A rank would skip elements when earlier ones are removed.
 Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& piece) {
     const auto type = static_cast<Type>(piece.change->type);
@@ -76,11 +85,37 @@ Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& 
 
 Result<void> read_value(Workspace& keys, OpenKey& key, Piece& piece) {
     const auto type = static_cast<Type>(piece.change->type);
-    Bytes value = type == Type::kBoundedCounter ? std::to_string(TRY(units_in_counter(keys, key)))
-                  : type == Type::kFlag         ? "1"
-                                                : TRY(whole_value_of(keys, key.name.key)).bytes;
+    if (type == Type::kBoundedCounter) {
+        return copy_counter(keys, key, *piece.change);
+    }
+    Bytes value = type == Type::kFlag ? "1" : TRY(whole_value_of(keys, key.name.key)).bytes;
     piece.lacks_value = value.size() > kPieceStringBytesMax;
     piece.change->value = piece.lacks_value ? Bytes() : std::move(value);
+    return {};
+}
+
+// All siblings are in one piece, because a client may replace them between two.
+Result<void> read_with_siblings(Workspace& keys, OpenKey& key, Piece& piece) {
+    const auto all = TRY(crdt::living_siblings(key.core.group(crdt::Tag::kSiblings), key.header));
+    Result<void> shown = read_value(keys, key, piece);
+    if (all.size() == 1) {
+        return shown;
+    }
+    std::size_t bytes = piece.change->value.value_or("").size();
+    for (const crdt::SiblingValue& sibling : all) {
+        bytes += sibling.value.size();
+    }
+    const bool fit = bytes <= kPieceStringBytesMax;
+    if (!shown && !fit) {
+        return refuse(fmt::format(
+            "SIBLINGS its values have more than {} bytes together; replace them by SIBLINGS SET",
+            kPieceStringBytesMax));
+    }
+    piece.change->type = std::to_underlying(shown ? Type::kString : Type::kSiblings);
+    for (const crdt::SiblingValue& sibling : all) {
+        piece.change->elements.push_back(
+            {{}, fit ? model::MaybeBytes(sibling.value) : std::nullopt});
+    }
     return {};
 }
 
@@ -89,12 +124,12 @@ Result<void> run_read_piece(Invocation& call) {
     const ByteView from = call.words[2];
     const KeyView view = look_at(key.core, call.keys.now());
     Piece piece;
-    // In a keyspace that has become primary, nothing says which regions' rights count.
-    if (view.exists() && (view.type != Type::kBoundedCounter || call.keys.is_active())) {
+    if (view.exists()) {
         piece.change = {.type = std::to_underlying(view.type),
                         .is_whole = from.empty() || !has_elements(view.type),
                         .expires_ms = view.header.expires_ms};
         TRY(has_elements(view.type) ? read_elements(call.keys, key, from, piece)
+            : view.has_siblings     ? read_with_siblings(call.keys, key, piece)
                                     : read_value(call.keys, key, piece));
     }
     call.out.encoded(base::to_bytes(piece));
@@ -152,9 +187,35 @@ Result<void> write_element(Collection& collection, Type type, const Change::Elem
     return {};
 }
 
+// It is a SET whose cell has all values, each with a stamp of its own.
+Result<void> write_siblings(Workspace& keys, OpenKey& key, const Change& change) {
+    static_cast<void>(TRY(keys.act(change.key, model::Remove{})));
+    crdt::SiblingValues all;
+    for (const Change::Element& element : change.elements) {
+        all.push_back({keys.next_writer().dot, *element.value});
+        TRY(keys.count_written(key, kBesideElementBytes));
+    }
+    Bytes values = crdt::encode_siblings(all);
+    if (values.size() > base::limits::kValueBytesMax) {
+        return refuse("ERR the siblings of a key must fit into one value together");
+    }
+    crdt::Writer writer = keys.writer();
+    writer.keeps_siblings = true;
+    crdt::Effects effects = TRY(crdt::string_set(key.core, {}, {}, writer)).effects;
+    const auto cell = std::ranges::find(effects, crdt::Tag::kSiblings,
+                                        [](const crdt::Effect& one) { return one.field.tag; });
+    CHECK(cell != effects.end());
+    cell->cell.value = std::move(values);
+    return keys.merge(key, std::move(effects));
+}
+
 Result<void> write_value(Workspace& keys, const Change& change) {
     const auto type = static_cast<Type>(change.type);
     OpenKey& key = *TRY(keys.open(change.key));
+    if ((type == Type::kString || type == Type::kSiblings) && !change.elements.empty() &&
+        !lacks_siblings(change) && !model::is_hidden(change.key)) {
+        return write_siblings(keys, key, change);
+    }
     if (type == Type::kString ||
         (type == Type::kHyperLogLog && crdt::Sketch::decode(*change.value))) {
         return replace_value(keys, change.key, {type, *change.value, {}});
@@ -162,11 +223,11 @@ Result<void> write_value(Workspace& keys, const Change& change) {
     if (type == Type::kFlag) {
         return keys.merge(key, TRY(crdt::flag_enable(key.core, keys.next_writer())).effects);
     }
-    if (type != Type::kBoundedCounter || !keys.is_active() ||
+    if (type != Type::kBoundedCounter ||
         model::hidden_kind(change.key) != model::Hidden::kCounter) {
-        return refuse("ERR this keyspace cannot hold that value; check its type, and the mode");
+        return refuse("ERR this key cannot hold that value; check its type");
     }
-    return fill_counter(keys, key, TRY(integer_in(*change.value)));
+    return fill_counter(keys, key, change);
 }
 
 // A key may be ahead of the change, if a scan has read it later. The changes that follow mend that.
@@ -207,7 +268,8 @@ Result<void> run_write_piece(Invocation& call) {
         static_cast<void>(TRY(
             keys.act(change.key, model::Expire{change.expires_ms ? until : model::Lifetime()})));
     }
-    keys.notify('g', type == Type::kNone ? "del" : "restore", change.key);
+    const ByteView event = has_more_than_a_value(change) ? kRestoreStateEvent : "restore";
+    keys.notify('g', type == Type::kNone ? "del" : event, change.key);
     return {};
 }
 
@@ -237,11 +299,28 @@ Result<Piece> piece_in(const model::OpReply& reply, ByteView key) {
     return piece;
 }
 
+bool lacks_siblings(const Change& change) {
+    return has_more_than_a_value(change) &&
+           std::ranges::any_of(change.elements, [](const auto& element) { return !element.value; });
+}
+
 std::vector<Bytes> write_piece(const Change& change) {
     CHECK(!change.is_flush());
+    if (!change.value && has_more_than_a_value(change)) {
+        // A node of release 1.0 would skip a step without a value in silence. This one it refuses.
+        Change with_value = change;
+        with_value.value = "0";
+        return write_piece(with_value);
+    }
     base::Encoder out;
     change.encode(out);
     return {Bytes(kWritePieceRow), change.key, std::move(out).take()};
+}
+
+model::Op remove_whole(ByteView key) {
+    return {
+        Bytes(model::is_hidden(key) ? model::name_in(key) : key),
+        model::Call{.words = write_piece({.key = Bytes(key), .is_whole = true}), .writes = true}};
 }
 
 Result<void> rehearse(const Change& change, bool is_active) {

@@ -1,5 +1,14 @@
 // Reads any key as changes, in pieces of bounded size, and writes such changes back. Snapshots of
 // feeds, backups and restores are made of these (docs/decisions/0044-copies.md).
+//
+// Two types have more than a value, and carry the rest as elements, which release 1.0 ignores
+// (docs/decisions/0062-whole-backups.md):
+//
+//     string with siblings  An element for each, the oldest first; without values if they are too
+//                           large. If GET fails, the type is kSiblings, and there is no value.
+//     escrow counter        Elements named kFrozenUnits are frozen. The value and all other
+//                           elements can be sold. A primary partition does not know which regions
+//                           were dropped, so it gives an element for each encoded origin.
 #pragma once
 
 #include <optional>
@@ -9,6 +18,10 @@
 #include "model/op.h"
 
 namespace distkv::commands {
+
+inline constexpr base::ByteView kFrozenUnits = "frozen";
+// The event of a step that writes such elements. The journal does not have them.
+inline constexpr base::ByteView kRestoreStateEvent = "restore-state";
 
 struct Piece {
     std::optional<model::Change> change;  // nullopt if the key is gone. The first piece is whole.
@@ -21,8 +34,12 @@ model::Op read_piece(base::ByteView key, base::ByteView from);
 // The change has neither stamp nor event.
 base::Result<Piece> piece_in(const model::OpReply& reply, base::ByteView key);
 
+[[nodiscard]] bool lacks_siblings(const model::Change& change);
+
 // Returns the words of a step of a fill (fill.h) that applies the change. It must be no flush.
 std::vector<base::Bytes> write_piece(const model::Change& change);
+// Removes any key, also a hidden one or an event stream.
+model::Op remove_whole(base::ByteView key);
 // Runs that step in an empty keyspace in memory. Fails with the error that a fill would get there.
 base::Result<void> rehearse(const model::Change& change, bool is_active);
 

@@ -3,8 +3,10 @@
 
 #include "admin/copies_client.h"
 #include "commands/copies/pieces.h"
+#include "crdt/types/siblings.h"
 #include "memory_engine/memory_engine.h"
 #include "scenario/nodes/talk_test.h"
+#include "wire/base64.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -29,6 +31,10 @@ struct Copier {
         const auto answer = co_await ask_http(talk.world, 1, std::move(question), 30s);
         EXPECT_EQ(answer.status / 100, 2) << answer.body;
         co_await talk.world.sleep_for(3s);
+    }
+    Task<void> set(std::string_view keyspace, std::string_view name, std::string_view value) const {
+        return manage("PUT", fmt::format("/{}/{}?forced=true", keyspace, name),
+                      fmt::format(R"({{"{}":"{}"}})", name, value));
     }
     Task<void> set_access(std::string access) const {
         return manage("PUT", "/to/access", fmt::format(R"({{"access":"{}"}})", access));
@@ -140,6 +146,92 @@ TEST(Copies, TheTypesOfAnActiveKeyspaceComeThrough) {
                       co_await copier.expect_equal(
                           "DBSIZE; FLAG GET f; RWSET MEMBERS r; BCOUNTER GET c; GET n");
                   });
+}
+
+constexpr const char* kActiveCopy =
+    R"(,"mode":"active","regions":["us-east","eu-west","asia-pac"])";
+
+void with_an_active_source(std::string to, const CopyStory& story) {
+    with_a_copier(ThreeNodes(1, 200s, regions_of(1), true), kActiveCopy, std::move(to), story);
+}
+
+Task<void> write_three_siblings(Talk& talk, Copier& copier) {
+    co_await copier.set("from", "merge", "siblings");
+    const std::string context = wire::to_base64(crdt::encode_context({}, "bid"));
+    for (const char* const value : {"70", "50", "60"}) {
+        co_await talk.say(0, fmt::format("SIBLINGS SET bid {} {}", value, context));
+    }
+    co_await talk.say(0, "PEXPIRE bid 900000, SET plain 1");
+    co_await talk.world.sleep_for(2s);
+}
+
+// Tokyo is dropped while it may still sell 50 of the 300.
+Task<void> freeze_some_seats(Talk& talk, Copier& copier) {
+    co_await talk.say(0, "BCOUNTER INCRBY seats 300");
+    co_await talk.world.sleep_for(5s);
+    talk.planet.cut({1}, {3});
+    talk.planet.cut({2}, {3});
+    co_await copier.manage("PUT", "/from/regions?forced=true",
+                           R"({"regions":["us-east","eu-west"]})");
+    co_await talk.world.sleep_for(10s);
+    talk.planet.mend({1}, {3});
+    talk.planet.mend({2}, {3});
+    EXPECT_EQ(co_await talk.say(0, "BCOUNTER DECRBY seats 10"), "240");
+    co_await talk.world.sleep_for(10s);
+}
+
+Task<void> expect_siblings_and_seats(Talk& talk, Copier& copier) {
+    co_await copier.expect_equal("DBSIZE; GET plain; PEXPIRETIME bid");
+    EXPECT_SAYS(co_await talk.say(1, "SIBLINGS GET bid"), R"(["70", "50", "60"])");
+    EXPECT_SAYS(co_await talk.say(1, "BCOUNTER RIGHTS seats"), R"("frozen", 50)");
+    EXPECT_EQ(co_await talk.say(1, "BCOUNTER DECRBY seats 240"), "0");
+    EXPECT_EQ(co_await talk.say(1, "SET bid 80, GET bid"), R"("80")");
+}
+
+TEST(Copies, SiblingsAndFrozenUnitsComeThrough) {
+    with_an_active_source(kActiveCopy, [](Talk& talk, Copier& copier) -> Task<void> {
+        co_await write_three_siblings(talk, copier);
+        co_await freeze_some_seats(talk, copier);
+        co_await copier.finish();
+        co_await copier.set("to", "merge", "siblings");
+        co_await expect_siblings_and_seats(talk, copier);
+    });
+}
+
+TEST(Copies, SiblingsAndEscrowCountersComeThroughAPrimaryTime) {
+    with_an_active_source("", [](Talk& talk, Copier& copier) -> Task<void> {
+        co_await write_three_siblings(talk, copier);
+        co_await freeze_some_seats(talk, copier);
+        co_await copier.set("from", "merge", "last-writer");
+        co_await copier.set("from", "mode", "primary");
+        co_await copier.finish();
+        co_await copier.expect_equal("GET bid");
+        co_await copier.set("to", "mode", "active");
+        co_await expect_siblings_and_seats(talk, copier);
+    });
+}
+
+// The batch is sent again in another region, before that has heard of the first attempt.
+TEST(Fills, OneRegionGrantsTheUnitsOfAnEscrowCounter) {
+    with_an_active_source(kActiveCopy, [](Talk& talk, Copier& copier) -> Task<void> {
+        const model::Change seats{.key = model::hidden_key(model::Hidden::kCounter, "seats"),
+                                  .type = std::to_underlying(crdt::Type::kBoundedCounter),
+                                  .is_whole = true,
+                                  .value = "9"};
+        const Fill batch{1, 0, 1, {{1, commands::write_piece(seats)}}};
+        const auto send = [&](node::Running& node) -> Task<void> {
+            service::Cluster& cluster = node.service.cluster();
+            const model::Context context{.keyspace = cluster.find_keyspace("to").value().id,
+                                         .level = model::Level::kSession};
+            EXPECT_TRUE(co_await service::fill(node.world, cluster, context, batch));
+        };
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            talk.planet.spawn(node, send(*talk.planet.running(node)));
+        }
+        co_await talk.world.sleep_for(3s);
+        co_await copier.set_access("readwrite");
+        EXPECT_EQ(co_await talk.say(1, "BCOUNTER GET seats"), "9");
+    });
 }
 
 TEST(CopiesLong, TheLargestValueComesThrough) {

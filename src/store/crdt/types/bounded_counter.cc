@@ -33,6 +33,10 @@ bool has_heir(const Books& books, const EscrowRow& row) {
     });
 }
 
+bool is_for_adoption(const Origin& origin, const EscrowRow& row) {
+    return !origin.is_active() && row.leaves && row.witnesses.empty();
+}
+
 // Returns what this region should give to a peer. If both wait for more than they have, the lesser
 // origin comes first. While no client waits, poor regions get a fair share, to sell during a cut.
 std::int64_t gift_for(const Books& books, const Origin& peer) {
@@ -85,9 +89,17 @@ std::int64_t Books::rights(const Origin& origin) const {
 std::int64_t Books::value() const {
     std::int64_t sum = 0;
     for (const auto& [origin, row] : rows) {
-        sum += is_member(origin) ? rights(origin) : 0;
+        sum += is_member(origin) || is_for_adoption(origin, row) ? rights(origin) : 0;
     }
     return sum;
+}
+
+std::int64_t Books::frozen() const {
+    std::int64_t unsold = 0;
+    for (const auto& [origin, row] : rows) {
+        unsold += row.granted - row.spent;
+    }
+    return unsold - value();
 }
 
 // An heir that has not heard of this slice has not heard of these rights either.
@@ -100,6 +112,32 @@ bool Books::grant(std::int64_t amount) {
     own.slice += (amount + 1) / 2;
     own.next_slice += (amount + 1) / 2;
     return true;
+}
+
+// The rights go to an origin that is never a member, and has no heir.
+bool Books::grant_frozen(std::int64_t amount) {
+    if (!grant(amount)) {
+        return false;
+    }
+    EscrowRow& own = rows[self];
+    own.given[model::kLocalOrigin] += amount;
+    own.slice += amount / 2;  // With the half that grant() has added, the slice covers the gift.
+    own.next_slice += amount / 2;
+    return true;
+}
+
+// If this region is dropped before its peers have heard of the adoption, the next one adopts the
+// same rights. So the slice does not grow until all peers have heard.
+void Books::adopt(time::Hlc stamp) {
+    EscrowRow& own = rows[self];
+    for (const auto& [origin, row] : rows) {
+        if (is_for_adoption(origin, row) && rights(origin) > 0 &&
+            (peers.empty() || self < peers.front())) {
+            own.taken[origin] += rights(origin);
+            own.raised_at = stamp;
+            own.has_new_witnesses = true;
+        }
+    }
 }
 
 bool Books::spend(std::int64_t amount) {

@@ -10,6 +10,9 @@
 // beyond the slice, even if that region is only cut off, and goes on selling. The rest stays
 // frozen.
 //
+// A restore into a primary keyspace writes a row of no region. Once the keyspace is active, its
+// least origin *adopts* those rights.
+//
 // Rows must be merged in causal order.
 #pragma once
 
@@ -57,10 +60,13 @@ struct Books {
 
     [[nodiscard]] bool is_member(const model::Origin& origin) const;
     [[nodiscard]] std::int64_t rights(const model::Origin& origin) const;
-    [[nodiscard]] std::int64_t value() const;  // The rights of all members.
+    [[nodiscard]] std::int64_t value()
+        const;  // The rights of all members, and those to be adopted.
+    [[nodiscard]] std::int64_t frozen() const;  // All other rights.
 
-    // Both return false, and change nothing, if the amount is too much.
+    // These return false, and change nothing, if the amount is too much.
     [[nodiscard]] bool grant(std::int64_t amount);
+    [[nodiscard]] bool grant_frozen(std::int64_t amount);
     [[nodiscard]] bool spend(std::int64_t amount);
 
     // Moves rights to where they are needed, as a write with that stamp. `delivered` says up to
@@ -71,6 +77,7 @@ struct Books {
     // Likewise. Takes all rights of this region's earlier origins that have left while the keyspace
     // had another mode. Their rows are complete, since all regions had the same writes then.
     void succeed(const std::function<bool(const model::Origin&)>& may_be_dropped);
+    void adopt(time::Hlc stamp);  // Under the same condition.
 };
 
 }  // namespace distkv::crdt
