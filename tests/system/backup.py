@@ -387,6 +387,7 @@ def omitted(stack, folder):
         ["APPEND", "bid", "0"], ["GET", "bid"], ["DEL", "bid"], ["EXISTS", "bid"]]) == [":3", "500", ":1", ":0"])
     done(f"backup run {folder} --keyspace twin", node)
     done(f"restore {folder} --keyspace twin", new)
+    ask_all(connect(new, "twin"), [["FLUSHDB"]])
     distkv(at(new), f"keyspace set twin journal=0s regions={only_region(new)}")
     set_mode(new, "twin", "active")
     expect("an escrow counter outlasts primary keyspaces",

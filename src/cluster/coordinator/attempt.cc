@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/overloaded.h"
+#include "coordinator/clear.h"
 #include "coordinator/coordinator.h"
 #include "world/deadline.h"
 
@@ -71,6 +72,9 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
     partition::Reads& reads = parts_.partitions.reads;
     const base::Overloaded serve{
         [&](const model::Request& request) {
+            if (request.clears && !request.context.as_of) {
+                return clear_here(parts_.partitions, group, request);
+            }
             // read() refuses a write to the past.
             return request.writes() && !request.context.as_of
                        ? parts_.partitions.writes.write(group, request)

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "commands/copies/pieces.h"
+#include "coordinator/clear.h"
 #include "coordinator/coordinator.h"
 #include "world/scope.h"
 #include "world/signal.h"
@@ -203,16 +205,25 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
     co_return count;
 }
 
-// Deletes the keys of an active partition one by one, so that it takes only what it has seen.
+// Deletes keys one by one. So an active partition loses only what this region has seen. A primary
+// one loses its hidden keys too, except its escrow counters.
 Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, time::Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
+    const bool is_primary = !CO_TRY(route(context.keyspace, from)).is_active();
     consistency::make_strong(context);
     for (std::optional next = ScanPlace::at(from); next;) {
-        model::Scan scan{.context = context, .from = *next, .keys_min = kRemovedAtOnce};
+        model::Scan scan{.context = context,
+                         .from = *next,
+                         .keys_min = kRemovedAtOnce,
+                         .is_for_copy = is_primary};
         ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
         model::Request request{.context = context};
         for (model::ScannedKey& each : page.keys) {
-            request.ops.push_back({std::move(each.key), model::Remove{}});
+            if (!is_primary) {
+                request.ops.push_back({std::move(each.key), model::Remove{}});
+            } else if (model::hidden_kind(each.key) != model::Hidden::kCounter) {
+                request.ops.push_back(commands::remove_whole(each.key));
+            }
         }
         if (!request.ops.empty()) {
             const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
@@ -233,8 +244,11 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
             co_return co_await remove_all(context, slots.from, last);
         }
         model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};
-        const auto reply = CO_TRY(co_await execute(std::move(request)));
-        last = std::max(last, reply.at);
+        const Result<model::Reply> reply = co_await execute(std::move(request));
+        if (!reply && reply.error().detail == kMayHaveCounters) {
+            co_return co_await remove_all(context, slots.from, last);
+        }
+        last = std::max(last, CO_TRY(reply).at);
         co_return Result<void>();
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);

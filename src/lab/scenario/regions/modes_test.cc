@@ -67,6 +67,20 @@ TEST(Modes, AnEscrowCounterKeepsItsUnitsThroughAGlobalTime) {
         3: BCOUNTER DECRBY stock 90 => 0)");
 }
 
+TEST(Modes, FlushdbOfAPrimaryKeyspaceLeavesOnlyItsEscrowCounters) {
+    tell_active(R"(
+        3: BCOUNTER INCRBY a 9, SADD {a}big MANY, SET b 1
+        set mode primary
+        wait 5
+        1: EAPPEND {a}e 0 one paid 5, IDEMPOTENT {a}once INCRBY {a}n 5 => 5
+        2: FLUSHDB, DBSIZE => 0
+        1: IDEMPOTENT {a}once INCR {a}n => 1
+        1: EAPPEND {a}e 0 two paid 6, XLEN {a}e => 1
+        set mode active
+        wait 5
+        *: BCOUNTER GET a => 9)");
+}
+
 // The difference must carry what the primary keyspace has written, hidden keys too.
 TEST(Modes, ANewRegionGetsWhatThePrimaryHadAndCanBecomeTheHome) {
     tell_active(R"(
