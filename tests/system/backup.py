@@ -403,6 +403,53 @@ def start_family(node):
     return client
 
 
+def children(stack, folder):
+    node, = start_nodes(stack, 1)
+    client = start_family(node)
+    whole = dump(node, "shop")
+    backup = f"backup run {folder} --keyspace shop --region {only_region(node)}"
+    done(backup, node)
+    ask_all(client, [["FLUSHDB"]])
+    done(f"restore {folder}", node)
+    expect_same("a parent's backup undoes FLUSHDB", whole, dump(node, "shop"))
+    expect("verify covers the children", done(f"backup verify {folder} --keyspace shop")["backups"] == 3)
+    before = done(backup, node)["keyspaces"][0]["until"]
+    distkv(at(node), "keyspace drop items --yes")
+    distkv(at(node), "keyspace create late parent=shop prefix=late: partitions=1")
+    ask_all(client, [["SET", "late:news", "1"], ["SET", "item:rice", "2"]])
+    done(backup, node)
+    done(f"restore {folder} --keyspace shop --as then --moment {before}", node)
+    expect_same("a moment has the children of its time", whole, dump(node, "then"))
+    expect("they keep their pins", f"allow={only_region(node)}" in settings_of(node, "then.eu"))
+    distkv(at(node), f"keyspace set shop journal=0s regions={only_region(node)}")
+    set_mode(node, "shop", "active")
+    distkv(at(node), "keyspace set shop merge=siblings")
+    done(backup, node)
+    done(f"restore {folder} --keyspace shop --as now", node)
+    expect_same("an active parent gets its children", dump(node, "shop"), dump(node, "now"))
+    one, other = settings_of(node, "shop"), settings_of(node, "now")
+    expect(f"and its settings {one ^ other or ''}", one == other)
+
+
+def child_elsewhere(stack, folder):
+    """The place of the parent is outside the pin of a child."""
+    (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
+    start_family(node)
+    outside, inside = folder / "outside", folder / "inside"
+    runs = [tried(f"backup run {outside} --region mars {which}", node) for which in ("--keyspace shop", "")]
+    restored = tried(f"restore {outside}", new)
+    client = connect(new, "shop")
+    expect("the restored parent refuses the child's keys", "LOADING" in client.ask(["SET", "eu:ben", "Paris"]))
+    expect("the runs name the child, and fail", all("eu: it is pinned" in run["error"] for run in runs))
+    expect("the place has none of its files", not (outside / "keyspaces" / "eu").exists())
+    expect("the restore names it, and has the rest",
+           "child eu" in restored["error"] and client.ask(["GET", "item:tea"]) == "3")
+    done(f"backup run {outside} --keyspace shop --no-children", node)
+    done(f"backup run {inside} --keyspace eu --region {only_region(node)}", node)
+    done(f"restore {inside}", new)
+    expect_same("the child comes from its own place", dump(node, "shop"), dump(new, "shop"))
+
+
 def exported_children(stack, folder):
     node, = start_nodes(stack, 1)
     client = start_family(node)
@@ -541,7 +588,8 @@ def memory(stack, folder):
 
 
 CASES = {case.__name__: case for case in (
-    under_load, killed, archived, whole_cluster, omitted, exported_children, pinned, s3, memory)}
+    under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
+    pinned, s3, memory)}
 
 
 def main():

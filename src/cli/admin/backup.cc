@@ -35,6 +35,7 @@ struct BackupOptions {
     std::optional<std::string> keep;
     std::string region;
     bool is_full = false;
+    bool is_alone = false;
     std::optional<std::string> as;
     std::optional<std::string> moment;
     bool is_deep = false;
@@ -135,8 +136,11 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
-    const backup::Outcome all =
-        CO_TRY(co_await backup::run(calls, archive, {keyspace, options.is_full, oldest}, teller));
+    const backup::RunOptions wanted{.keyspace = keyspace,
+                                    .is_full = options.is_full,
+                                    .oldest = oldest,
+                                    .takes_children = !options.is_alone};
+    const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
     Json::Array items;
     std::string text;
     for (const backup::Saved& saved : all.saved) {
@@ -226,20 +230,21 @@ Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions
                                   const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
     backup::RestoreOptions wanted{options.keyspace.value_or(""), options.as.value_or("")};
+    wanted.takes_children = !options.is_alone;
     if (options.moment) {
         wanted.moment = CO_TRY(time::parse_past(*options.moment, client.world().wall_now()));
     }
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
-    const std::vector<backup::Restored> all =
+    const backup::RestoreOutcome all =
         CO_TRY(co_await backup::restore(calls, archive, std::move(wanted), teller));
     Json::Array items;
     std::string text;
-    for (const auto& [keyspace, moment] : all) {
+    for (const auto& [keyspace, moment] : all.restored) {
         items.emplace_back(Json::Object{{"keyspace", keyspace}, {"moment", to_string(moment)}});
         text += fmt::format("Keyspace {} is restored to {}.\n", keyspace, moment);
     }
-    co_return teller.end(Json::Object{{"keyspaces", items}}, text, output);
+    co_return teller.end(Json::Object{{"keyspaces", items}}, text, output, all.lacks);
 }
 
 Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& options,
@@ -267,7 +272,7 @@ Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& o
 }
 
 Verb with_place(Verb verb, BackupOptions& options, const char* name = "place",
-                const char* of_keyspace = "Only this one (default: all)") {
+                const char* of_keyspace = "Only this one and its children (default: all)") {
     return verb.option({name, "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
         .required()
         .option({"--keyspace", "NAME"}, options.keyspace, of_keyspace)
@@ -292,6 +297,7 @@ void add_backup_verbs(AdminVerbs& verbs) {
     with_place(verbs.add("run", "Make a backup, or add to the last one", options, backup_run),
                options)
         .option({"--region", "REGION"}, options.region, kRegionHelp)
+        .flag("--no-children", options.is_alone, "Leave out the children of keyspaces")
         .flag("--full", options.is_full, "Read all keys again")
         .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
         .help(
@@ -353,6 +359,7 @@ void add_restore_verb(AdminVerbs& verbs) {
                          restore_backup),
                options)
         .option({"--as", "NAME"}, options.as, "The keyspace to fill (default: the same name)")
+        .flag("--no-children", options.is_alone, "Give children no keys; new ones stay closed")
         .option({"--moment", "WHEN"}, options.moment,
                 "Like -10m or 2026-11-20T10:15:00Z (default: the newest)");
 }

@@ -112,6 +112,9 @@ Folder::Folder(const Archive& archive, std::string keyspace)
       path_(keyspace_.empty() ? "cluster/" : "keyspaces/" + keyspace_ + "/") {}
 
 Result<Folder> Folder::open(const Archive& archive, std::string keyspace) {
+    if (!keyspace.empty() && !is_plain_name(keyspace)) {
+        return base::fail(Errc::kCorrupt, "a manifest has a damaged name of a keyspace");
+    }
     Folder folder(archive, std::move(keyspace));
     folder.names_ = TRY(archive.place->list(folder.path_));
     // Other programs leave files too, such as "._NAME".

@@ -13,14 +13,30 @@ namespace distkv::backup {
 inline constexpr std::string_view kFactsSetting = "backup";
 
 struct Facts {
-    std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
+    struct Child {
+        std::string name;
+        admin::Settings settings;
+        std::uint64_t after_us = 0;  // It did not exist up to this moment.
 
-    admin::Fields fields() { return {admin::maybe({"omitted", omitted})}; }
+        admin::Fields fields() {
+            return {{"name", name}, {"settings", settings}, {"after_us", after_us}};
+        }
+    };
+
+    std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
+    std::vector<Child> children =
+        {};                    // All that any run has found, also those that are not saved here.
+    bool is_outdated = false;  // Its children have changed, or release 1.0 has made its base.
+
+    admin::Fields fields() {
+        return {admin::maybe({"omitted", omitted}), admin::maybe({"children", children}),
+                admin::maybe({"is_outdated", is_outdated})};
+    }
 
     // A manifest of release 1.0 has none.
     static Facts of(const Manifest& manifest) {
         return admin::from_json<Facts>(admin::value_in(manifest.settings, kFactsSetting))
-            .value_or(Facts());
+            .value_or(Facts{.is_outdated = !manifest.settings.empty()});
     }
     [[nodiscard]] std::string as_setting() const {
         return std::string(kFactsSetting) + '=' + admin::to_json(*this).line();

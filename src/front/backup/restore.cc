@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
+#include <span>
 
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
@@ -42,6 +44,11 @@ Settings without(Settings settings, const Names& names) {
     return with(std::move(settings), names, false);
 }
 
+void replace_setting(Settings& settings, const std::string& name, const std::string& value) {
+    settings = without(std::move(settings), {name});
+    settings.push_back(name + '=' + value);
+}
+
 // Whether a setting of names and commas has that name.
 bool lists(std::string_view names, std::string_view name) {
     return fmt::format(",{},", names).contains(fmt::format(",{},", name));
@@ -59,10 +66,37 @@ public:
           is_of_cluster_(is_of_cluster),
           teller_(teller) {}
 
-    // Changes nothing.
-    Task<Result<void>> check() {
-        static_cast<void>(CO_TRY(co_await inspect()));
+    [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const Plan& plan() const { return plan_; }
+
+    // Changes nothing. `parent` is set if this child is restored for its sake.
+    Task<Result<void>> check(const KeyspaceRestore* parent = nullptr) {
+        parent_ = parent;
+        was_begun_ = CO_TRY(co_await inspect()) == State::kBegun;
         co_return plan_.examine(teller_);
+    }
+
+    // For a child that gets no keys. It is created closed, so the parent does not take its prefix.
+    // Returns what the operator must know.
+    Task<Result<std::string>> reserve() {
+        Settings& settings = plan_.manifest.settings;
+        const Result<Settings> present = co_await calls_.settings_of(name_);
+        if (present && is_the_child(*present)) {
+            co_return "it stays as it is";
+        }
+        const std::string pin = value_in(settings, "allow");
+        std::string advice = "its prefix is closed until you restore or drop it";
+        Result<void> made = co_await create();
+        if (!made && made.error().code == Errc::kInvalid && pin != "any") {
+            settings = without(std::move(settings), {"allow"});
+            advice += ", and this cluster cannot pin it to " + pin;
+            made = co_await create();
+        }
+        if (!made && made.error().code == Errc::kInvalid && pin == "any") {
+            co_return "the parent takes its prefix, since " + made.error().detail;
+        }
+        CO_TRY(made);
+        co_return advice;
     }
 
     Task<Result<Restored>> run() {
@@ -84,10 +118,6 @@ public:
             CO_TRY(co_await settle(with(settings, {"regions", "home", "replication"})));
         }
         CO_TRY(co_await fill());
-        // These come last: a limit would evict during the fill, and a journal would double it.
-        CO_TRY(co_await settle(
-            without(settings, {"partitions", "regions", "home", "replication", "access", "allow",
-                               "parent", "prefix", kFactsSetting})));
         for (const std::string& what : Facts::of(plan_.manifest).omitted) {
             note("was saved without " + what + ".");
         }
@@ -97,6 +127,24 @@ public:
                 "BCOUNTER DECRBY, or their units are sold again.");
         }
         co_return Restored{name_, plan_.moment};
+    }
+
+    // These come last: a limit would evict during the fill, and a journal would double it.
+    Task<Result<void>> give_settings() {
+        using namespace std::chrono_literals;
+        world::World& world = calls_.world();
+        for (const auto due = world.mono_now() + 1min; !was_done_ && begins_as_primary();) {
+            const Result<void> set = co_await calls_.set(name_, "mode=active");
+            if (set || world.mono_now() > due) {
+                CO_TRY(set);
+                break;
+            }
+            co_await world.sleep_for(200ms);  // A child is still opening.
+        }
+        Settings rest = without(plan_.manifest.settings,
+                                {"partitions", "regions", "home", "replication", "access", "allow",
+                                 "parent", "prefix", kFactsSetting});
+        co_return was_done_ ? Result<void>() : co_await settle(std::move(rest));
     }
 
     // One region of an active keyspace has taken the fill. It waits until the node's own has it
@@ -128,12 +176,25 @@ private:
     }
     [[nodiscard]] std::string mode() const { return value_in(plan_.manifest.settings, "mode"); }
 
+    // An active keyspace can get no child. So a parent is primary until give_settings().
+    [[nodiscard]] bool begins_as_primary() const {
+        return mode() == "active" && !Facts::of(plan_.manifest).children.empty();
+    }
+    [[nodiscard]] bool is_the_child(const Settings& present) const {
+        return std::ranges::is_permutation(with(present, {"parent", "prefix"}),
+                                           with(plan_.manifest.settings, {"parent", "prefix"}));
+    }
+
     Task<Result<State>> inspect() {
         const Result<Settings> settings = co_await calls_.settings_of(name_);
         if (!settings && settings.error().code == Errc::kNotFound) {
             co_return State::kAbsent;
         }
         access_ = value_in(CO_TRY(settings), "access");
+        if (parent_ != nullptr && !is_the_child(*settings)) {
+            co_return refuse("exists, but is not that child of " + parent_->name_ +
+                             "; drop it, or choose other names by --as");
+        }
         CO_TRY(co_await check_pin(value_in(*settings, "allow")));
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         const bool is_ours = cursor.run == plan_.run();
@@ -142,7 +203,7 @@ private:
         }
         // The cursors of an active keyspace cannot be removed.
         if (CO_TRY(co_await copies_.is_empty()) && (cursor.run == 0 || mode() != "active")) {
-            if (value_in(*settings, "mode") != mode()) {
+            if (value_in(*settings, "mode") != mode() && !begins_as_primary()) {
                 co_return refuse(fmt::format(
                     "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
                     mode()));
@@ -150,7 +211,7 @@ private:
             co_return State::kEmpty;
         }
         if (is_ours && cursor.position == kFilled) {
-            if (is_of_cluster_) {
+            if (is_of_cluster_ || (parent_ != nullptr && parent_->was_begun_)) {
                 co_return State::kDone;
             }
             co_return refuse("was restored from this backup before; --as names another");
@@ -198,9 +259,11 @@ private:
     // This cluster may lack the regions, or the room for so many partitions. It never does without
     // the pin. Under another name, a child is a keyspace of its own.
     Task<Result<void>> create() {
-        Settings settings =
-            with(plan_.manifest.settings, {"mode", "level", "partitions", "regions", "home",
-                                           "replication", "allow", "parent", "prefix"});
+        Settings settings = with(plan_.manifest.settings, Names(std::begin(admin::kPlacingSettings),
+                                                                std::end(admin::kPlacingSettings)));
+        if (begins_as_primary()) {
+            settings = without(std::move(settings), {"mode"});
+        }
         if (name_ != plan_.manifest.keyspace) {
             settings = without(std::move(settings), {"parent", "prefix"});
         }
@@ -222,13 +285,6 @@ private:
                 note(fmt::format("does without {}: {}.", word, made.error().detail));
             }
             settings = without(std::move(settings), names);
-            // An active keyspace must name a region if there is only one.
-            if (mode() == "active" && value_in(settings, "regions").empty()) {
-                const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
-                if (all.regions.size() == 1) {
-                    settings.push_back("regions=" + all.regions.front().name);
-                }
-            }
             made = co_await create_with(settings);
         }
         CO_TRY(made);
@@ -236,7 +292,14 @@ private:
         co_return Result<void>();
     }
 
-    Task<Result<void>> create_with(const Settings& settings) {
+    Task<Result<void>> create_with(Settings settings) {
+        // An active keyspace must name a region if there is only one.
+        if (mode() == "active" && value_in(settings, "regions").empty()) {
+            const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
+            if (all.regions.size() == 1) {
+                settings.push_back("regions=" + all.regions.front().name);
+            }
+        }
         const Result<void> made = co_await calls_.create(name_, settings);
         co_return made ? made : as_refusal(made.error());
     }
@@ -304,8 +367,10 @@ private:
     const std::string name_;
     const bool is_of_cluster_;  // Then a keyspace that exists also gets the regions of the backup.
     const Teller& teller_;
-    std::string access_;     // As inspect() has found it.
-    bool was_done_ = false;  // An earlier restore has opened it.
+    std::string access_;  // As inspect() has found it.
+    const KeyspaceRestore* parent_ = nullptr;
+    bool was_begun_ = false;  // By an earlier restore.
+    bool was_done_ = false;   // An earlier restore has opened it.
 };
 
 // Returns the cluster as the last run before the moment saw it, or else the first.
@@ -325,11 +390,13 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
     if (has_cluster && options.as.empty()) {
         return cluster_at(folders.front(), options.moment);
     }
-    if (folders.size() != (has_cluster ? 2 : 1)) {
-        return base::fail(Errc::kInvalid,
-                          "the place has several keyspaces; name one by --keyspace");
+    const auto keyspaces = std::span(folders).subspan(has_cluster ? 1 : 0);
+    for (const Folder& folder : keyspaces) {
+        if (TRY(folders_of(archive, folder.keyspace())).size() == keyspaces.size()) {
+            return Manifest{.keyspaces = {folder.keyspace()}};  // All others are its children.
+        }
     }
-    return Manifest{.keyspaces = {folders.back().keyspace()}};
+    return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
 Task<Result<void>> add_shared(Calls& calls, base::Bytes shared, const Teller& teller) {
@@ -354,41 +421,113 @@ Task<Result<void>> add_view(Calls& calls, std::string definition, const Teller& 
     co_return Result<void>();
 }
 
+// The keyspaces of one restore. Each parent comes before its children.
+struct WholeRestore {
+    Calls& calls;
+    const Archive& archive;
+    const RestoreOptions& options;
+    const Teller& teller;
+    bool is_cluster = false;
+    std::deque<KeyspaceRestore> each = {};
+    std::deque<KeyspaceRestore> without_keys = {};  // Children that are only reserved.
+
+    Result<Plan> plan_for(const std::string& keyspace) const {
+        Plan plan = TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment));
+        if (options.moment && plan.moment != options.moment) {
+            teller.note(fmt::format(
+                "Keyspace {} had no journal, so the copy before that moment is taken.", keyspace));
+        }
+        return plan;
+    }
+
+    // Changes nothing.
+    Task<Result<void>> add(std::string keyspace) {
+        if (std::ranges::count(each, keyspace, &KeyspaceRestore::name) > 0 ||
+            std::ranges::count(without_keys, keyspace, &KeyspaceRestore::name) > 0) {
+            co_return Result<void>();  // Its parent has brought it.
+        }
+        Plan plan = CO_TRY(plan_for(keyspace));
+        const Facts facts = Facts::of(plan.manifest);
+        KeyspaceRestore& parent = each.emplace_back(
+            calls, std::move(plan), options.as.empty() ? keyspace : options.as, is_cluster, teller);
+        CO_TRY(co_await parent.check());
+        for (const Facts::Child& child : facts.children) {
+            if (child.after_us < parent.plan().moment.micros()) {
+                CO_TRY(co_await add_child(parent, child));
+            }
+        }
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> add_child(const KeyspaceRestore& parent, const Facts::Child& child) {
+        Result<Plan> found =
+            options.takes_children ? plan_for(child.name) : base::fail(Errc::kNotFound, "");
+        if (!found && found.error().code != Errc::kNotFound) {
+            co_return std::unexpected(found.error());
+        }
+        const bool is_saved = found && with(found->manifest.settings, {"parent", "prefix"}) ==
+                                           with(child.settings, {"parent", "prefix"});
+        Plan plan = is_saved ? *std::move(found)
+                             : Plan{parent.plan().folder, {.settings = child.settings}, {}};
+        const std::string name = parent.name() == parent.plan().manifest.keyspace
+                                     ? child.name
+                                     : parent.name() + '.' + child.name;
+        plan.manifest.keyspace = name;
+        replace_setting(plan.manifest.settings, "parent", parent.name());
+        // The child's backup may be from before a pin that has kept it out of this place since.
+        if (const std::string pin = value_in(child.settings, "allow");
+            pin != "any" && plan.manifest.until < parent.plan().manifest.until) {
+            replace_setting(plan.manifest.settings, "allow", pin);
+        }
+        (is_saved ? each : without_keys)
+            .emplace_back(calls, std::move(plan), name, is_cluster, teller);
+        co_return is_saved ? co_await each.back().check(&parent) : Result<void>();
+    }
+
+    Task<Result<RestoreOutcome>> run() {
+        RestoreOutcome outcome;
+        for (KeyspaceRestore& one : each) {
+            outcome.restored.push_back(CO_TRY(co_await one.run()));
+        }
+        for (KeyspaceRestore& child : without_keys) {
+            const std::string advice = CO_TRY(co_await child.reserve());
+            if (options.takes_children) {
+                outcome.lacks +=
+                    fmt::format("{}this place has no backup of child {} for that moment, so {}",
+                                outcome.lacks.empty() ? "" : "; ", child.name(), advice);
+            } else {
+                teller.note(fmt::format("Child {} is left out, so {}.", child.name(), advice));
+            }
+        }
+        for (KeyspaceRestore& one : each) {
+            CO_TRY(co_await one.give_settings());
+        }
+        // A parent that opened before its child exists would take the child's keys. It opens last,
+        // so a restore that is killed here can be run again.
+        for (KeyspaceRestore& one : std::views::reverse(each)) {
+            CO_TRY(co_await one.open());
+        }
+        co_return outcome;
+    }
+};
+
 }  // namespace
 
-Task<Result<std::vector<Restored>>> restore(Calls& calls, const Archive& archive,
-                                            RestoreOptions options, const Teller& teller) {
+Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, RestoreOptions options,
+                                     const Teller& teller) {
     const Manifest whole = CO_TRY(what_to_restore(archive, options));
-    const bool is_cluster = !whole.shared.empty();
-    std::deque<KeyspaceRestore> each;
+    WholeRestore all{calls, archive, options, teller, !whole.shared.empty()};
     for (const std::string& keyspace : whole.keyspaces) {
-        Plan plan =
-            CO_TRY(Plan::choose(CO_TRY(folders_of(archive, keyspace)).front(), options.moment));
-        if (options.moment && plan.moment != options.moment) {
-            teller.note(
-                fmt::format("Keyspace {} had no journal, so the copy before that moment "
-                            "is taken.",
-                            keyspace));
-        }
-        each.emplace_back(calls, std::move(plan), options.as.empty() ? keyspace : options.as,
-                          is_cluster, teller);
-        CO_TRY(co_await each.back().check());
+        CO_TRY(co_await all.add(keyspace));
     }
-    if (is_cluster) {
+    if (all.is_cluster) {
         CO_TRY(co_await add_shared(calls, whole.shared, teller));
     }
-    std::vector<Restored> all;
-    for (KeyspaceRestore& one : each) {
-        all.push_back(CO_TRY(co_await one.run()));
-    }
-    // A parent that opened before its child exists would take the child's keys.
-    for (KeyspaceRestore& one : each) {
-        CO_TRY(co_await one.open());
-    }
-    for (std::size_t i = 0; is_cluster && i < whole.settings.size(); ++i) {
+    const RestoreOutcome outcome = CO_TRY(co_await all.run());
+    for (std::size_t i = 0; all.is_cluster && i < whole.settings.size(); ++i) {
         CO_TRY(co_await add_view(calls, whole.settings[i], teller));
     }
-    co_return all;
+    co_return outcome;
 }
 
 }  // namespace distkv::backup

@@ -17,6 +17,7 @@ struct RestoreOptions {
     std::string keyspace = {};
     std::string as = {};                   // Empty: under its own name.
     std::optional<time::Hlc> moment = {};  // Else the newest.
+    bool takes_children = true;
 };
 
 struct Restored {
@@ -24,9 +25,13 @@ struct Restored {
     time::Hlc moment;
 };
 
-world::Task<base::Result<std::vector<Restored>>> restore(admin::Calls& calls,
-                                                         const Archive& archive,
-                                                         RestoreOptions options,
-                                                         const Teller& teller);
+struct RestoreOutcome {
+    std::vector<Restored> restored = {};
+    std::string lacks =
+        {};  // The children that have no backup here. If any, the restore has failed.
+};
+
+world::Task<base::Result<RestoreOutcome>> restore(admin::Calls& calls, const Archive& archive,
+                                                  RestoreOptions options, const Teller& teller);
 
 }  // namespace distkv::backup

@@ -37,6 +37,25 @@ constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names 
 constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
 constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
 
+// A node of release 1.0 names children only in the list of all keyspaces, which needs another
+// right.
+Task<Result<std::vector<admin::ChildWords>>> children_of(Calls& calls, std::string parent) {
+    admin::SettingWords words = CO_TRY(co_await calls.ask(admin::kGetKeyspaceSettings, {parent}));
+    if (words.children) {
+        co_return *std::move(words.children);
+    }
+    std::vector<admin::ChildWords> children;
+    const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    for (const admin::KeyspaceInfo& one : list.keyspaces) {
+        if (one.state == "active" && !one.policy.text("prefix").empty() &&
+            one.policy.text("parent") == parent) {
+            Settings settings = CO_TRY(co_await calls.settings_of(one.name));
+            children.push_back({one.name, std::move(settings)});
+        }
+    }
+    co_return children;
+}
+
 // The run of one keyspace.
 class KeyspaceRun {
 public:
@@ -155,6 +174,8 @@ private:
                 note("gets a new base: the changes have outgrown the old one.");
             } else if (!facts_.omitted.empty()) {
                 note("gets a new base: the old one is not whole.");
+            } else if (facts_.is_outdated) {
+                note("gets a new base: the old one has other children, or is of release 1.0.");
             } else if (last->from.physical() < options_.oldest) {
                 note("gets a new base: the old one is older than --keep.");
             } else {
@@ -206,6 +227,7 @@ private:
         world::World& world = calls_.world();
         const admin::CopiesClient copies = calls_.copies(options_.keyspace);
         const std::uint64_t stored_before = before.stored_bytes;
+        const time::Hlc until_before = before.until;
         facts_ = Facts::of(before);
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
@@ -228,6 +250,7 @@ private:
                                      "cluster status` and `distkv txn list`");
             }
         }
+        note_children(CO_TRY(co_await children_of(calls_, options_.keyspace)), until_before);
         manifest.settings = settings_;
         manifest.settings.push_back(facts_.as_setting());
         manifest.cursor = has_journal_ ? manifest.cursor : "";
@@ -236,6 +259,20 @@ private:
         saved_.stored_bytes += manifest.stored_bytes - stored_before;
         has_all_until_ = manifest.is_blurred ? *began : manifest.until;
         co_return std::move(manifest);
+    }
+
+    // A dropped child stays in the list, because earlier moments need it.
+    void note_children(const std::vector<admin::ChildWords>& present, time::Hlc until_before) {
+        for (const auto& [name, settings] : present) {
+            const auto known = std::ranges::find(facts_.children, name, &Facts::Child::name);
+            if (known != facts_.children.end()) {
+                known->settings = settings;
+            } else {
+                facts_.children.push_back({name, settings, until_before.micros()});
+                facts_.is_outdated = facts_.is_outdated || until_before != time::Hlc{};
+            }
+        }
+        facts_.is_outdated = facts_.is_outdated || facts_.children.size() > present.size();
     }
 
     Result<void> take(const model::Change& change, Writer& writer) {
@@ -299,6 +336,19 @@ Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions opti
     co_return Result<void>();
 }
 
+Task<Result<void>> run_for_family(Calls& calls, const Archive& archive, RunOptions options,
+                                  const Teller& teller, Outcome& outcome) {
+    CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+    if (options.takes_children) {
+        const auto children = CO_TRY(co_await children_of(calls, options.keyspace));
+        for (const admin::ChildWords& child : children) {
+            options.keyspace = child.name;
+            CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+        }
+    }
+    co_return Result<void>();
+}
+
 // Its manifest comes last, so each keyspace that it names has a backup, if only an earlier one.
 Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOptions options,
                                    const Teller& teller, Outcome& outcome) {
@@ -316,20 +366,26 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         manifest.settings.push_back(admin::to_json(view.definition).line());
     }
     for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
-        if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.") ||
-            keyspace.name.starts_with("_view.") || views.contains(keyspace.name)) {
+        const bool is_child = !keyspace.policy.text("prefix").empty();
+        if ((is_child && !options.takes_children) || keyspace.state == "dropping" ||
+            keyspace.name.starts_with("_orphans.") || keyspace.name.starts_with("_view.") ||
+            views.contains(keyspace.name)) {
             continue;
         }
         std::string allow = keyspace.policy.text("allow");
         std::erase(allow, ' ');
-        if (const Result<void> fits = archive.check_pin(allow); !fits && !archive.region.empty()) {
+        // A parent that is saved here is not whole without its child, so the child's run must fail.
+        const bool is_needed =
+            is_child && std::ranges::count(manifest.keyspaces, keyspace.policy.text("parent")) > 0;
+        const Result<void> fits = archive.check_pin(allow);
+        if (!fits && !archive.region.empty() && !is_needed) {
             teller.note(
                 fmt::format("Keyspace {} is left out: {}.", keyspace.name, fits.error().detail));
             continue;
         }
         options.keyspace = keyspace.name;
         CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
-        if (!CO_TRY(Folder::open(archive, keyspace.name)).backups().empty()) {
+        if (fits && !CO_TRY(Folder::open(archive, keyspace.name)).backups().empty()) {
             manifest.keyspaces.push_back(keyspace.name);
         }
     }
@@ -345,7 +401,7 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
 Task<Result<Outcome>> run(Calls& calls, const Archive& archive, RunOptions options,
                           const Teller& teller) {
     Outcome outcome;
-    const auto save = options.keyspace.empty() ? run_for_cluster : run_for;
+    const auto save = options.keyspace.empty() ? run_for_cluster : run_for_family;
     CO_TRY(co_await save(calls, archive, std::move(options), teller, outcome));
     if (outcome.saved.empty()) {
         co_return base::fail(Errc::kInvalid, outcome.lacks);

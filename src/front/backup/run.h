@@ -16,6 +16,7 @@ struct RunOptions {
     bool is_full = false;
     // A base from before this gets a successor, so that it can be pruned one day.
     time::WallTime oldest = {};
+    bool takes_children = true;
 };
 
 struct Saved {

@@ -10,8 +10,8 @@
 
 namespace distkv::backup {
 
-// Opens the folder of that keyspace; without one, all folders, the cluster's first. It fails if
-// they have no backup.
+// Opens the folder of that keyspace, and then those of its children; without one, all folders, the
+// cluster's first. It fails if they have no backup.
 base::Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string& keyspace);
 
 struct Verified {

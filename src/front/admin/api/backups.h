@@ -5,9 +5,24 @@
 
 namespace distkv::admin {
 
+struct ChildWords {
+    std::string name;
+    std::vector<std::string> settings;
+    Fields fields() {
+        return {{"name", name}, {"settings", settings, "Those that place its keys."}};
+    }
+};
+// A restore gives these to a keyspace when it creates it.
+inline constexpr std::string_view kPlacingSettings[] = {
+    "mode", "level", "partitions", "regions", "home", "replication", "allow", "parent", "prefix"};
+
 struct SettingWords {
     std::vector<std::string> settings;
-    Fields fields() { return {{"settings", settings, "Like history=24h."}}; }
+    std::optional<std::vector<ChildWords>> children = {};
+    Fields fields() {
+        return {{"settings", settings, "Like history=24h."},
+                maybe({"children", children, "Release 1.0 leaves it out."})};
+    }
 };
 inline constexpr Operation<KeyspaceRequest, SettingWords> kGetKeyspaceSettings{
     {"getKeyspaceSettings", "GET", "/v1/keyspaces/{name}/settings", Permission::kKeyspaceAdmin,

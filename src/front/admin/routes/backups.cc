@@ -73,7 +73,17 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
     if (parts.state().find(id)->state != directory::KeyspaceState::kActive) {
         co_return base::fail(base::Errc::kNotFound, "'" + request.name + "' is being dropped");
     }
-    co_return SettingWords{words_for(parts.state(), *parts.state().find(id))};
+    const directory::State& state = parts.state();
+    std::vector<ChildWords> children;
+    for (const auto& [number, child] : state.find(id)->children) {
+        if (const directory::Keyspace& one = *state.find(child); !one.is_opening) {
+            children.push_back({one.name, words_for(state, one)});
+            std::erase_if(children.back().settings, [](const std::string& word) {
+                return std::ranges::count(kPlacingSettings, word.substr(0, word.find('='))) == 0;
+            });
+        }
+    }
+    co_return SettingWords{words_for(state, *state.find(id)), std::move(children)};
 }
 
 // It also forgets the keyspaces that are gone.

@@ -250,7 +250,7 @@ Result<void> check_keeps_standbys(const State& state, const directory::SetRegion
 // A saga could take no more steps, nor undo those that it has taken.
 Task<Result<void>> check_no_sagas(const Parts& parts, KeyspaceId id, time::Budget budget) {
     for (std::optional next = model::ScanPlace(); next;) {
-        const model::Context context{.keyspace = id, .budget = budget};
+        const model::Context context{.keyspace = id, .passes_closed = true, .budget = budget};
         const model::ScanPage page =
             CO_TRY(co_await parts.coordinator.scan(context, *next, 1, model::Hidden::kRunningSaga));
         if (!page.keys.empty()) {
