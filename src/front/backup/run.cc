@@ -31,6 +31,7 @@ constexpr std::string_view kLentJournal = "journal=1441m";
 
 constexpr time::Duration kPageWait = 100ms;
 constexpr time::Duration kStalledAfter = 1min;
+constexpr time::Duration kAheadFrom = 5s;  // Sound clocks differ by less.
 constexpr int kBaseAttemptsMax = 3;
 constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names all.
 // A journal below this never outgrows its base, however small that is.
@@ -84,21 +85,18 @@ private:
         std::ranges::replace(settings_, kLentJournal, kNoJournal);
         is_active_ = value_in(settings_, "mode") == "active";
         has_journal_ = std::ranges::count(settings_, kNoJournal) == 0;
-        if (is_active_) {
-            note("is active, so its backup is a full copy, and of no single moment.");
+        const time::Hlc until_before = last ? last->until : time::Hlc{};
+        const Result<void> made = co_await save(std::move(last));
+        if (is_ahead_) {
             static_cast<void>(CO_TRY(co_await make_base()));
-        } else if (has_journal_) {
-            CO_TRY(co_await go_on_from(std::move(last)));
-        } else {
-            note(
-                "has no journal, so its backup is a full copy. For incremental ones, and a "
-                "restore to any moment: distkv keyspace set " +
-                name + " journal=24h");
-            CO_TRY(co_await calls_.set(name, std::string(kLentJournal)));
-            const Result<Manifest> made = co_await make_base();
-            const Result<void> taken_back = co_await take_journal_back();
-            static_cast<void>(CO_TRY(made));
-            CO_TRY(taken_back);
+        }
+        CO_TRY(made);
+        if (until_before > saved_.until.ahead_by(kAheadFrom)) {
+            co_return base::fail(
+                Errc::kInvalid,
+                fmt::format("a restore would prefer an earlier backup, which a wrong clock has "
+                            "stamped {}; use another place until then",
+                            until_before));
         }
         CO_TRY(co_await keep_anchor());
         if (!facts_.omitted.empty()) {
@@ -110,6 +108,27 @@ private:
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
         CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds}));
         co_return Result<void>();
+    }
+
+    Task<Result<void>> save(std::optional<Manifest> last) {
+        const std::string& name = options_.keyspace;
+        if (is_active_) {
+            note("is active, so its backup is a full copy, and of no single moment.");
+            static_cast<void>(CO_TRY(co_await make_base()));
+            co_return Result<void>();
+        }
+        if (has_journal_) {
+            co_return co_await go_on_from(std::move(last));
+        }
+        note(
+            "has no journal, so its backup is a full copy. For incremental ones, and a "
+            "restore to any moment: distkv keyspace set " +
+            name + " journal=24h");
+        CO_TRY(co_await calls_.set(name, std::string(kLentJournal)));
+        const Result<Manifest> made = co_await make_base();
+        const Result<void> taken_back = co_await take_journal_back();
+        static_cast<void>(CO_TRY(made));
+        co_return taken_back;
     }
 
     void note(const std::string& predicate) const {
@@ -213,13 +232,33 @@ private:
     Task<Result<Manifest>> make_base() {
         saved_.is_full = true;
         for (int attempt = 1;; ++attempt) {
-            Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_active_};
+            Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_active_ || is_ahead_};
             Result<Manifest> made = co_await copy(std::move(empty));
             if (made || made.error().code != Errc::kSessionLost || attempt == kBaseAttemptsMax) {
                 co_return made;
             }
             note("is read again: a failover may have lost what was read.");
         }
+    }
+
+    // Returns a stamp that no earlier write is above. After a wrong clock, one partition's stamps
+    // may be far ahead of the others'. No mark passes them then, and only a scan finds those
+    // writes.
+    Task<Result<time::Hlc>> newest_stamp(const admin::CopiesClient& copies) {
+        const service::NamedKeys none;
+        const time::Hlc newest = CO_TRY(co_await copies.read(none)).now;
+        if (newest.physical() <= calls_.world().wall_now() + kAheadFrom) {
+            co_return newest;
+        }
+        const Result<service::CopyPage> page = co_await copies.read("now");
+        if (page && page->mark && newest <= page->mark->ahead_by(kStalledAfter)) {
+            co_return newest;
+        }
+        is_ahead_ = true;
+        co_return base::fail(Errc::kRetry,
+                             fmt::format("its stamps are ahead until {}, so only a copy of no "
+                                         "single moment is saved; see `distkv cluster status`",
+                                         newest));
     }
 
     // Adds all that was written before now. A manifest without a cursor gets its base first.
@@ -232,9 +271,13 @@ private:
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
         std::optional<time::Hlc> began;
+        if (!manifest.is_blurred) {
+            began = CO_TRY(co_await newest_stamp(copies));
+        }
+        const char* const start = is_ahead_ ? "scan" : "snapshot";
         for (time::MonoTime due = world.mono_now() + kStalledAfter;;) {
-            const service::CopyPage page = CO_TRY(co_await copies.read(
-                manifest.cursor.empty() ? "snapshot" : manifest.cursor, kPageWait));
+            const service::CopyPage page = CO_TRY(
+                co_await copies.read(manifest.cursor.empty() ? start : manifest.cursor, kPageWait));
             if (page.has_journal == manifest.is_blurred) {
                 co_return base::fail(Errc::kRetry, "its mode or journal is changing; try again");
             }
@@ -253,7 +296,7 @@ private:
         note_children(CO_TRY(co_await children_of(calls_, options_.keyspace)), until_before);
         manifest.settings = settings_;
         manifest.settings.push_back(facts_.as_setting());
-        manifest.cursor = has_journal_ ? manifest.cursor : "";
+        manifest.cursor = has_journal_ && !manifest.is_blurred ? manifest.cursor : "";
         CO_TRY(writer.finish());
         saved_.until = manifest.until;
         saved_.stored_bytes += manifest.stored_bytes - stored_before;
@@ -321,6 +364,7 @@ private:
     Settings settings_;
     Facts facts_;  // Of the backup that is being written, or was written last.
     bool is_active_ = false;
+    bool is_ahead_ = false;     // See newest_stamp().
     bool has_journal_ = false;  // One of its own.
     Saved saved_{.keyspace = options_.keyspace};
     time::Hlc has_all_until_;

@@ -205,7 +205,8 @@ Task<Result<void>> Exporter::look_for_end() {
     const auto settings = co_await from_.settings();  // The next page tells of an error.
     if (settings && *settings && (*settings)->access != "readwrite") {
         static_cast<void>(CO_TRY(co_await from_.copies().fill_cursor()));
-        end_ = CO_TRY(co_await from_.copies().read("now")).now;
+        const service::NamedKeys none;
+        end_ = CO_TRY(co_await from_.copies().read(none)).now;
     }
     co_return Result<void>();
 }

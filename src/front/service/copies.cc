@@ -160,6 +160,9 @@ Result<NamedKeys> NamedKeys::decode(base::Decoder& in) {
 
 Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named) {
     CopyPage page;
+    if (named.keys.empty()) {
+        page.now = CO_TRY(co_await cluster.count_keys(context)).at;
+    }
     std::size_t bytes = 0;
     const auto is_full = [&] { return bytes >= kNamedPageBytes || !page.cursor.empty(); };
     for (std::size_t first = 0; first < named.keys.size() && !is_full(); first += kNamedAtOnce) {

@@ -30,7 +30,8 @@ struct CopyPage {
     static base::Result<CopyPage> decode(base::Decoder& in);
 };
 
-// `from` is "snapshot", "now" or a cursor. It waits up to `patience` for the first change.
+// `from` is "snapshot", "now", a cursor, or "scan" for a snapshot that uses no journal. It waits up
+// to `patience` for the first change.
 world::Task<base::Result<CopyPage>> read_copy(world::World& world, Cluster& cluster,
                                               model::Context context, base::Bytes from,
                                               time::Duration patience);
@@ -46,6 +47,8 @@ inline constexpr std::size_t kNamedKeysMax = 512;
 
 // Returns a change for each of the first keys, and at least one. Its type is 0 if the key is
 // missing. If the page has a cursor, the last of them goes on there. `now` is after the reads.
+// Without keys, `now` is not before any partition's newest stamp, even if that is ahead of the
+// clock.
 world::Task<base::Result<CopyPage>> read_named(Cluster& cluster, model::Context context,
                                                NamedKeys named);
 

@@ -126,8 +126,8 @@ Task<Result<void>> Feed::open(base::ByteView from) {
     cursor_.has_journal = true;
     if (const auto given = FeedCursor::parse(from)) {
         cursor_ = *given;
-    } else if (from == "snapshot") {
-        cursor_.has_journal = journal.is_kept.has_value();
+    } else if (from == "snapshot" || (from == "scan" && options_.is_copy)) {
+        cursor_.has_journal = journal.is_kept && from == "snapshot";
         begin_snapshot();
     } else if (from == "now") {
         CO_TRY(journal.is_kept);

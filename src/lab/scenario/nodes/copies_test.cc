@@ -1,10 +1,15 @@
 // Copies and fills (decision 44), story by story.
+#include <filesystem>
+
 #include <gtest/gtest.h>
 
 #include "admin/copies_client.h"
+#include "backup/restore.h"
+#include "backup/run.h"
 #include "commands/copies/pieces.h"
 #include "crdt/types/siblings.h"
 #include "memory_engine/memory_engine.h"
+#include "model/slot.h"
 #include "scenario/nodes/talk_test.h"
 #include "wire/base64.h"
 
@@ -16,11 +21,14 @@ using commands::Fill;
 // Client 0 uses the keyspace `from`, and client 1 the keyspace `to`.
 struct Copier {
     [[nodiscard]] admin::CopiesClient of(std::string keyspace) const {
+        return calls().copies(std::move(keyspace));
+    }
+    [[nodiscard]] admin::Calls calls() const {
         const auto send =
             [this](admin::HttpQuestion one) -> Task<base::Result<admin::HttpCallResult>> {
             co_return co_await ask_http(talk.world, 2, std::move(one), 30s);
         };
-        return {talk.world, send, std::move(keyspace)};
+        return {talk.world, send};
     }
 
     Task<void> manage(std::string method, std::string target, std::string body) const {
@@ -232,6 +240,35 @@ TEST(Fills, OneRegionGrantsTheUnitsOfAnEscrowCounter) {
         co_await copier.set_access("readwrite");
         EXPECT_EQ(co_await talk.say(1, "BCOUNTER GET seats"), "9");
     });
+}
+
+// The leader of one partition stamps an hour ahead, as if it had once had such a clock.
+TEST(Copies, ABackupHasWritesThatAreStampedAhead) {
+    with_a_copier(
+        ThreeNodes(1, 200s), R"(,"journal":"1h")", "",
+        [](Talk& talk, Copier& copier) -> Task<void> {
+            std::string folder = testing::TempDir() + "backupXXXXXX";
+            const backup::Archive archive{backup::directory_place(::mkdtemp(folder.data()))};
+            admin::Calls calls = copier.calls();
+            const backup::Teller teller;
+            co_await talk.say(0, "MSET a old b old");
+            EXPECT_EQ((co_await backup::run(calls, archive, {"from"}, teller)).value().lacks, "");
+            for (std::uint64_t node = 1; node <= kServers; ++node) {
+                node::Running& its = *talk.planet.running(node);
+                const directory::State& state = its.directory.state();
+                const auto group =
+                    state.branch_of(*state.keyspace_named("from"), model::slot_of("a"));
+                if (const auto leading = its.partitions.replicas.lead_now(*group)) {
+                    (*leading)->promises.raise_floor(time::Hlc::at(talk.world.wall_now() + 1h));
+                }
+            }
+            EXPECT_EQ(co_await talk.say(0, "SET a new"), "OK");
+            EXPECT_SAYS((co_await backup::run(calls, archive, {"from"}, teller)).value().lacks,
+                        "its stamps are ahead");
+            EXPECT_TRUE(co_await backup::restore(calls, archive, {"from", "to"}, teller));
+            EXPECT_EQ(co_await talk.say(1, "MGET a b"), R"(["new", "old"])");
+            std::filesystem::remove_all(folder);
+        });
 }
 
 TEST(CopiesLong, TheLargestValueComesThrough) {
