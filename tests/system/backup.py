@@ -201,7 +201,8 @@ def killed(stack, folder):
         expect(f"killed runs leave sound backups, and journal={journal}",
                done("keyspace describe shop", node)["journal"] == journal)
     expect("what they have left is pruned",
-           done(f"backup verify {folder}")["files"] == len(list(folder.glob("keyspaces/shop/*"))))
+           sum(done(f"backup verify {folder}")[count] for count in ("files", "backups")) ==  # Each has a receipt.
+           len(list(folder.glob("keyspaces/shop/*"))))
     took = timed(f"restore {folder} --as whole", node)
     kills = sum(killed_once(f"restore {folder} --as copy", node, took / 2) for _ in range(6))
     answer = tried(f"restore {folder} --as copy", node)
@@ -392,6 +393,20 @@ def omitted(stack, folder):
     set_mode(new, "twin", "active")
     expect("an escrow counter outlasts primary keyspaces",
            connect(new, "twin").ask(["BCOUNTER", "DECRBY", "seats", "9"]) == ":0")
+
+
+def shared_place(stack, folder):
+    (one,), (other,) = start_nodes(stack, 1), start_nodes(stack, 1)
+    backup = f"backup run {folder} --keep 0s"
+    done(backup, one)
+    files = set(folder.rglob("*"))
+    expect("a second cluster is refused, and changes no file",
+           "another cluster" in tried(backup, other).get("error", "") and files == set(folder.rglob("*")))
+    done(f"{backup} --take-over", other)
+    done(backup, other)
+    expect("after it has taken over, the first is refused", "another cluster" in tried(backup, one)["error"])
+    max(folder.glob("cluster/*.manifest")).unlink()
+    expect("a restore notices a lost manifest", "manifest is gone" in tried(f"restore {folder}", one)["error"])
 
 
 def start_family(node):
@@ -589,7 +604,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
-    pinned, s3, memory)}
+    shared_place, pinned, s3, memory)}
 
 
 def main():

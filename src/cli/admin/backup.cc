@@ -36,6 +36,7 @@ struct BackupOptions {
     std::string region;
     bool is_full = false;
     bool is_alone = false;
+    bool takes_over = false;
     std::optional<std::string> as;
     std::optional<std::string> moment;
     bool is_deep = false;
@@ -139,7 +140,8 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const backup::RunOptions wanted{.keyspace = keyspace,
                                     .is_full = options.is_full,
                                     .oldest = oldest,
-                                    .takes_children = !options.is_alone};
+                                    .takes_children = !options.is_alone,
+                                    .takes_over = options.takes_over};
     const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
     Json::Array items;
     std::string text;
@@ -298,6 +300,8 @@ void add_backup_verbs(AdminVerbs& verbs) {
                options)
         .option({"--region", "REGION"}, options.region, kRegionHelp)
         .flag("--no-children", options.is_alone, "Leave out the children of keyspaces")
+        .flag("--take-over", options.takes_over,
+              "This cluster replaces the one that used the place")
         .flag("--full", options.is_full, "Read all keys again")
         .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
         .help(

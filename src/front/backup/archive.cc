@@ -52,6 +52,10 @@ ByteView until_in(ByteView name) {
     return from_in(name.substr(name.find('_') + 1));
 }
 
+std::string receipt_of(ByteView manifest) {
+    return std::string(manifest.substr(0, manifest.rfind('.'))).append(Folder::kReceiptEnd);
+}
+
 base::Result<void> Archive::check_pin(const std::string& allow) const {
     if (allow == "any" ||
         (!region.contains(',') && ("," + allow + ",").contains("," + region + ","))) {
@@ -166,6 +170,23 @@ Result<Bytes> Folder::read(const Manifest::File& file) const {
     return unsealed(file.name, file.digest);
 }
 
+Result<void> Folder::check_has_newest(time::Hlc moment) const {
+    ByteView reached;
+    for (const std::string& name : names_) {
+        reached = name.ends_with(kManifestEnd) ? std::max(reached, until_in(name)) : reached;
+    }
+    for (const std::string& name : names_) {
+        if (name.ends_with(kReceiptEnd) && until_in(name) > reached &&
+            from_in(name) <= time_in_name(moment.physical())) {
+            return base::fail(Errc::kCorrupt,
+                              fmt::format("the newest manifest is gone; put it back, or accept the "
+                                          "older backup by deleting its receipt {}{}",
+                                          path_, name));
+        }
+    }
+    return {};
+}
+
 Result<void> Folder::check_has_files(const Manifest& manifest) const {
     for (const Manifest::File& file : manifest.files) {
         if (!std::ranges::binary_search(names_, file.name)) {
@@ -223,7 +244,7 @@ Result<void> Writer::finish() {
     if (!whole && whole.error().code == Errc::kCorrupt) {
         TRY(folder_.remove(name));
     }
-    return whole;
+    return whole ? put(receipt_of(name), {}) : whole;
 }
 
 Result<void> Writer::put(const std::string& name, Bytes sealed) const {

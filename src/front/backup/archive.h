@@ -2,6 +2,7 @@
 //
 //     keyspaces/NAME/FROM_UNTIL_RUN.manifest   those with the same FROM have the same base
 //     keyspaces/NAME/BEGAN_RUN_NUMBER.data
+//     keyspaces/NAME/FROM_UNTIL_RUN.done       an empty *receipt*, which follows its manifest
 //     cluster/FROM_UNTIL_RUN.manifest
 //     events/NAME.pack                         see commands/streams/archive.h; none is removed
 #pragma once
@@ -41,6 +42,7 @@ class Folder {
 public:
     static constexpr base::ByteView kManifestEnd = ".manifest";
     static constexpr base::ByteView kDataEnd = ".data";
+    static constexpr base::ByteView kReceiptEnd = ".done";
 
     // Without a keyspace it is the cluster's. The archive must outlive it.
     static base::Result<Folder> open(const Archive& archive, std::string keyspace);
@@ -53,6 +55,9 @@ public:
     // Both fail with kCorrupt if the file is damaged, or is not the one that should be there.
     [[nodiscard]] base::Result<Manifest> read(const std::string& name) const;
     [[nodiscard]] base::Result<base::Bytes> read(const Manifest::File& file) const;
+    // kCorrupt: a receipt shows that a manifest is gone which reached further than all others, and
+    // began no later than that moment.
+    [[nodiscard]] base::Result<void> check_has_newest(time::Hlc moment = time::kHlcMax) const;
     // kCorrupt names the first file that is missing.
     [[nodiscard]] base::Result<void> check_has_files(const Manifest& manifest) const;
 
@@ -117,5 +122,6 @@ private:
 // time in the name of a data file.
 base::ByteView from_in(base::ByteView name);
 base::ByteView until_in(base::ByteView name);
+std::string receipt_of(base::ByteView manifest);
 
 }  // namespace distkv::backup

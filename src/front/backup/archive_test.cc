@@ -118,7 +118,7 @@ TEST_F(Backups, VerifyFindsEveryFlippedBitAndEveryCut) {
         archive_.key = key;
         run(run(base_at(10), 20, {scanned("a"), written("b", 15)}), 30, {written("c", 25)});
         run({.from = second(30), .keyspaces = {"shop"}, .shared = "users"}, 30, {});
-        ASSERT_EQ(files_.size(), 5U);
+        ASSERT_EQ(files_.size(), 8U);
         for (auto& [path, bytes] : files_) {
             const Bytes whole = bytes;
             for (std::size_t bit = 0; bit < 8 * whole.size(); ++bit) {
@@ -151,6 +151,22 @@ TEST_F(Backups, SoundFilesInTheWrongPlaceAreFound) {
     EXPECT_EQ(restored(20), "a") << "it does not need that file";
 }
 
+TEST_F(Backups, TheLossOfTheNewestManifestIsNoticed) {
+    const Manifest first = run(base_at(10), 20, {scanned("a")});
+    run(first, 30, {written("b", 25)});
+    files_.erase(file_ending("2.manifest"));
+    EXPECT_FALSE(is_sound());
+    EXPECT_EQ(restored(std::nullopt), "-");
+    EXPECT_EQ(restored(20), "a");
+    EXPECT_FALSE(prune(archive_, "", second(100).physical(), {}));
+    run(first, 40, {written("b", 25)});
+    EXPECT_TRUE(is_sound());
+    EXPECT_EQ(restored(std::nullopt), "ab");
+    run({.keyspace = "other", .from = second(50)}, 50, {});
+    files_.erase(file_ending("4.manifest"));
+    EXPECT_FALSE(is_sound()) << "it was the only one of its folder";
+}
+
 TEST_F(Backups, TheLatestMomentMayBeOfAnOlderBase) {
     const Manifest older = run(base_at(10), 20, {scanned("a")});
     run(base_at(25), 26, {scanned("a")});
@@ -162,6 +178,7 @@ TEST_F(Backups, ARunFailsIfItsBaseIsPrunedWhileItEnds) {
     Writer writer(archive_, run(base_at(10), 20, {scanned("a")}), second(29).physical(), 9);
     writer.manifest().until = second(30);
     dynamic_cast<MemoryPlace&>(*archive_.place).after_put = [this](const std::string&) {
+        files_.erase(file_ending("1.done"));
         files_.erase(file_ending("1.manifest"));
         files_.erase(file_ending(".data"));
     };
@@ -243,9 +260,9 @@ TEST_F(Backups, OnlyKeptMomentsAreRestored) {
     }
     EXPECT_EQ(restored(std::nullopt), "d");
     EXPECT_TRUE(is_sound());
-    EXPECT_EQ(pruned(100), 4U) << "the last run may still be at work";
+    EXPECT_EQ(pruned(100), 6U) << "the last run may still be at work";
     run(base_at(80), 80, {scanned("f")});
-    EXPECT_EQ(pruned(100), 3U);
+    EXPECT_EQ(pruned(100), 4U);
 }
 
 TEST_F(Backups, PruningKeepsTheBaseOfEveryKeptMoment) {
@@ -263,7 +280,7 @@ TEST_F(Backups, PruningKeepsTheBaseOfEveryKeptMoment) {
             ASSERT_EQ(restored(at), before[at]) << oldest << " " << at;
         }
     }
-    EXPECT_EQ(files_.size(), 2U);
+    EXPECT_EQ(files_.size(), 3U);
 }
 
 TEST_F(Backups, NothingIsPrunedForABackupThatLacksAFile) {

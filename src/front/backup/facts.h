@@ -26,11 +26,12 @@ struct Facts {
     std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
     std::vector<Child> children =
         {};                    // All that any run has found, also those that are not saved here.
+    std::string cluster = {};  // The id of the one that it was read from.
     bool is_outdated = false;  // Its children have changed, or release 1.0 has made its base.
 
     admin::Fields fields() {
-        return {admin::maybe({"omitted", omitted}), admin::maybe({"children", children}),
-                admin::maybe({"is_outdated", is_outdated})};
+        return {admin::maybe({"omitted", omitted}), admin::maybe({"cluster", cluster}),
+                admin::maybe({"children", children}), admin::maybe({"is_outdated", is_outdated})};
     }
 
     // A manifest of release 1.0 has none.

@@ -26,6 +26,7 @@ Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
         const bool stands_in =
             std::exchange(is_latest, false) && (!moment || manifest.cursor.empty());
         if (wanted <= manifest.until || stands_in) {
+            TRY(wanted <= manifest.until ? Result<void>() : folder.check_has_newest(wanted));
             const time::Hlc found = std::min(wanted, manifest.until);
             return Plan{std::move(folder), std::move(manifest), found};
         }

@@ -385,6 +385,10 @@ Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> momen
 
 // Returns a manifest that names the keyspaces. Only that of a cluster has shared settings.
 Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options) {
+    if (options.keyspace.empty() && options.as.empty()) {
+        TRY(TRY(Folder::open(archive, {}))
+                .check_has_newest(options.moment.value_or(time::kHlcMax)));
+    }
     const std::vector<Folder> folders = TRY(folders_of(archive, options.keyspace));
     const bool has_cluster = folders.front().keyspace().empty();
     if (has_cluster && options.as.empty()) {

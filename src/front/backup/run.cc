@@ -38,6 +38,11 @@ constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names 
 constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
 constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
 
+std::string cluster_in(const std::string& cursor) {
+    const auto parsed = service::FeedCursor::parse(cursor);
+    return parsed ? to_string(parsed->cluster) : "";
+}
+
 // A node of release 1.0 names children only in the list of all keyspaces, which needs another
 // right.
 Task<Result<std::vector<admin::ChildWords>>> children_of(Calls& calls, std::string parent) {
@@ -70,6 +75,8 @@ public:
         }
         co_return whole;
     }
+
+    [[nodiscard]] bool is_in_anothers_place() const { return is_in_anothers_place_; }
 
 private:
     Task<Result<void>> run() {
@@ -159,13 +166,19 @@ private:
     }
 
     // A wrong key is an error: a place has one key.
-    Result<std::optional<Manifest>> last_backup() const {
+    Result<std::optional<Manifest>> last_backup() {
         const Folder folder = TRY(Folder::open(archive_, options_.keyspace));
         const std::vector<std::string> backups = folder.backups();
+        if (!folder.check_has_newest()) {
+            note("has lost its newest manifest. This run makes up for it.");
+        }
         if (backups.empty()) {
             return std::nullopt;
         }
         Result<Manifest> last = folder.read(backups.back());
+        if (last && !options_.takes_over) {
+            owner_ = last->cursor.empty() ? Facts::of(*last).cluster : cluster_in(last->cursor);
+        }
         const Result<void> whole =
             last ? folder.check_has_files(*last) : std::unexpected(last.error());
         if (!whole && whole.error().code == Errc::kCorrupt) {
@@ -334,6 +347,16 @@ private:
     }
 
     Result<void> take(const service::CopyPage& page, time::Hlc began, Writer& writer) {
+        facts_.cluster = cluster_in(page.cursor);
+        is_in_anothers_place_ = !owner_.empty() && owner_ != facts_.cluster;
+        if (is_in_anothers_place_) {
+            return base::fail(
+                Errc::kInvalid,
+                fmt::format(
+                    "the place has backups of keyspace {} from another cluster; give each cluster "
+                    "a place of its own, or add --take-over once if this one replaces the other",
+                    options_.keyspace));
+        }
         for (const model::Change& change : page.changes) {
             TRY(model::is_copied(change.key) ? take(change, writer) : Result<void>());
         }
@@ -362,7 +385,9 @@ private:
     const RunOptions options_;
     const Teller& teller_;
     Settings settings_;
-    Facts facts_;  // Of the backup that is being written, or was written last.
+    Facts facts_;        // Of the backup that is being written, or was written last.
+    std::string owner_;  // The cluster of the last backup. Empty: any may go on.
+    bool is_in_anothers_place_ = false;
     bool is_active_ = false;
     bool is_ahead_ = false;     // See newest_stamp().
     bool has_journal_ = false;  // One of its own.
@@ -374,6 +399,9 @@ Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions opti
                            const Teller& teller, Outcome& outcome) {
     KeyspaceRun one(calls, archive, options, teller);
     if (const Result<void> whole = co_await one.add_to(outcome); !whole) {
+        if (one.is_in_anothers_place()) {
+            co_return whole;  // So the other cluster's backups are not pruned either.
+        }
         outcome.lacks += fmt::format("{}keyspace {}: {}", outcome.lacks.empty() ? "" : "; ",
                                      options.keyspace, whole.error().detail);
     }

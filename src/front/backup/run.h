@@ -17,6 +17,7 @@ struct RunOptions {
     // A base from before this gets a successor, so that it can be pruned one day.
     time::WallTime oldest = {};
     bool takes_children = true;
+    bool takes_over = false;  // The last backups in the place may be of another cluster.
 };
 
 struct Saved {

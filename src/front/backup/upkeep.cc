@@ -99,9 +99,11 @@ struct Verifier {
     }
 };
 
-// Manifests come first. If it is killed, files are left over, but no backup lacks one.
+// Receipts come first, then manifests. If it is killed, files are left over, but no backup lacks
+// one.
 Result<std::vector<std::string>> needless_in(const Folder& folder, const std::string& oldest) {
     const std::vector<std::string> backups = folder.backups();
+    TRY(folder.check_has_newest());  // Its files are needed if it is put back.
     std::set<std::string> kept;
     for (std::size_t i = 0; i < backups.size(); ++i) {
         if (i + 1 == backups.size() || until_in(backups[i]) >= oldest ||
@@ -110,7 +112,7 @@ Result<std::vector<std::string>> needless_in(const Folder& folder, const std::st
             if (i + 1 == backups.size()) {
                 TRY(folder.check_has_files(manifest));
             }
-            kept.insert(backups[i]);
+            kept.insert({backups[i], receipt_of(backups[i])});
             for (const Manifest::File& file : manifest.files) {
                 kept.insert(file.name);
             }
@@ -123,13 +125,16 @@ Result<std::vector<std::string>> needless_in(const Folder& folder, const std::st
     for (const std::string& name : folder.names()) {
         const bool is_file = name.ends_with(Folder::kDataEnd) || name.ends_with(".part") ||
                              name.ends_with(".anchor");
-        if (!kept.contains(name) &&
-            (is_file ? from_in(name) < abandoned : name.ends_with(Folder::kManifestEnd))) {
+        if (!kept.contains(name) && (is_file ? from_in(name) < abandoned
+                                             : name.ends_with(Folder::kManifestEnd) ||
+                                                   name.ends_with(Folder::kReceiptEnd))) {
             needless.push_back(name);
         }
     }
-    std::ranges::stable_partition(
-        needless, [](const std::string& name) { return name.ends_with(Folder::kManifestEnd); });
+    for (const base::ByteView end : {Folder::kManifestEnd, Folder::kReceiptEnd}) {
+        std::ranges::stable_partition(
+            needless, [end](const std::string& name) { return name.ends_with(end); });
+    }
     return needless;
 }
 
@@ -172,6 +177,19 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
     Verifier all{archive, teller, is_deep, TRY(archive.packs())};
     for (const Folder& folder : folders) {
         TRY(all.check_folder(folder));
+    }
+    // A folder that has lost its only manifest is not among `folders`.
+    std::set<std::string> names{keyspace};
+    for (const std::string& name : TRY(archive.keyspaces())) {
+        if (keyspace.empty() || std::ranges::count(folders, name, &Folder::keyspace) > 0) {
+            names.insert(name);
+        }
+    }
+    for (const std::string& name : names) {
+        if (const Result<void> has = TRY(Folder::open(archive, name)).check_has_newest(); !has) {
+            teller.note("A backup is damaged: " + has.error().detail + ".");
+            ++all.bad_backups;
+        }
     }
     for (std::size_t i = 0; i < all.packs.size(); ++i) {
         teller.progress("packs of events checked", i, all.packs.size());
