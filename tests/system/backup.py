@@ -395,6 +395,23 @@ def omitted(stack, folder):
            connect(new, "twin").ask(["BCOUNTER", "DECRBY", "seats", "9"]) == ":0")
 
 
+def second_place(stack, folder):
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create shop partitions=1 journal=1h")
+    ask_all(connect(node, "shop"), [["EAPPEND", "s", "ANY", str(i), "paid", "5"] for i in range(6)])
+    first, second = (f"{folder / name} --keyspace shop" for name in ("first", "second"))
+    for place in (first, second):
+        done(f"backup run {place}", node)
+    for until in (2, 4, 6):
+        done(f"stream archive s --force --until {until} --backup {first}", node)
+    expect("each run to a second place names the events that it lacks", all(
+        'archived events of "s"' in tried(f"backup run {second}", node).get("error", "") for _ in range(2)))
+    done(f"backup run {second} --events-from {folder / 'first'}", node)
+    done(f"restore {second} --as copy", node)
+    expect("it can copy them",
+           done(f"stream recall s --backup {folder / 'second'} --keyspace copy", node)["events"] == 6)
+
+
 def shared_place(stack, folder):
     (one,), (other,) = start_nodes(stack, 1), start_nodes(stack, 1)
     backup = f"backup run {folder} --keep 0s"
@@ -604,7 +621,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
-    shared_place, pinned, s3, memory)}
+    second_place, shared_place, pinned, s3, memory)}
 
 
 def main():

@@ -37,6 +37,7 @@ struct BackupOptions {
     bool is_full = false;
     bool is_alone = false;
     bool takes_over = false;
+    std::optional<std::string> events_from;
     std::optional<std::string> as;
     std::optional<std::string> moment;
     bool is_deep = false;
@@ -137,11 +138,17 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
+    std::optional<Archive> events;
+    if (options.events_from) {
+        events = CO_TRY(
+            archive_at({.place = *options.events_from, .key_file = options.key_file}, output.err));
+    }
     const backup::RunOptions wanted{.keyspace = keyspace,
                                     .is_full = options.is_full,
                                     .oldest = oldest,
                                     .takes_children = !options.is_alone,
-                                    .takes_over = options.takes_over};
+                                    .takes_over = options.takes_over,
+                                    .events_from = events ? &*events : nullptr};
     const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
     Json::Array items;
     std::string text;
@@ -302,6 +309,8 @@ void add_backup_verbs(AdminVerbs& verbs) {
         .flag("--no-children", options.is_alone, "Leave out the children of keyspaces")
         .flag("--take-over", options.takes_over,
               "This cluster replaces the one that used the place")
+        .option({"--events-from", "PLACE"}, options.events_from,
+                "Copy missing archived events from there")
         .flag("--full", options.is_full, "Read all keys again")
         .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
         .help(

@@ -1,5 +1,7 @@
 #include "backup/events.h"
 
+#include <ranges>
+
 #include "backup/upkeep.h"
 #include "base/digits.h"
 #include "base/format.h"
@@ -140,6 +142,28 @@ Task<Result<MovedEvents>> recall_events(Calls& calls, const Archive& archive, Ev
             moved.events += CO_TRY(commands::decode_pack(pack)).events.size();
         }
     }
+}
+
+// The oldest is copied first. So a pack that is here has those before it, even after a killed run.
+Result<void> PackKeeper::need(std::string name) {
+    if (!present_) {
+        const std::vector<std::string> listed = TRY(archive_.packs());
+        present_.emplace(listed.begin(), listed.end());
+    }
+    std::vector<std::string> missing;
+    // A pack may have been archived here since the listing.
+    while (!name.empty() && !present_->contains(name) && !archive_.read_pack(name)) {
+        if (other_ == nullptr) {
+            return base::fail(Errc::kNotFound,
+                              "they are in another place; name it by --events-from");
+        }
+        const commands::EventPack pack = TRY(commands::decode_pack(TRY(other_->read_pack(name))));
+        missing.push_back(std::exchange(name, pack.before.version > 0 ? pack.before.pack : ""));
+    }
+    for (const std::string& one : std::views::reverse(missing)) {
+        present_->insert(TRY(archive_.write_pack(TRY(other_->read_pack(one)))));
+    }
+    return {};
 }
 
 }  // namespace distkv::backup

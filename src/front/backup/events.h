@@ -3,6 +3,8 @@
 // at any point, and run again.
 #pragma once
 
+#include <optional>
+#include <set>
 #include <string>
 
 #include "admin/calls.h"
@@ -28,5 +30,21 @@ world::Task<base::Result<MovedEvents>> archive_events(admin::Calls& calls, const
                                                       EventOptions options, const Teller& teller);
 world::Task<base::Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
                                                      EventOptions options, const Teller& teller);
+
+// Sees to it that the place of a backup has the archived events of its streams. The cluster no
+// longer has them, so they can only come from another place.
+class PackKeeper {
+public:
+    // `other` may be null. Both must outlive it.
+    PackKeeper(const Archive& archive, const Archive* other) : archive_(archive), other_(other) {}
+
+    // On success the place has that pack, and those before it.
+    base::Result<void> need(std::string name);
+
+private:
+    const Archive& archive_;
+    const Archive* other_;
+    std::optional<std::set<std::string>> present_;
+};
 
 }  // namespace distkv::backup

@@ -5,10 +5,12 @@
 
 #include "admin/api/views.h"
 #include "audit/anchor.h"
+#include "backup/events.h"
 #include "backup/facts.h"
 #include "base/format.h"
 #include "base/log.h"
 #include "commands/copies/pieces.h"
+#include "commands/streams/archive.h"
 #include "model/hidden.h"
 #include "service/feed.h"
 
@@ -281,6 +283,7 @@ private:
         const std::uint64_t stored_before = before.stored_bytes;
         const time::Hlc until_before = before.until;
         facts_ = Facts::of(before);
+        lacking_packs_.clear();
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
         std::optional<time::Hlc> began;
@@ -343,6 +346,13 @@ private:
             omit("the siblings of key", change.key,
                  "they are too large; only what GET shows is saved");
         }
+        const commands::Archived archived = commands::archived_in(change);
+        if (archived.version > 0 && !lacking_packs_.contains(archived.pack)) {
+            if (const Result<void> here = packs_.need(archived.pack); !here) {
+                lacking_packs_.insert(archived.pack);
+                omit("the archived events of", change.key, here.error().detail);
+            }
+        }
         return writer.add(change);
     }
 
@@ -385,8 +395,10 @@ private:
     const RunOptions options_;
     const Teller& teller_;
     Settings settings_;
-    Facts facts_;        // Of the backup that is being written, or was written last.
-    std::string owner_;  // The cluster of the last backup. Empty: any may go on.
+    Facts facts_;  // Of the backup that is being written, or was written last.
+    PackKeeper packs_{archive_, options_.events_from};
+    std::set<std::string> lacking_packs_;  // Those that `facts_` has named.
+    std::string owner_;                    // The cluster of the last backup. Empty: any may go on.
     bool is_in_anothers_place_ = false;
     bool is_active_ = false;
     bool is_ahead_ = false;     // See newest_stamp().

@@ -18,6 +18,7 @@ struct RunOptions {
     time::WallTime oldest = {};
     bool takes_children = true;
     bool takes_over = false;  // The last backups in the place may be of another cluster.
+    const Archive* events_from = nullptr;  // Has the archived events that the place lacks.
 };
 
 struct Saved {
