@@ -1,13 +1,49 @@
 #include "backup/plan.h"
 
 #include <algorithm>
+#include <span>
 
+#include "backup/upkeep.h"
 #include "base/format.h"
 #include "model/hidden.h"
 
 namespace distkv::backup {
 
 using base::Result;
+
+namespace {
+
+// Returns the cluster as the last run before the moment saw it, or else the first.
+Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> moment) {
+    const std::string wanted = time_in_name(moment.value_or(time::kHlcMax).physical());
+    std::vector<std::string> backups = folder.backups();
+    while (backups.size() > 1 && from_in(backups.back()) > wanted) {
+        backups.pop_back();
+    }
+    return folder.read(backups.back());
+}
+
+}  // namespace
+
+Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options) {
+    if (options.keyspace.empty() && options.as.empty()) {
+        TRY(TRY(Folder::open(archive, {}))
+                .check_has_newest(options.moment.value_or(time::kHlcMax)));
+    }
+    const std::vector<Folder> folders = TRY(folders_of(archive, options.keyspace));
+    const bool has_cluster = folders.front().keyspace().empty();
+    if (has_cluster && options.as.empty()) {
+        return cluster_at(folders.front(), options.moment);
+    }
+    const auto keyspaces = std::span(folders).subspan(has_cluster ? 1 : 0);
+    for (const Folder& folder : keyspaces) {
+        if (TRY(folders_of(archive, folder.keyspace())).size() == keyspaces.size()) {
+            return Manifest{.keyspaces = {folder.keyspace()}};  // All others are its children.
+        }
+    }
+    return base::fail(base::Errc::kInvalid,
+                      "the place has several keyspaces; name one by --keyspace");
+}
 
 Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
     const time::Hlc wanted = moment.value_or(time::kHlcMax);

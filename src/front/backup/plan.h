@@ -6,9 +6,13 @@
 #include <vector>
 
 #include "backup/archive.h"
+#include "backup/restore.h"
 #include "backup/teller.h"
 
 namespace distkv::backup {
+
+// Returns a manifest that names the keyspaces. Only that of a cluster has shared settings.
+base::Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options);
 
 struct Plan {
     Folder folder;

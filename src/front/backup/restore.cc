@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <deque>
 #include <ranges>
-#include <span>
 
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
 #include "backup/facts.h"
 #include "backup/plan.h"
+#include "backup/settings.h"
 #include "backup/upkeep.h"
 #include "base/format.h"
 #include "commands/copies/pieces.h"
@@ -23,6 +23,7 @@ using admin::value_in;
 using base::Errc;
 using base::Result;
 using world::Task;
+using namespace std::chrono_literals;
 
 namespace {
 
@@ -30,24 +31,6 @@ constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 constexpr std::size_t kBatchStepsMax = 8192;
 constexpr std::uint64_t kStepsAtOnce = 256;  // Then the batch that is being sent has a turn.
 constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after the last step.
-
-using Names = std::vector<std::string_view>;
-
-Settings with(Settings settings, const Names& names, bool keeps_them = true) {
-    std::erase_if(settings, [&](const std::string& word) {
-        return (std::ranges::count(names, word.substr(0, word.find('='))) > 0) != keeps_them;
-    });
-    return settings;
-}
-
-Settings without(Settings settings, const Names& names) {
-    return with(std::move(settings), names, false);
-}
-
-void replace_setting(Settings& settings, const std::string& name, const std::string& value) {
-    settings = without(std::move(settings), {name});
-    settings.push_back(name + '=' + value);
-}
 
 // Whether a setting of names and commas has that name.
 bool lists(std::string_view names, std::string_view name) {
@@ -131,7 +114,6 @@ public:
 
     // These come last: a limit would evict during the fill, and a journal would double it.
     Task<Result<void>> give_settings() {
-        using namespace std::chrono_literals;
         world::World& world = calls_.world();
         for (const auto due = world.mono_now() + 1min; !was_done_ && begins_as_primary();) {
             const Result<void> set = co_await calls_.set(name_, "mode=active");
@@ -150,7 +132,6 @@ public:
     // One region of an active keyspace has taken the fill. It waits until the node's own has it
     // too.
     Task<Result<void>> open() {
-        using namespace std::chrono_literals;
         if (was_done_) {
             co_return Result<void>();
         }
@@ -372,36 +353,6 @@ private:
     bool was_begun_ = false;  // By an earlier restore.
     bool was_done_ = false;   // An earlier restore has opened it.
 };
-
-// Returns the cluster as the last run before the moment saw it, or else the first.
-Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> moment) {
-    const std::string wanted = time_in_name(moment.value_or(time::kHlcMax).physical());
-    std::vector<std::string> backups = folder.backups();
-    while (backups.size() > 1 && from_in(backups.back()) > wanted) {
-        backups.pop_back();
-    }
-    return folder.read(backups.back());
-}
-
-// Returns a manifest that names the keyspaces. Only that of a cluster has shared settings.
-Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options) {
-    if (options.keyspace.empty() && options.as.empty()) {
-        TRY(TRY(Folder::open(archive, {}))
-                .check_has_newest(options.moment.value_or(time::kHlcMax)));
-    }
-    const std::vector<Folder> folders = TRY(folders_of(archive, options.keyspace));
-    const bool has_cluster = folders.front().keyspace().empty();
-    if (has_cluster && options.as.empty()) {
-        return cluster_at(folders.front(), options.moment);
-    }
-    const auto keyspaces = std::span(folders).subspan(has_cluster ? 1 : 0);
-    for (const Folder& folder : keyspaces) {
-        if (TRY(folders_of(archive, folder.keyspace())).size() == keyspaces.size()) {
-            return Manifest{.keyspaces = {folder.keyspace()}};  // All others are its children.
-        }
-    }
-    return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
-}
 
 Task<Result<void>> add_shared(Calls& calls, base::Bytes shared, const Teller& teller) {
     admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
