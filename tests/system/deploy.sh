@@ -68,5 +68,7 @@ grep -qx 'hello again' "$WORK/said" || fail "a write was lost"
 grep -Eq 'default +silence +us-east +(eu-west|asia-pac)' "$WORK/said" || fail "default has not failed over"
 ! curl -sf http://10.0.2.1:8009/health || fail "a node speaks plain HTTP"
 [[ $(redis-cli --tls --insecure -h 10.0.2.2 get greeting) == NOAUTH* ]] || fail "a node is open"
+ssh root@10.0.2.1 "$(grep -E '^DISTKV_(AT|CA)=' docs/operate/backup.md | xargs) \
+    distkv keyspace list --password-file /etc/distkv/password" || fail "backup.env of backup.md reaches no node"
 cat "$WORK"/10.0.2.1/{etc/distkv/{password,token},lib/distkv/secret} >"$WORK/secrets"
 ! grep -Ff "$WORK/secrets" "$WORK"/*/log || fail "a secret is in a log"
