@@ -105,17 +105,20 @@ void Remembered::keep_within_bounds() {
 
 // Forgets coordinators that have long been silent; then, while too many are left, the least recent.
 void Remembered::forget_the_silent(time::Hlc now) {
-    const auto forget = [this](auto life) {
+    const auto highest_of = [](const Life& its) {
+        return its.answers.empty() ? its.gone : its.answers.rbegin()->first;
+    };
+    const auto forget = [&](auto life) {
         const Life& its = life->second;
-        const std::uint64_t last = its.answers.empty() ? 0 : its.answers.rbegin()->first;
-        forgotten_ = std::max({forgotten_, its.gone, last});
+        forgotten_ = std::max(forgotten_, highest_of(its));
         CHECK(bytes_ >= its.bytes);
         bytes_ -= its.bytes;
         return lives_.erase(life);
     };
     for (auto life = lives_.begin(); life != lives_.end();) {
-        life = life->second.last.ahead_by(limits_.forgotten_after) < now ? forget(life)
-                                                                         : std::next(life);
+        // If numbers that are ahead of the time were forgotten, all new ones would seem too old.
+        const time::Hlc last = std::max(life->second.last, time::Hlc{highest_of(life->second)});
+        life = last.ahead_by(limits_.forgotten_after) < now ? forget(life) : std::next(life);
     }
     while (lives_.size() > limits_.coordinators_max) {
         forget(std::ranges::min_element(

@@ -139,6 +139,13 @@ TEST(Remembered, ForgetsWhoWasSilentForLongWhenSomebodyNewComes) {
     EXPECT_EQ(told(all, {1, 1, 902}), "again");
 }
 
+TEST(Remembered, NumbersThatAreAheadDoNotMakeNewOnesTooOld) {
+    Remembered all;
+    all.add({1, 1, at(3600s).word}, 0, at(0s), "ahead");
+    all.add({2, 1, at(700s).word}, 0, at(700s), "");
+    EXPECT_EQ(told(all, {3, 1, at(701s).word}), "new");
+}
+
 TEST(Remembered, ForgetsWhoSpokeFirstWhenThereAreTooMany) {
     Remembered all({.coordinators_max = 2});
     all.add({3, 1, 10}, 0, at(1s), "a");
