@@ -48,8 +48,9 @@ std::string what_run_does(const KeyspaceFailover& keyspace) {
     }
     const admin::RpoInfo& rpo = keyspace.rpo;
     const std::string loss = fmt::format(
-        "may lose acknowledged writes (RPO: {}{})", rpo_text(rpo),
-        rpo.cut_off ? "; if the home is only cut off, up to " + rpo_text(*rpo.cut_off) : "");
+        "may lose acknowledged writes (RPO: {}{}){}", rpo_text(rpo),
+        rpo.cut_off ? "; if the home is only cut off, up to " + rpo_text(*rpo.cut_off) : "",
+        keyspace.obstacle ? "; " + shown(*keyspace.obstacle) : "");
     return fmt::format("{} over to {} in about {}, and {}",
                        keyspace.way == FailoverWay::kPlanned ? "hands" : "fails",
                        shown(keyspace.to), span_of(keyspace.takes_ms),

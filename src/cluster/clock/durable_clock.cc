@@ -56,6 +56,21 @@ void DurableClock::ask_first() {
     standing_ = time::Standing::kAsks;
     may_stamp_ = false;
     lead_ = clock_.last().physical().time_since_epoch() - read_clocks().mono.time_since_epoch();
+    is_ahead_ = clock_.last().physical() > world_.wall_now() + kAheadFrom;
+}
+
+void DurableClock::go_on_alone() {
+    if (asks()) {
+        *lead_ -= time::HlcClockOptions{}.ceiling_window;  // The ceiling was up to that far ahead.
+        standing_ = time::Standing::kAlone;
+        lags_ = true;
+        wanted_.wake_all();
+    }
+}
+
+time::Duration DurableClock::behind_wall() {
+    const time::ClockReading now = read_clocks();
+    return std::max(now.wall - time_at(now), time::Duration::zero());
 }
 
 void DurableClock::go_by_wall(time::Standing standing, time::Duration ahead) {
@@ -73,6 +88,9 @@ void DurableClock::use_cluster_time(time::Standing standing, time::Duration ahea
 void DurableClock::settle(time::Standing standing, time::Duration ahead) {
     standing_ = standing;
     strayed_ = ahead;
+    lags_ = false;
+    is_ahead_ = standing == time::Standing::kAgreed &&
+                clock_.last().physical() > stamping_wall() + kAheadFrom;
     if (!may_stamp_) {
         wanted_.wake_all();
     }
@@ -222,6 +240,12 @@ Task<void> DurableClock::read_bound(Task<Result<time::Epsilon>> reading) {
     if (bound_) {
         bound_->why.clear();  // Each use copies the bound.
     }
+}
+
+bool DurableClock::is_wall_measured() {
+    const time::MonoTime now = read_clocks().mono;
+    return bound_ && bound_->source != time::ClockSource::kDeclared && jumped_ == jumped_before_ &&
+           bound_->at(now);
 }
 
 Result<time::Duration> DurableClock::epsilon_at(const time::ClockReading& reading) const {

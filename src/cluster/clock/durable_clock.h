@@ -4,6 +4,7 @@
 // It goes by its own wall clock, until a caller that knows other clocks says otherwise:
 //
 //     ask_first() ──► stamps nothing ──► go_by_wall() ◄──► use_cluster_time()
+//                           └──► go_on_alone() ──┘
 #pragma once
 
 #include <optional>
@@ -18,6 +19,10 @@
 #include "world/world.h"
 
 namespace distkv::clock {
+
+// Stamps are *ahead* if they pass the time by more than this. Restarts and changes of leaders
+// explain less, so a clock must have been wrong.
+inline constexpr time::Duration kAheadFrom = std::chrono::seconds(5);
 
 class DurableClock {
 public:
@@ -37,9 +42,18 @@ public:
     // The wall is `ahead` of the agreed time (or behind, if negative). Goes on from the agreed time
     // by the monotonic clock, whatever the wall does.
     void use_cluster_time(time::Standing standing, time::Duration ahead);
+    // Ends the asking although no other clock is heard. The node cannot tell its downtime from a
+    // wall that is ahead, so it goes on from its last ceiling, and *lags* until it learns the time.
+    void go_on_alone();
 
     [[nodiscard]] time::Standing standing() const { return standing_; }
     [[nodiscard]] bool asks() const { return standing_ == time::Standing::kAsks; }
+    [[nodiscard]] bool lags() const { return lags_; }
+    // While the clock lags, returns how much later the wall is. New lifetimes get that much more,
+    // or they would end early when the time leaps to the wall.
+    time::Duration lag() { return lags_ ? behind_wall() : time::Duration::zero(); }
+    // Whether the stamps are ahead of the agreed time; until the time is known, of the wall.
+    [[nodiscard]] bool is_ahead() const { return is_ahead_; }
 
     // Runs for the life of the clock: raises the ceiling before stamps run out.
     world::Task<void> keep();
@@ -68,6 +82,8 @@ public:
     // Runs `reading`, and takes its result as the bound on the error of the wall. Jumps of the wall
     // since the reading began widen it.
     world::Task<void> read_bound(world::Task<base::Result<time::Epsilon>> reading);
+    // Whether a time service vouches for the wall. A declared bound does not.
+    bool is_wall_measured();
     // Returns an interval that contains the true time. kRetry: there is none, and what would help.
     base::Result<time::Interval> interval();
     // Returns half the width of that interval, if there is one.
@@ -89,6 +105,7 @@ private:
     void watch(const time::ClockReading& reading);
     [[nodiscard]] base::Result<time::Duration> epsilon_at(const time::ClockReading& reading) const;
     void settle(time::Standing standing, time::Duration ahead);
+    time::Duration behind_wall();
     world::Task<void> begin();
     world::Task<bool> raise(time::Hlc ceiling);
     world::Task<base::Result<void>> wait_until_wanted();
@@ -107,6 +124,8 @@ private:
     bool may_stamp_ = true;
     enum class Rest : std::uint8_t { kNotWanted, kWanted, kFound };
     Rest rest_ = Rest::kNotWanted;
+    bool lags_ = false;
+    bool is_ahead_ = false;
     time::Duration strayed_{};  // How far our wall is from the agreed time.
     base::Result<time::Epsilon> bound_ =
         base::fail(base::Errc::kRetry, "no clock source has been read yet");

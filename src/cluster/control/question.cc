@@ -27,6 +27,14 @@ ClockFields clock_fields_of(const std::optional<ClockFacts>& clocks) {
 
 }  // namespace
 
+void StampsAhead::join(const StampsAhead& other) {
+    of_clock = std::max(of_clock, other.of_clock);
+    if (other.of_group > of_group) {
+        group = other.group;
+        of_group = other.of_group;
+    }
+}
+
 void fields(auto& f, Like<Submit> auto& submit) {
     f.tail(submit.command, [](base::ByteView bytes) { return directory::decode_command(bytes); });
 }
@@ -42,8 +50,16 @@ void fields(auto& f, Like<Probe> auto& probe) {
 }
 
 void fields(auto& f, Like<Question> auto& question) {
-    f.version(1);
+    const auto probe = [&question] { return std::get_if<Probe>(&question); };
+    const auto is_ahead = [&] { return probe() != nullptr && probe()->ahead != StampsAhead{}; };
+    std::uint64_t version = is_ahead() ? 2 : 1;
+    f(version);
+    f.check(version == 1 || version == 2, "the version is unknown");
     f.variant(question, 1, "kind of question");
+    if (version == 2 && probe() != nullptr) {
+        f(probe()->ahead.of_clock, probe()->ahead.group, probe()->ahead.of_group);
+    }
+    f.check(is_ahead() == (version == 2), "version 2 is for stamps that are ahead");
 }
 
 // Does not check that the readings are plausible: time/offset.h judges that.

@@ -1,7 +1,7 @@
 // What nodes ask each other about the directory, over peer::Calls (Service::kDirectory).
 //
 // A question:
-//     byte    version, 1
+//     byte    version: 2 for a probe with stamps that are ahead (feature level 2), else 1
 //     byte    1: a command for the leader
 //       the command (directory/command.h): the rest
 //     byte    2: a periodic probe to all nodes
@@ -9,6 +9,7 @@
 //       varint count, then of each group that it leads, ascending:
 //              varint group, varint requests a second
 //       varint conditions (probes/conditions.h)
+//       in version 2: 8 bytes stamp of the clock, varint group, 8 bytes stamp of that group
 // A reply:
 //     byte    version, 1
 //     varint  node to be asked instead; 0: this is the answer
@@ -58,10 +59,20 @@ struct Led {
     std::uint64_t requests_per_s = 0;
     bool operator==(const Led&) const = default;
 };
+// The stamps on a node that are ahead of the time (clock::kAheadFrom); zero where none is.
+struct StampsAhead {
+    time::Hlc of_clock = {};
+    base::GroupId group = {};  // Of those that the node leads, the one that is furthest ahead.
+    time::Hlc of_group = {};
+
+    void join(const StampsAhead& other);
+    bool operator==(const StampsAhead&) const = default;
+};
 struct Probe {
     std::uint64_t revision = 0;
     std::vector<Led> leads;
     Conditions conditions = {};
+    StampsAhead ahead = {};
     bool operator==(const Probe&) const = default;
 };
 using Question = std::variant<Submit, Probe>;

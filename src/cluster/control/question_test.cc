@@ -44,6 +44,14 @@ TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
     EXPECT_EQ(decode_reply(told).error().detail, "standing of the clock: 3 is above 2");
 }
 
+TEST(ControlQuestion, GoldenBytesOfStampsThatAreAhead) {
+    const Question probe = Probe{.revision = 1, .leads = {}, .ahead = {{5}, {6}, {7}}};
+    const Bytes bytes = encode(probe);
+    EXPECT_EQ(bytes, Bytes("\x02\x02\x01\0\0\x05\0\0\0\0\0\0\0\x06\x07\0\0\0\0\0\0\0", 22));
+    EXPECT_EQ(decode_question(bytes).value(), probe);
+    EXPECT_FALSE(decode_question("\x02" + encode(kSubmit).substr(1)));
+}
+
 TEST(ControlQuestion, RoundTrip) {
     EXPECT_EQ(decode_question(encode(kSubmit)).value(), kSubmit);
     EXPECT_EQ(decode_question(encode(kProbe)).value(), kProbe);

@@ -58,6 +58,10 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         return base::fail(Errc::kRetry,
                           "this node has not checked its clock against its peers yet");
     }
+    // Raft may elect any voter. One write before the handover would take the group ahead too.
+    if (clock_.is_ahead() && options_.has_other_leader(id)) {
+        return base::fail(Errc::kRetry, "the stamps of this node are ahead, so another will lead");
+    }
     Leading& leading = leading_[id];
     if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
         begin_tenure(leading, here);

@@ -39,6 +39,9 @@ struct PartitionOptions {
     // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
 
+    // Whether another node could lead the group. Asked only while this node's stamps are ahead.
+    std::function<bool(base::GroupId)> has_other_leader = [](base::GroupId) { return false; };
+
     // The letters of notify-keyspace-events. The view is valid until the caller waits.
     std::function<base::ByteView()> notified = [] { return base::ByteView(); };
 

@@ -156,6 +156,7 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
     co_await ask_all(asked, model::StepKind::kFetched);
     if (is_first && !failure_) {
         start_.now = owner_at(primary_).reply.fetched.now;
+        start_.lag = parts_.clock.lag();
         start_.first.origin = owner_at(primary_).reply.fetched.origin;
     }
     for (auto owner = asked.begin(); owner != asked.end() && !failure_; ++owner) {
@@ -175,6 +176,13 @@ Result<void> Attempt::take(Owner& owner) {
                           fmt::format("the partition of slot {} has stamps up to {}, but the clock "
                                       "of node {} shows {}; wait until then",
                                       owner.call.slot, to_string(fetched.floor.physical()),
+                                      parts_.world.node(), to_string(now.physical())));
+    }
+    // The commit stamp would carry this node's lead into a partition that does not have it.
+    if (parts_.clock.is_ahead() && fetched.floor.ahead_by(clock::kAheadFrom) < now) {
+        return base::fail(Errc::kRetry,
+                          fmt::format("the stamps of node {} are ahead until {}, so it drives no "
+                                      "transaction with other nodes; see `distkv cluster status`",
                                       parts_.world.node(), to_string(now.physical())));
     }
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.

@@ -29,6 +29,7 @@ std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t b
 
 Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     keys_.begin(start.now, start.first, std::move(start.seen));
+    keys_.set_lag(start.lag);
     keys_.set_notified(start.notified);
     if (start.is_large) {
         keys_.set_large();

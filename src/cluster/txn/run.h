@@ -29,6 +29,7 @@ public:
         base::ByteView notified;
         bool has_journal = false;
         bool is_large = false;
+        time::Duration lag = {};  // See Workspace::set_lag().
 
         bool operator==(const Start&) const = default;
     };

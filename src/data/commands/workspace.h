@@ -91,6 +91,8 @@ public:
     // For a request that runs in steps, and so has higher limits.
     void set_large() { spent_by_scripts_.is_large = true; }
     void set_now(time::Hlc now) { now_ = now; }
+    // `now` may be this far behind the true time, so new lifetimes last that much longer.
+    void set_lag(time::Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(base::ByteView kinds) { notified_ = kinds; }
@@ -145,6 +147,10 @@ public:
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
+    // Returns what to add to a new lifetime of that length. One that is over at once stays so.
+    [[nodiscard]] std::int64_t lag_ms_for(std::int64_t length) const {
+        return length > 0 ? std::min(lag_ms_, INT64_MAX - length) : 0;
+    }
     base::Rng& rng();
     [[nodiscard]] Source& source() { return source_; }
     [[nodiscard]] lua::Spent& spent_by_scripts() { return spent_by_scripts_; }
@@ -183,7 +189,8 @@ public:
     base::Result<void> store(OpenKey& key, storage::KeyChange change);
 
 private:
-    base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
+    base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& asked);
+    [[nodiscard]] model::Action with_lag(model::Action action) const;
     base::Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
     base::Result<void> reap_strays(OpenKey& key, const model::Reap& what);
     storage::KeyChange merge_core(OpenKey& key, crdt::Effects effects);
@@ -202,6 +209,7 @@ private:
     Source& source_;
     std::map<base::Bytes, OpenKey, std::less<>> keys_;
     time::Hlc now_;
+    std::int64_t lag_ms_ = 0;
     time::Hlc first_;
     model::Dot dot_;
     model::VersionVector seen_;

@@ -109,7 +109,20 @@ Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
     return std::move(done.reply);
 }
 
-Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
+model::Action Workspace::with_lag(model::Action action) const {
+    const auto lengthen = [this](auto& each) {
+        if constexpr (requires { each.lifetime; }) {
+            model::Lifetime& its = each.lifetime;
+            its.ms += its.kind == model::Lifetime::Kind::kFor ? lag_ms_for(its.ms) : 0;
+        }
+    };
+    std::visit(lengthen, action);
+    return action;
+}
+
+Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
+    std::optional<model::Action> lengthened;
+    const model::Action& action = lag_ms_ == 0 ? asked : lengthened.emplace(with_lag(asked));
     TRY(spend(1));
     OpenKey& key = *TRY(open(name));
     if (const auto* const what = std::get_if<model::Reap>(&action)) {

@@ -17,6 +17,7 @@
     X(judge_minority_rules, "a minority of the clocks may settle the time")                        \
     X(leap_is_believed, "a leap of the own wall clock is stamped with at once")                    \
     X(clock_start_is_believed, "a node that starts stamps before it has compared its clock")       \
+    X(clock_lone_start_is_believed, "a node that starts alone goes by its wall")                   \
     X(clock_never_corrected, "a node goes by its own wall, whatever all others show")              \
     X(receive_skips_merge, "receive() does not move past the sender's stamp")                      \
     X(active_collects_too_early, "dead cells are collected before all regions have seen them")     \

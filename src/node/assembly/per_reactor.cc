@@ -54,6 +54,10 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
     return {
         .work_at_once = options.work_at_once,
         .latest_from = [&](base::NodeId node) { return knowledge.latest_from(node); },
+        .has_other_leader =
+            [&](GroupId group) {
+                return knowledge.probes->has_other_leader(knowledge.copy.state(), group);
+            },
         .notified =
             [&] {
                 return knowledge.copy.state().contents().settings.text_of(model::kNotifiedSetting);

@@ -157,6 +157,12 @@ Task<void> Failovers::decide(Survivors survivors) {
     const CanWrite can_write = [&](GroupId group) {
         return parts_.probes.can_write(*state.find(group));
     };
+    BranchesAhead ahead;
+    for (const auto& [group, branch] : state.contents().branches) {
+        if (parts_.probes.runs_ahead(branch)) {
+            ahead.insert(group);
+        }
+    }
     world::Scope commands(parts_.world.scheduler());
     std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
     std::map<model::KeyspaceId, time::Duration> last_deposed;
@@ -167,10 +173,11 @@ Task<void> Failovers::decide(Survivors survivors) {
                 parts_.world.mono_now() - deposed_.at({home, branch.epoch});
             time::Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
             last = std::min(last, since);
-            if (auto move = successor_of(state, home, survivors, since, depose.at, can_write)) {
+            if (auto move =
+                    successor_of(state, home, survivors, since, depose.at, can_write, ahead)) {
                 successors[branch.keyspace].push_back(*std::move(move));
             }
-        } else if (may_depose(state, home, survivors, can_write)) {
+        } else if (may_depose(state, home, survivors, can_write, ahead)) {
             depose.cause = can_write(home) ? depose.cause : directory::FailoverCause::kCannotWrite;
             depose.homes[home] = branch.epoch;
             depose.silent_ms = static_cast<std::uint64_t>(silence_of(branch) / 1ms);

@@ -145,7 +145,8 @@ std::optional<GroupId> Reconciler::next_home(GroupId group) const {
         branches.insert(branches.begin(), *wanted);
     }
     const auto next = std::ranges::find_if(branches, [&](GroupId branch) {
-        return probes_.can_write(*state.find(branch)) && !state.is_paused(*state.find(branch));
+        const directory::Branch& its = *state.find(branch);
+        return probes_.can_write(its) && !state.is_paused(its) && !probes_.runs_ahead(its);
     });
     return next == branches.end() ? std::nullopt : std::optional(*next);
 }
@@ -185,7 +186,8 @@ Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t t
                       .progress = place_of_(branch).value_or(partition::Progress{}),
                       .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
                       .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
-                      .is_paused = cannot_stand_by(directory, its) || !probes_.can_write(its)});
+                      .is_paused = cannot_stand_by(directory, its) || !probes_.can_write(its) ||
+                                   probes_.runs_ahead(its)});
         if (one.is_wanted && !one.is_confirmed &&
             (one.progress.taken >= led_group.standbys_index ||
              MUTANT(control_confirms_too_early))) {

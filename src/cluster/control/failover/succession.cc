@@ -1,6 +1,7 @@
 #include "control/failover/succession.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/check.h"
 #include "base/fields.h"
@@ -107,7 +108,7 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 }
 
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors,
-                const CanWrite& can_write) {
+                const CanWrite& can_write, const BranchesAhead& ahead) {
     const directory::Branch& home_branch = *state.find(home);
     CHECK(home_branch.deposed == directory::Deposed::kNo);
     const directory::FailoverRule rule = state.find(home_branch.keyspace)->protection.failover;
@@ -126,12 +127,14 @@ bool may_depose(const directory::State& state, GroupId home, const Survivors& su
         has_successor = has_successor || rule == directory::FailoverRule::kAlways ||
                         is_confirmed(home_branch, branch);
     }
-    return has_successor && rule != directory::FailoverRule::kManual;
+    return has_successor && rule != directory::FailoverRule::kManual &&
+           !std::ranges::all_of(branches, [&](GroupId branch) { return ahead.contains(branch); });
 }
 
 std::optional<directory::MoveHome> successor_of(const directory::State& state, GroupId home,
                                                 const Survivors& survivors, time::Duration since,
-                                                time::Hlc now, const CanWrite& can_write) {
+                                                time::Hlc now, const CanWrite& can_write,
+                                                const BranchesAhead& ahead) {
     const directory::Branch& home_branch = *state.find(home);
     CHECK(home_branch.deposed != directory::Deposed::kNo);
     CHECK(since >= time::Duration::zero());
@@ -171,8 +174,12 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
     move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
-    move.to = *std::ranges::max_element(
-        fenced, {}, [&](GroupId branch) { return std::pair(tip_of(branch), can_write(branch)); });
+    move.to = *std::ranges::max_element(fenced, {}, [&](GroupId branch) {
+        return std::tuple(tip_of(branch), can_write(branch), !ahead.contains(branch));
+    });
+    if (ahead.contains(move.to) && home_branch.deposed != directory::Deposed::kAtAnyCost) {
+        return std::nullopt;  // Another survivor may still fetch from it what it lacks.
+    }
     CHECK(survivors.at(move.to).epoch == home_branch.epoch, "the successor refuses the old home");
     CHECK(std::ranges::all_of(fenced, [&](GroupId one) { return tip_of(one) <= tip_of(move.to); }),
           "no fenced branch is ahead of the successor");

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "directory/state.h"
@@ -26,17 +27,20 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes);
 
 // Whether a branch's disks take writes (Probes::can_write).
 using CanWrite = std::function<bool(base::GroupId)>;
+// The branches whose stamps would be ahead (Probes::runs_ahead). Only force makes one the home.
+using BranchesAhead = std::set<base::GroupId>;
 
 // True if no branch hears the home any more, and one may take over by the keyspace's rule. A home
 // that cannot write may be heard; it needs a successor that can.
 bool may_depose(const directory::State& state, base::GroupId home, const Survivors& survivors,
-                const CanWrite& can_write);
+                const CanWrite& can_write, const BranchesAhead& ahead = {});
 
 // Returns the command that ends the failover of a home that was deposed at least `since` ago;
 // nullopt if it is too early, or if the branches that it takes have not answered.
 std::optional<directory::MoveHome> successor_of(const directory::State& state, base::GroupId home,
                                                 const Survivors& survivors, time::Duration since,
-                                                time::Hlc now, const CanWrite& can_write);
+                                                time::Hlc now, const CanWrite& can_write,
+                                                const BranchesAhead& ahead = {});
 
 // Makes the successors of one keyspace's homes cut it at one stamp if they lose writes (decision
 // 27). Removes moves that must wait for the rest. `since`: the time since the last deposition.

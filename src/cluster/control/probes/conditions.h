@@ -19,6 +19,7 @@ enum class Condition : std::uint8_t {
     kFutureStamps = 8,    // An active branch that it leads refuses writes that are stamped ahead.
     kUnsigned = 9,        // It is late in signing the journal of an audited keyspace.
     kRefusesWrites = 10,  // Those of a node whose messages come faster than light.
+    kAhead = 11,          // Its stamps are ahead of the time, because its clock once was.
 };
 
 class Conditions {

@@ -1,5 +1,6 @@
 #include "control/probes/peer_clocks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -28,7 +29,7 @@ ClockFacts facts_of(clock::DurableClock& clock) {
     return {.incarnation = clock.incarnation(),
             .reading = reading,
             .goes_by = clock.time_at(reading) - reading.wall,
-            .standing = clock.standing()};
+            .standing = clock.lags() ? time::Standing::kAsks : clock.standing()};
 }
 
 bool settles_the_time(base::GroupId group, const raft::Membership& members, raft::ReplicaId own,
@@ -92,10 +93,27 @@ void PeerClocks::judge(const ClockRound& round) {
     const time::Hearing hearing{.clocks = round.clocks,
                                 .good = kGood,
                                 .all_heard = !round.patient || told.size() == round.clocks,
-                                .decides = round.decides};
+                                .decides = round.decides && told.size() > 1};
     if (const auto agreed = time::agree_on_time(told, hearing)) {
         go_by(*agreed, told.front());
         name(*agreed, told);
+    } else if (hearing.all_heard && (round.decides || round.serves_alone)) {
+        go_without_majority(told);
+    }
+}
+
+// A time that lags loses conflicts, which are logged. Stamps that ran ahead cannot be taken back.
+// So the wall needs a witness (decision 61).
+void PeerClocks::go_without_majority(const std::vector<time::ToldClock>& told) {
+    const auto shows_our_time = [](const time::ToldClock& other) {
+        return other.wall.widened(2 * kGood).contains({});
+    };
+    if (clock_.is_wall_measured() || std::any_of(told.begin() + 1, told.end(), shows_our_time) ||
+        MUTANT(clock_lone_start_is_believed)) {
+        clock_.go_by_wall(time::Standing::kAlone);
+    } else if (clock_.asks()) {
+        clock_.go_on_alone();
+        world_.log().warn("time_is_unconfirmed", {{"behind_wall", time::to_text(clock_.lag())}});
     }
 }
 
@@ -104,6 +122,9 @@ void PeerClocks::follow(const Verdict& verdict) {
     known_ = verdict.known;
     off_ = verdict.off;
     const ClockFacts& first = verdict.own;
+    if (verdict.lags) {
+        clock_.go_on_alone();
+    }
     if (first.standing == time::Standing::kAsks) {
         return;
     }

@@ -13,7 +13,7 @@
 
 namespace distkv::control {
 
-// What this node tells others of its clock.
+// What this node tells others of its clock. One that lags still asks, so no other adopts its time.
 ClockFacts facts_of(clock::DurableClock& clock);
 
 // Returns true if this group lets a starting node choose a time without the silent nodes. A group
@@ -24,9 +24,10 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
 
 struct ClockRound {
     std::vector<base::NodeId> others;
-    std::size_t clocks = 1;  // All clocks, including ours and those of nodes not yet known.
-    bool patient = false;    // Nodes that were not heard may still answer.
-    bool decides = false;    // The nodes that were heard may go on without the rest.
+    std::size_t clocks = 1;     // All clocks, including ours and those of nodes not yet known.
+    bool patient = false;       // Nodes that were not heard may still answer.
+    bool decides = false;       // The nodes that were heard may go on without the rest.
+    bool serves_alone = false;  // This node must take writes even if it hears no other.
 };
 
 class PeerClocks {
@@ -46,8 +47,11 @@ public:
         ClockFacts own;
         std::map<base::NodeId, Known> known;
         std::set<base::NodeId> off;
+        bool lags = false;
     };
-    [[nodiscard]] Verdict verdict() const { return {facts_of(clock_), known_, off_}; }
+    [[nodiscard]] Verdict verdict() const {
+        return {facts_of(clock_), known_, off_, clock_.lags()};
+    }
     void follow(const Verdict& verdict);
 
     // Takes the answer to a probe that was sent at `sent`.
@@ -74,6 +78,7 @@ public:
     [[nodiscard]] bool asks() const { return clock_.asks(); }
 
 private:
+    void go_without_majority(const std::vector<time::ToldClock>& told);
     void go_by(const time::AgreedTime& agreed, const time::ToldClock& own);
     void name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told);
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "directory/branch.h"
+#include "model/feature_level.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
@@ -31,14 +32,12 @@ constexpr time::Duration kGathers = 10ms;
 constexpr time::Duration kAsksEvery = 50ms;
 constexpr time::Duration kAsksFor = 2s;
 
-// This empty file exists while the node does not go by its wall clock.
-constexpr const char* kWallIsOffFile = "clock.off";
-
 bool has_changed(const auto& before, const auto& now) {
     return before.conditions != now.conditions ||
            !std::ranges::equal(std::views::keys(before.leads), std::views::keys(now.leads));
 }
 
+// An active region must take writes while it is cut off, even if it has only this node.
 bool is_an_active_region(const multiraft::Host& host, const directory::State& directory) {
     return std::ranges::any_of(host.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host.find(id);
@@ -46,29 +45,6 @@ bool is_an_active_region(const multiraft::Host& host, const directory::State& di
         return branch != nullptr && branch->is_active &&
                group.core.membership().is_quorum([&](auto one) { return one == group.replica; });
     });
-}
-
-// An active region must take writes while it is cut off, even if it has only this node. So if the
-// time is not known at `due`, the node goes by its wall. If that was off before the node stopped,
-// it goes on from the time that it had reached, and lags until it hears another node.
-Task<void> keep_time_alone(world::World& world, clock::DurableClock& clock, time::MonoTime due) {
-    world::Disk& disk = world.disk();
-    const auto found = co_await disk.read_all(kWallIsOffFile, 0);
-    bool was_off = found || found.error().code != base::Errc::kNotFound;
-    for (;; co_await world.sleep_for(clock.asks() ? kAsksEvery : kProbeEvery)) {
-        const time::Duration goes_by = facts_of(clock).goes_by;
-        if (clock.asks() && world.mono_now() >= due && was_off) {
-            // It counts from its ceiling, which may have been a whole window ahead.
-            clock.use_cluster_time(time::Standing::kAlone,
-                                   time::HlcClockOptions{}.ceiling_window - goes_by);
-        } else if (clock.asks() && world.mono_now() >= due) {
-            clock.go_by_wall(time::Standing::kAlone);
-        } else if (!clock.asks() && was_off != (goes_by != 0ns)) {
-            const auto noted =
-                co_await (was_off ? disk.remove(kWallIsOffFile) : disk.replace(kWallIsOffFile, {}));
-            was_off = noted ? !was_off : was_off;
-        }
-    }
 }
 
 }  // namespace
@@ -83,7 +59,6 @@ Task<void> Probes::run(DirectoryClient& client) {
     under_way_.spawn("gossip", gossip_.run());
     under_way_.spawn("watch_elections", watch_elections());
     bool has_news = false;
-    bool keeps_time_alone = false;
     for (time::MonoTime due{};;) {
         const time::MonoTime now = world_.mono_now();
         const bool is_due = now >= due;
@@ -98,12 +73,6 @@ Task<void> Probes::run(DirectoryClient& client) {
         conditions_here_.set(Condition::kRefusesWrites, !light_.refused().empty());
         join_conditions();
         publish();
-        if (!keeps_time_alone && (is_an_active_region(host_, client.state()) ||
-                                  any_reports(&Report::is_an_active_region))) {
-            keeps_time_alone = true;  // It is due after the last round that has waited for others.
-            under_way_.spawn("time_alone", keep_time_alone(world_, partitions_.replicas.clock(),
-                                                           began_ + kAsksFor + 2 * kAsksEvery));
-        }
         for (const NodeId node : client.addresses().others()) {
             if (asked_.insert(node).second || has_news) {
                 under_way_.spawn("probe", probe(client, node));
@@ -203,8 +172,11 @@ void Probes::judge_clocks(DirectoryClient& client) {
         round.clocks = std::max(round.clocks, everyone.size());
     }
     round.decides = has_group_that_settles_the_time() || any_reports(&Report::settles_the_time);
+    round.serves_alone =
+        is_an_active_region(host_, client.state()) || any_reports(&Report::is_an_active_region);
     round.clocks = std::max(round.clocks, round.others.size() + 1);
     clocks_.judge(round);
+    set_condition(Condition::kAhead, partitions_.replicas.clock().is_ahead());
 }
 
 bool Probes::has_group_that_settles_the_time() const {
@@ -223,6 +195,9 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     for (const auto& [group, per_s] : leads_) {
         probe.leads.push_back({.group = group, .requests_per_s = per_s});
     }
+    if (client.copy().feature_level() >= model::kFeatureLevel2) {
+        probe.ahead = ahead_;
+    }
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));
     const auto answered = co_await client.probe(node, std::move(probe));
@@ -237,7 +212,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
                      .round_trip = world_.mono_now() - sent,
                      .light_floor = light_floor(client.state(), world_.node(), node)},
                     clocks_.off());
-        if (clocks_.asks()) {
+        if (clocks_.asks() || partitions_.replicas.clock().lags()) {
             judge_clocks(client);
             publish();
         }
@@ -254,8 +229,11 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
 void Probes::take(NodeId from, const Probe& probe) {
     const bool was_up = is_up(from);
     Heard& heard = heard_[from];
-    const Heard before = std::exchange(
-        heard, {.at = world_.mono_now(), .leads = {}, .conditions = probe.conditions});
+    const Heard before = std::exchange(heard, {.at = world_.mono_now(),
+                                               .leads = {},
+                                               .conditions = probe.conditions,
+                                               .ahead = probe.ahead,
+                                               .revision = probe.revision});
     note_room(from, probe.conditions);
     for (const Led& led : probe.leads) {
         heard.leads.emplace(led.group, led.requests_per_s);
@@ -373,6 +351,7 @@ void Probes::count(bool is_due) {
         return;
     }
     leads_.clear();
+    ahead_ = find_ahead();
     for (const auto& [group, rate] : led_here_) {
         leads_.emplace(group, rate.per_s);
     }
@@ -381,6 +360,7 @@ void Probes::count(bool is_due) {
             world_.log().error("reactor_is_stuck", {{"reactor", reactor}});
         }
         leads_.insert(report.leads.begin(), report.leads.end());
+        ahead_.join(report.ahead);
     }
 }
 
@@ -396,6 +376,7 @@ struct Probes::Bulletin {
     PeerClocks::Verdict clocks;
     std::vector<Seat> seats;
     bool is_removed;
+    StampsAhead ahead;
     std::map<world::Address, multiraft::Link> links = {};
 };
 
@@ -411,7 +392,8 @@ void Probes::publish() {
                   light_.refused(),
                   clocks_.verdict(),
                   addresses_.seats(),
-                  is_removed_};
+                  is_removed_,
+                  ahead_};
     for (const NodeId node : addresses_.others()) {
         next.links[world::control_address(node)] = host_.link_to(world::control_address(node));
     }
@@ -426,6 +408,7 @@ void Probes::take(const Bulletin& bulletin) {
     conditions_ = bulletin.conditions;
     full_ = bulletin.full;
     is_removed_ = bulletin.is_removed;
+    ahead_ = bulletin.ahead;
     light_.set_refused(bulletin.refused);
     clocks_.follow(bulletin.clocks);
     addresses_.learn(bulletin.seats);
@@ -439,6 +422,7 @@ Task<void> Probes::report_to_first(DirectoryClient& client) {
         count(now >= due);
         due = now >= due ? now + kProbeEvery : due;
         Report report{.conditions = conditions_here_,
+                      .ahead = find_ahead(),
                       .settles_the_time = has_group_that_settles_the_time(),
                       .is_an_active_region = is_an_active_region(host_, client.state())};
         for (const auto& [group, rate] : led_here_) {

@@ -58,6 +58,16 @@ public:
     // Silence alone does not count: it may be this node that is cut off.
     [[nodiscard]] bool can_write(const directory::Branch& branch) const;
 
+    // Returns the stamps of that node that are ahead of the time. Others tell from level 2 on.
+    [[nodiscard]] StampsAhead stamps_ahead_on(base::NodeId node) const;
+    // Whether the node would carry its stamps, which are ahead, into any partition that it writes.
+    // False if all nodes would, since none is the better choice then.
+    [[nodiscard]] bool runs_ahead(base::NodeId node) const;
+    // Whether the branch has only such nodes to lead it.
+    [[nodiscard]] bool runs_ahead(const directory::Branch& branch) const;
+    // Whether another voter of the group is fit to lead it, or has not had time to say otherwise.
+    [[nodiscard]] bool has_other_leader(const directory::State& state, base::GroupId group) const;
+
     // Whether another node has said that this one is no member any more.
     [[nodiscard]] bool is_removed() const { return is_removed_; }
 
@@ -98,6 +108,8 @@ private:
         time::MonoTime at{};
         std::map<base::GroupId, std::uint64_t> leads;  // Each with its requests per second.
         Conditions conditions;
+        StampsAhead ahead;
+        std::uint64_t revision = 0;  // Of its copy of the directory.
     };
     // The request rate of a group that is led here.
     struct Rate {
@@ -108,6 +120,7 @@ private:
     struct Report {
         std::map<base::GroupId, std::uint64_t> leads;
         Conditions conditions;
+        StampsAhead ahead;
         bool settles_the_time = false;
         bool is_an_active_region = false;
         std::uint64_t rounds_old = 0;
@@ -125,6 +138,7 @@ private:
     world::Task<void> watch_elections();
     void judge_clocks(DirectoryClient& client);
     void count(bool is_due);
+    [[nodiscard]] StampsAhead find_ahead() const;
     void note_room(base::NodeId node, Conditions conditions);
     [[nodiscard]] std::map<base::NodeId, Heard>::const_iterator last_leader(
         base::GroupId group) const;
@@ -140,6 +154,7 @@ private:
     std::map<base::GroupId, Rate> led_here_;        // On this reactor.
     std::map<base::GroupId, std::uint64_t> leads_;  // On any, as in Heard.
     std::map<base::ReactorId, Report> reports_;
+    StampsAhead ahead_;  // On any reactor.
     bool is_removed_ = false;
     Conditions conditions_here_;  // Of this reactor.
     std::map<base::NodeId, Heard> heard_;

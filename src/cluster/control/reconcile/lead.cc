@@ -122,7 +122,7 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
                           {{"group", group}, {"now", to_string(here->core.membership())}});
     }
     // Any voter may lead, so this alone needs no fresh copy.
-    if (probes_.reports(world_.node(), Condition::kCutOff) &&
+    if ((probes_.reports(world_.node(), Condition::kCutOff) || clock_.is_ahead()) &&
         CO_TRY(co_await hand_to_better(group))) {
         co_return Result<void>();
     }

@@ -231,7 +231,8 @@ Task<Result<void>> Planner::open_branches() {
             placement::Cluster there = ClusterView(client_.state(), probes_, region).cluster();
             std::erase_if(there.keyspaces, [&id](const auto& each) { return each.id == id; });
             std::erase_if(there.members, [this](const auto& member) {
-                return member.state != placement::MemberState::kActive || !probes_.is_up(member.id);
+                return member.state != placement::MemberState::kActive ||
+                       !probes_.is_up(member.id) || probes_.runs_ahead(member.id);
             });
             if (there.members.empty()) {
                 continue;
@@ -271,7 +272,9 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
         const bool fits =
             (!move.to || (probes_.is_up(*move.to) && busy[*move.to] < kMovesPerNodeMax)) &&
             (!move.from || busy[*move.from] < kMovesPerNodeMax);
-        if (!fits) {
+        const bool spreads_stamps = move.to && probes_.runs_ahead(*move.to) &&
+                                    !probes_.runs_ahead(*client_.state().find(group));
+        if (!fits || spreads_stamps) {
             continue;
         }
         for (const auto& end : {move.from, move.to}) {

@@ -390,6 +390,7 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return *std::move(first);
     }
     evaluation.workspace().set_seed(request.id.sequence);
+    evaluation.workspace().set_lag(clock_.lag());
     if (state.is_active()) {
         begin_active(evaluation, leading, request, reply.at);
     } else {

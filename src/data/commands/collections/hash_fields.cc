@@ -41,7 +41,8 @@ Result<std::uint64_t> field_expiry_in(Invocation& call, const ExpiryScale& scale
     if (amount < 0) {
         return refuse("ERR invalid expire time, must be >= 0");
     }
-    const std::uint64_t from_ms = scale.is_from_now ? call.keys.now_ms() : 0;
+    const std::uint64_t from_ms =
+        scale.is_from_now ? call.keys.now_ms() + call.keys.lag_ms_for(amount) : 0;
     if (static_cast<std::uint64_t>(amount) > (kFieldExpiryMsMax - from_ms) / scale.unit_ms) {
         return refuse("ERR invalid expire time in '" + lower_case(call.words[0]) + "' command");
     }

@@ -148,7 +148,8 @@ Result<void> Stock::hold(ByteView id, std::uint64_t units, std::uint64_t ms) {
     TRY(forget_oldest());
     totals_.free -= units;
     totals_.held += units;
-    return put(id, {.units = units, .ends_ms = totals_.as_of_ms + ms});
+    const std::int64_t lag_ms = keys_->lag_ms_for(static_cast<std::int64_t>(ms));
+    return put(id, {.units = units, .ends_ms = totals_.as_of_ms + ms + lag_ms});
 }
 
 Result<void> Stock::end(ByteView id, Reservation held, Reservation::State state) {

@@ -139,7 +139,8 @@ Result<void> restore(Invocation& call) {
         return refuse("ERR Invalid TTL value, must be >= 0");
     }
     const WholeValue value = TRY(decode_dump(call.words[3]));
-    const auto moment_ms = moment_of({options.lifetime, ttl_ms}, call.keys.now_ms());
+    const auto moment_ms =
+        moment_of({options.lifetime, ttl_ms}, call.keys.now_ms() + call.keys.lag_ms_for(ttl_ms));
     if (!moment_ms) {
         return refuse("ERR invalid expire time in 'restore' command");
     }

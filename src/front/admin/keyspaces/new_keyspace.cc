@@ -30,7 +30,7 @@ bool has_taker_up(const directory::State& directory, const control::Probes& prob
                   directory::RegionId region) {
     return std::ranges::any_of(directory.contents().members, [&](const auto& at) {
         return at.second.region == region && directory::takes_replicas(at.second) &&
-               is_reachable(probes, at.first);
+               is_reachable(probes, at.first) && !probes.runs_ahead(at.first);
     });
 }
 
@@ -102,7 +102,8 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
         .name = std::move(wanted.name),
         .policy = {.replication_factor = wanted.replication,
                    .level = directory::default_level(wanted.regions.size())},
-        .created = TRY(clock.stamp_now()),
+        .created = clock.is_ahead() && !clock.asks() ? time::Hlc::at(clock.stamping_wall())
+                                                     : TRY(clock.stamp_now()),
         .placement = {},
         .regions = std::move(wanted.regions),
         .spreads = spreads && home != directory::RegionId{}};
@@ -120,9 +121,16 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
     for (std::uint64_t i = 0; i < wanted.partitions; ++i) {
         empty.partitions.push_back({.id = {i}, .replicas = {}, .leader = {}, .load = {}});
     }
-    const control::ClusterView view(directory, probes, home);
-    for (placement::Partition& each :
-         placement::placed(view.cluster(), std::move(empty)).partitions) {
+    placement::Cluster there = control::ClusterView(directory, probes, home).cluster();
+    const auto runs_ahead = [&](const auto& member) { return probes.runs_ahead(member.id); };
+    if (there.members.empty() || !std::ranges::all_of(there.members, runs_ahead)) {
+        std::erase_if(there.members, runs_ahead);
+    } else if (check_keyspace_name(create.name)) {  // Orphans and views stay with their source.
+        return fail(base::Errc::kInvalid,
+                    "the stamps of the home region are ahead of the time; name another region "
+                    "first, or see `distkv cluster status`");
+    }
+    for (placement::Partition& each : placement::placed(there, std::move(empty)).partitions) {
         create.placement.push_back(std::move(each.replicas));
     }
     return create;

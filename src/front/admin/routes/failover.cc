@@ -26,7 +26,8 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
     if (safety.can_write(group)) {
         return safety.is_silent(group)          ? region + " is silent"
                : safety.state.is_paused(branch) ? region + " is paused"
-                                                : "";
+               : safety.runs_ahead(group) ? "the stamps of " + region + " are ahead of the time"
+                                          : "";
     }
     for (const auto& [id, replica] : branch.replicas) {
         const std::string disk = fmt::format("the disk of node {} in {}", replica.node, region);
@@ -62,7 +63,9 @@ Result<RegionPlan> plan_for(const Parts& parts, const RegionScope& scope,
     }
     for (KeyspacePlan& each : plan.keyspaces) {
         for (const directory::RegionId other : safety.state.find(each.keyspace)->regions) {
-            if (each.way == FailoverWay::kImpossible && other != region) {
+            if (each.way == FailoverWay::kImpossible
+                    ? other != region
+                    : each.way == FailoverWay::kForced && other == each.to) {
                 const std::string why = obstacle_in(parts, each.keyspace, other);
                 each.obstacle += (each.obstacle.empty() || why.empty() ? "" : ", and ") + why;
             }
@@ -105,8 +108,9 @@ Result<void> check_may_fail_over(const directory::State& state, const KeyspacePl
     }
     if (plan.way == FailoverWay::kForced && !forced) {
         return call.fail(http::Problem::kLowersProtection,
-                         name +
-                             " may lose acknowledged writes; read the plan again, "
+                         name + " may lose acknowledged writes" +
+                             (plan.obstacle.empty() ? "" : ", and " + plan.obstacle) +
+                             "; read the plan again, "
                              "and accept that with ?forced=true");
     }
     return {};

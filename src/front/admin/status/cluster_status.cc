@@ -272,7 +272,7 @@ std::string alarms_of_regions(const ClusterStatus& status) {
          "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
         {kFutureStamps,
          "Writes of another region are stamped over a minute ahead, and wait to be merged on {}. "
-         "Correct that region's clocks; if they were far ahead, run `distkv region drop`."},
+         "Check that region's clocks."},
         {kUnsigned,
          "Writes of an audited keyspace have waited over two minutes to be signed on {}. If it is "
          "not just catching up, its log says why, under journal_not_signed."}};
@@ -396,6 +396,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);
         seen.alarms = probes.conditions_of(node);
+        seen.ahead = probes.stamps_ahead_on(node);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
@@ -441,15 +442,17 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
 Verdict verdict_on(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     const std::string modes = changes_of_mode(status.directory);
+    const std::string ahead = stamps_ahead(status);  // It may last for days, and hides nothing.
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
           lost_partitions(overview), replaced_nodes(status), alarms_of_regions(status),
           silent_or_short(status), cut_links(status), narrow_spans(status.directory),
           troubled_nodes(status), stopped_homes(status.directory), stopped_commit_waits(status),
-          waiting_homes(status), missing_replicas(status, overview)}) {
+          waiting_homes(status), missing_replicas(status, overview), ahead}) {
         if (!wrong.empty()) {
             return {.healthy = false,
-                    .text = modes.empty() ? wrong : fmt::format("{} Meanwhile {}.", wrong, modes)};
+                    .text = wrong + (ahead.empty() || wrong == ahead ? "" : " " + ahead) +
+                            (modes.empty() ? "" : " Meanwhile " + modes + ".")};
         }
     }
     if (status.leaderless > 0) {

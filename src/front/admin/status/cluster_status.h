@@ -22,6 +22,7 @@ struct NodeStatus {
     bool lacks_clock_bound = false;
     bool home_waits = false;  // A home that it leads has had no permission for seconds.
     control::Conditions alarms = {};
+    control::StampsAhead ahead = {};
 };
 
 struct ClusterStatus {
@@ -43,6 +44,9 @@ struct Verdict {
     std::string text;  // A sentence or two: what is wrong, and what to do.
 };
 Verdict verdict_on(const ClusterStatus& status);
+
+// Names the stamps that a wrong clock has left ahead of the time, and the cure; empty if none are.
+std::string stamps_ahead(const ClusterStatus& status);
 
 // Names the nodes that are up and cannot do commit-wait, and the remedy; empty if there are none.
 std::string missing_clock_bounds(const ClusterStatus& status);

@@ -1,6 +1,7 @@
 #include "admin/status/failover_plan.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "control/directory_copy.h"
@@ -35,6 +36,9 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         return branch == others.end() ? std::pair(FailoverWay::kImpossible, RegionId{})
                                       : std::pair(way, state.find(*branch)->region);
     };
+    const auto is_fit = [&](GroupId branch) {
+        return safety.can_write(branch) && !safety.runs_ahead(branch);
+    };
     if (home_branch.deposed == directory::Deposed::kNo) {
         const bool is_heard = std::ranges::any_of(others, [&](GroupId branch) {
             return survivors.at(branch).silence < control::kFailoverSilence;
@@ -43,12 +47,19 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         const bool can_write = safety.can_write(home);
         if (can_write && survivors.contains(home)) {
             return to(FailoverWay::kPlanned, std::ranges::find_if(others, [&](GroupId branch) {
-                          return !state.is_paused(*state.find(branch)) && safety.can_write(branch);
+                          return !state.is_paused(*state.find(branch)) && is_fit(branch);
                       }));
         }
         if (can_write && (is_heard || !safety.is_silent(home))) {
             return to(FailoverWay::kUndecided, std::ranges::find_if(others, safety.can_write));
         }
+    }
+    // This is the choice of control::successor_of().
+    const auto foremost = std::ranges::max_element(others, {}, [&](GroupId branch) {
+        return std::tuple(survivors.at(branch).tip, safety.can_write(branch), is_fit(branch));
+    });
+    if (foremost != others.end() && safety.runs_ahead(*foremost)) {
+        return to(FailoverWay::kForced, foremost);
     }
     // A full standby still vouches for the writes, but the home ends up in a region with room.
     const auto is_confirmed = [&](GroupId branch) {
@@ -56,9 +67,9 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
     };
     const bool has_standby = std::ranges::any_of(others, is_confirmed);
     const auto standby = std::ranges::find_if(
-        others, [&](GroupId branch) { return is_confirmed(branch) && safety.can_write(branch); });
+        others, [&](GroupId branch) { return is_confirmed(branch) && is_fit(branch); });
     return to(has_standby ? FailoverWay::kLossless : FailoverWay::kForced,
-              standby != others.end() ? standby : std::ranges::find_if(others, safety.can_write));
+              standby != others.end() ? standby : std::ranges::find_if(others, is_fit));
 }
 
 std::optional<std::string> region_named(const State& state, RegionId region) {

@@ -180,7 +180,10 @@ Safety RegionWatch::safety() const {
             },
             voters == nullptr ||
                 is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up),
-            is_up};
+            is_up,
+            [this](base::GroupId group) {
+                return parts_.probes.runs_ahead(*parts_.copy.state().find(group));
+            }};
 }
 
 bool RegionWatch::are_voters_settled() const {

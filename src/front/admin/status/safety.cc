@@ -57,7 +57,7 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
     }
     const auto follows = [&](GroupId branch) {
         return !std::ranges::binary_search(standbys, branch) && !safety.is_silent(branch) &&
-               !state.is_paused(*state.find(branch));
+               !state.is_paused(*state.find(branch)) && !safety.runs_ahead(branch);
     };
     return std::ranges::any_of(state.followers_of(home), follows) ? SafetyState::kCatchingUp
                                                                   : SafetyState::kDegraded;

@@ -45,6 +45,7 @@ struct Safety {
     std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
     bool directory_has_majority = true;
     std::function<bool(base::NodeId)> is_up = [](base::NodeId) { return true; };
+    std::function<bool(base::GroupId)> runs_ahead = [](base::GroupId) { return false; };
 
     // Returns the confirmed standbys of a home that are not silent.
     [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;

@@ -164,7 +164,31 @@ TEST(ClusterClocks, OffsetsStayTrueWhileClocksDrift) {
     EXPECT_EQ(violations_of(drift), "");
 }
 
+// Tokyo's only node starts cut off, an hour ahead, beside an active keyspace.
+std::vector<std::string> violations_of_a_lone_start() {
+    ClusterRun run{.seed = 1, .nodes = 3, .calm = true, .length = 60s};
+    run.regions = three_continents();
+    run.branches = run.active = true;
+    run.plan = [](Planet& planet) {
+        cut(planet, kThree, 18s, 28s);
+        restart(planet, kThree, 19s, 1h);
+        at(planet, 27s, [&planet] { jump(planet, kThree, -1h); });
+    };
+    return run_cluster(run).violations;
+}
+
+TEST(ClusterClocksLong, ALoneStartStampsNothingAhead) {
+    EXPECT_EQ(violations_of_a_lone_start(), std::vector<std::string>());
+}
+
 #if DISTKV_MUTANTS
+TEST(PlantedBugs, ALoneStartThatTrustsItsWallIsNoticed) {
+    const base::PlantedBug bug("clock_lone_start_is_believed");
+    EXPECT_TRUE(std::ranges::any_of(violations_of_a_lone_start(), [](const std::string& one) {
+        return one.contains("ahead of the true time");
+    }));
+}
+
 // The tests above show that these plans cause no violation without the bug.
 TEST(PlantedBugs, BugsOfClocksAreNoticed) {
     const auto come_back_ahead = [](Planet& planet) { come_back_one_by_one(planet, 1h); };

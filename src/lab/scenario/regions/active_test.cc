@@ -433,7 +433,7 @@ TEST(Active, ARegionWritesAfterARestartWhileItIsCutOff) {
         *: GET n => 3)");
 }
 
-TEST(Active, ANodeThatStartsAloneRemembersThatItsClockIsWrong) {
+TEST(Active, ANodeThatStartsAloneTwiceDoesNotTrustItsClock) {
     tell_active(R"(
         3: SET k kept EX 600
         skew 3 3600
@@ -444,20 +444,6 @@ TEST(Active, ANodeThatStartsAloneRemembersThatItsClockIsWrong) {
         3: GET k => kept
         3: INCR n
         heal
-        *: GET n => 1)");
-}
-
-TEST(Active, AStampFromTheFutureWaitsWithAnAlarm) {
-    tell_active(R"(
-        3: DBSIZE
-        cut
-        skew 3 120
-        restart 3
-        3: INCR n
-        heal
-        1: EXISTS n => 0
-        get /v1/cluster stamped over a minute ahead
-        wait 60
         *: GET n => 1)");
 }
 

@@ -3,6 +3,7 @@
 // After every event:
 //   - A node's hybrid clock never goes back, even across a restart.
 //   - No group is stamped far ahead of the true time, so a wrong clock does not spread.
+//   - Nor does a node stamp ahead while no other has confirmed its time.
 // At the end, for each pair of nodes that the healing has repaired:
 //   - Each has measured the other's clock, and the bounds contain the true offset.
 //   - Neither calls a clock wrong that is right.
@@ -35,6 +36,7 @@ public:
         bed.on.event.emplace_back([this](node::Running& running) {
             note_comparison(running);
             check_monotonic(running);
+            check_lone_start(running);
         });
         bed.on.home_leader.emplace_back(
             [this](node::Running& running, GroupId group, const partition::Record& record) {
@@ -68,26 +70,22 @@ private:
         const auto has_heard = [&](NodeId good) {
             return good == node || running.probes.clocks().offset_of(good).has_value();
         };
-        if (run_.branches && running.clock.asks()) {
+        if (run_.branches && (running.clock.asks() || running.clock.lags())) {
             asking_.insert(node);
-        } else if (asking_.erase(node) > 0 &&
-                   (has_guessed_wrong(running) ||
-                    (!running.probes.clocks().off().empty() &&
-                     std::ranges::none_of(bed_.layout.good_clocks, has_heard)))) {
+        } else if (asking_.erase(node) > 0 && !running.probes.clocks().off().empty() &&
+                   std::ranges::none_of(bed_.layout.good_clocks, has_heard)) {
             bed_.facts.clocks_misled = true;
         }
     }
 
-    // The only node of an active region trusts its own clock if too few other nodes answer.
-    [[nodiscard]] bool has_guessed_wrong(node::Running& running) const {
-        const time::WallTime truth = sim::true_wall(bed_.planet.stage().now());
-        const directory::State& state = running.directory.state();
-        const bool has_active =
-            run_.active ||
-            std::ranges::any_of(state.branches_on(running.world.node()),
-                                [&](GroupId id) { return state.find(id)->is_active; });
-        return has_active && running.clock.standing() == time::Standing::kAlone &&
-               std::chrono::abs(running.clock.stamping_wall() - truth) > kRightWithin;
+    void check_lone_start(const node::Running& running) {
+        const time::Hlc last = running.clock.last();
+        const time::Duration ahead = last.physical() - sim::true_wall(bed_.planet.stage().now());
+        if (run_.nodes > 1 && !bed_.facts.clocks_misled && ahead > kAheadMax &&
+            running.clock.standing() == time::Standing::kAlone && last != running.clock.floor()) {
+            bed_.violate(fmt::format("node {} stamped {} ahead of the true time while it was alone",
+                                     running.world.node(), time::to_text(ahead)));
+        }
     }
 
     void check_monotonic(const node::Running& running) {

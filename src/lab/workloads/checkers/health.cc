@@ -3,6 +3,7 @@
 //  - Status is not healthy for long while a client of that node cannot write, and is healthy once
 //    nothing is broken. A restore may still be under way then.
 //  - A node whose disk hangs for good says so.
+//  - Status names stamps that are ahead. Only clocks that no right one has checked may leave any.
 #include "admin/routes/health_checks.h"
 #include "admin/status/cluster_status.h"
 #include "workloads/workload.h"
@@ -16,6 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kHealthLiesAfter = 15s;
+constexpr std::string_view kStampsAhead = "A wrong clock has left stamps ahead";
 
 admin::Verdict verdict_of(const node::Running& running) {
     return admin::verdict_on(admin::gather_status(running.directory.state(), running.probes));
@@ -30,12 +32,18 @@ public:
     }
 
     void check_settled(const node::Running& /*leader*/) override {
+        const bool may_be_ahead = run_.nodes == 1 || bed_.facts.clocks_misled;
         for (const auto& [node, running] : bed_.up) {
             const admin::Verdict verdict = verdict_of(*running);
             if (bed_.dead().contains(node) && admin::disk_trouble(running->probes).empty()) {
                 bed_.violate(
                     fmt::format("the disk of node {} hangs, but /health does not say so", node));
+            } else if (bed_.dead().empty() && has_stamps_ahead() &&
+                       !verdict.text.contains(kStampsAhead)) {
+                bed_.violate(
+                    fmt::format("stamps are ahead, but node {} says: {}", node, verdict.text));
             } else if (bed_.dead().empty() && !verdict.healthy &&
+                       !(may_be_ahead && verdict.text.starts_with(kStampsAhead)) &&
                        !verdict.text.starts_with("Keyspace 'restored' takes no writes")) {
                 bed_.miss(fmt::format("node {} is not healthy: {}", node, verdict.text));
             }
@@ -43,6 +51,19 @@ public:
     }
 
 private:
+    [[nodiscard]] bool has_stamps_ahead() const {
+        return std::ranges::any_of(bed_.reactors, [](const auto& at) {
+            node::Running& running = *at.second;
+            time::Hlc newest = running.clock.last();
+            for (const auto& [group, machine] : running.store.machines()) {
+                if (running.directory.state().find(group) != nullptr) {
+                    newest = std::max(newest, machine->now().seen.newest());
+                }
+            }
+            return newest.physical() > running.clock.stamping_wall() + 2 * clock::kAheadFrom;
+        });
+    }
+
     // Writes key after key, each until it succeeds, and reads this node's status meanwhile.
     Task<void> watch(node::Running& running) {
         World& world = running.world;

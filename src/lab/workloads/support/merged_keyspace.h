@@ -16,8 +16,8 @@ inline time::Duration merges_end_at(const ClusterRun& run) {
     return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
 }
 
-// A node that starts alone with a wrong clock may stamp so far ahead that the others still wait
-// with its writes (docs/limits.md).
+// Nodes that all have wrong clocks, and hear only each other, may stamp so far ahead that other
+// regions still wait with their writes (decision 61). Status must then say so (checkers/health.cc).
 bool waits_for_stamps(const Testbed& bed);
 
 inline bool must_converge(const Testbed& bed) {
