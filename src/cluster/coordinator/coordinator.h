@@ -48,6 +48,8 @@ public:
         std::function<const directory::State&()> directory;
         // Scales the distances between regions. Below 1 on a planet in one process.
         double distance_share = 1;
+        // Whether a full disk keeps `directory` out of date, so that retries may never find a home.
+        std::function<bool()> is_left_behind = [] { return false; };
     };
     explicit Coordinator(Parts parts);
 

@@ -26,6 +26,9 @@ constexpr time::Duration kLook = std::chrono::milliseconds(20);
 // A read that may do without the home gives it this long. An attempt is not cut short.
 constexpr time::Duration kHomeMissedAfter = std::chrono::milliseconds(500);
 
+// A node that cannot follow the directory retries only as often as it takes to find a leader.
+constexpr int kRetriesIfLeftBehind = 3;
+
 // Adds up the failed attempts at each node, and the pauses before them.
 class TimeUsed {
 public:
@@ -226,6 +229,15 @@ struct Coordinator::Errand {
         return other.has_value();
     }
 
+    [[nodiscard]] base::Error final_if_left_behind(base::Error error) const {
+        if (failures < kRetriesIfLeftBehind || !owner.parts_.is_left_behind()) {
+            return error;
+        }
+        return {Errc::kFull,
+                "the disk of this node is full, so it cannot learn where the home is now; use "
+                "another node, or free some space"};
+    }
+
     // A follower may come first. Its refusal decides nothing.
     NodeId pick(const consistency::Need& need, GroupId group) {
         const bool is_first = !is_at_follower && failures == 0 && (is_nearby || need.needs_home());
@@ -309,7 +321,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     bool may_have_happened = request != nullptr && request->is_repeated;
     base::Error last{Errc::kRetry, "the timeout passed before the first attempt"};
     TimeUsed used(parts_.world.mono_now());
-    while (!budget.spent(parts_.world.mono_now())) {
+    while (!budget.spent(parts_.world.mono_now()) && !is_final(last.code)) {
         // Route again each time: the directory may have changed.
         const Route home =
             CO_TRY(keeping_doubt(errand.route_home(keyspace, slot), may_have_happened));
@@ -341,6 +353,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             continue;
         }
         may_have_happened = note_doubt(asked, last);
+        last = errand.final_if_left_behind(std::move(last));
         ++counts_.retries;
         const bool is_first = errand.failures++ == 0;
         const bool is_redirect = last.code == Errc::kRedirect;
@@ -362,9 +375,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         co_await await_retry(parts_.world, again, moved ? std::optional(where.group) : std::nullopt,
                              [&] { return errand.route_home(keyspace, slot); });
     }
-    if (budget.spent(parts_.world.mono_now())) {
-        last.detail += used.text();
-    }
+    last.detail += budget.spent(parts_.world.mono_now()) ? used.text() : "";
     counts_.unknown += may_have_happened ? 1 : 0;
     co_return giving_up(last, may_have_happened && !is_orphaned_repair(request, last));
 }

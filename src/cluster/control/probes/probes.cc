@@ -270,6 +270,12 @@ bool Probes::can_write(const directory::Branch& branch) const {
     return !directory::has_lost_majority(branch) && (!has_trouble || able_lead > 0);
 }
 
+bool Probes::is_left_behind(const directory::State& copy) const {
+    return conditions_.has(Condition::kDiskFull) &&
+           std::ranges::any_of(
+               heard_, [&](const auto& at) { return at.second.revision > copy.revision(); });
+}
+
 std::optional<time::Duration> Probes::heard_ago(NodeId node) const {
     const auto found = heard_.find(node);
     return found == heard_.end() ? std::nullopt

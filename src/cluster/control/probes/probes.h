@@ -51,6 +51,9 @@ public:
     // Whether a majority of the group's voters have room on their disks.
     [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
 
+    // Whether this node's disk is too full to store changes of the directory that others have.
+    [[nodiscard]] bool is_left_behind(const directory::State& copy) const;
+
     // Whether the node is here or was heard lately, and says so.
     [[nodiscard]] bool reports(base::NodeId node, Condition why) const;
 

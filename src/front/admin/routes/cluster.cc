@@ -19,8 +19,13 @@ using world::Task;
 namespace {
 
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
-    CO_TRY(check_ready(parts, call));
+    const bool is_left_behind =
+        parts.state().exists() && parts.probes.is_left_behind(parts.state());
+    if (!is_left_behind) {  // What it knows of nodes and their disks is still current.
+        CO_TRY(check_ready(parts, call));
+    }
     ClusterInfo info = cluster_info(parts.state(), parts.probes);
+    info.verdict += is_left_behind ? " This node's view of keyspaces is out of date." : "";
     if (const std::string why = parts.why_closed(); !why.empty()) {
         // To a removed node all others seem silent.
         const bool has_more = !info.healthy && !parts.probes.is_removed();

@@ -76,6 +76,7 @@ Result<RegionPlan> plan_for(const Parts& parts, const RegionScope& scope,
 
 Task<Result<FailoverPlan>> show_failover_plan(const Parts& parts, const RegionScope& scope,
                                               Call& call) {
+    CO_TRY(check_current(parts, call));
     const control::Survivors survivors = co_await parts.failovers.ask_survivors();
     const RegionReports reports = co_await parts.watch.ask_for_rpo(call.turn.budget);
     const RegionPlan plan = CO_TRY(plan_for(parts, scope, survivors));

@@ -40,6 +40,8 @@ http::HttpRoute change_route(const Operation<Request, Changed>& operation, const
 
 // Fails until this node has a copy of the directory.
 base::Result<void> check_ready(const Parts& parts, Call& call);
+// The part of that check which refuses a copy of the directory that a full disk keeps out of date.
+base::Result<void> check_current(const Parts& parts, Call& call);
 
 std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
 

@@ -92,6 +92,7 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
 }
 
 Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces request, Call& call) {
+    CO_TRY(check_current(parts, call));
     RegionReports reports;
     if (request.rpo) {
         reports = co_await reports_for_rpo(parts.watch, call.turn.budget);
@@ -106,6 +107,7 @@ Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces requ
 Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const KeyspaceRequest& request,
                                                 Call& call) {
     constexpr time::Duration kCountTimeout = std::chrono::seconds(1);
+    CO_TRY(check_current(parts, call));
     const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
     const time::MonoTime now = parts.clock.read_clocks().mono;
     const model::Context context{

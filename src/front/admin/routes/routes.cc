@@ -82,7 +82,17 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
     co_return done;
 }
 
+Result<void> check_current(const Parts& parts, Call& call) {
+    if (parts.probes.is_left_behind(parts.state())) {
+        return call.fail(http::Problem::kNotReady,
+                         "the disk of this node is full, so its view of the cluster is out of "
+                         "date; ask another node, or free some space");
+    }
+    return {};
+}
+
 Result<void> check_ready(const Parts& parts, Call& call) {
+    TRY(check_current(parts, call));
     return parts.state().exists()
                ? Result<void>()
                : call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");

@@ -50,6 +50,9 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
     if (keyspace.protection.acknowledge == directory::Acknowledge::kAsync) {
         return SafetyState::kAsync;
     }
+    if (!safety.can_write(home)) {
+        return SafetyState::kDegraded;
+    }
     const std::vector<GroupId> standbys = safety.standbys_of(home);
     const bool wants_all = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
     if (!standbys.empty() && (!wants_all || standbys.size() == state.followers_of(home).size())) {

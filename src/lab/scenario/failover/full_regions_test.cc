@@ -87,6 +87,28 @@ TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
     EXPECT_TRUE(verdict.starts_with("The disk of node 2 is full, so the directory")) << verdict;
 }
 
+// Its copy of the directory cannot take the failover.
+TEST(FullRegions, AHomeWithoutAFreeBlockSaysThatItIsLeftBehind) {
+    TroubledRegions planet(20s);
+    planet.to_node(0s, 1, [](sim::Node& node) { node.disk().set_full(true); });
+    const auto ask = [&](const char* method, const char* target) -> const auto& {
+        return planet.ask_at(kTroubleAt + 14s, 1, {.method = method, .target = target});
+    };
+    const auto& keyspaces = ask("GET", "/v1/keyspaces");
+    const auto& cluster = ask("GET", "/v1/cluster");
+    const auto& written = ask("PUT", "/v1/kv/default/k");
+    const auto& read = ask("GET", "/v1/kv/default/k?level=strong");
+    const auto& stale = ask("GET", "/v1/kv/default/k?level=eventual");
+    planet.run();
+    planet.expect_home("eu-west");
+    EXPECT_TRUE(keyspaces.body.contains("out of date; ask another node")) << keyspaces.body;
+    EXPECT_TRUE(cluster.body.contains("out of date")) << cluster.body;
+    EXPECT_FALSE(cluster.body.contains("protected")) << cluster.body;
+    EXPECT_EQ(written.status, 507) << written.body;
+    EXPECT_TRUE(read.body.contains("use another node")) << read.body;
+    EXPECT_EQ(stale.status, 404) << stale.body;
+}
+
 TEST(FullRegions, NoneIsTheTargetOfAFailover) {
     TroubledRegions planet(5s);
     planet.fall_below_half(0s, 2);
