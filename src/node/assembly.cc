@@ -245,11 +245,14 @@ private:
     }
 
     std::string why_unhealthy() {
-        if (std::string why = why_closed(running_); !why.empty()) {
-            return why;
+        for (const std::string& why :
+             {why_closed(running_), admin::disk_trouble(running_.probes),
+              admin::outdated_region(running_.directory.state(), running_.probes)}) {
+            if (!why.empty()) {
+                return why;
+            }
         }
-        const std::string trouble = admin::disk_trouble(running_.probes);
-        return trouble.empty() ? waits_for() : trouble;
+        return waits_for();
     }
 
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,

@@ -107,6 +107,13 @@ HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
             .body = wire::Json(std::move(body)).line() + '\n'};  // For terminals.
 }
 
+// A refusal that is not the request's fault begins with its code word of RESP.
+Problem kind_of_refusal(ByteView detail) {
+    return detail.starts_with("PINNED ")     ? Problem::kWrongNode
+           : detail.starts_with("OUTDATED ") ? Problem::kNotReady
+                                             : Problem::kMalformed;
+}
+
 }  // namespace
 
 std::span<const ProblemKind> problem_kinds() {
@@ -126,9 +133,7 @@ HttpReply http_problem(const base::Error& error, bool writes) {
         case Errc::kInvalid:
         case Errc::kOrphaned:
         case Errc::kSessionLost:
-            return http_problem(
-                error.detail.starts_with("PINNED ") ? Problem::kWrongNode : Problem::kMalformed,
-                error.detail);
+            return http_problem(kind_of_refusal(error.detail), error.detail);
         case Errc::kNotFound:
             return http_problem(Problem::kNoSuchKeyspace, error.detail);
         case Errc::kRetry:

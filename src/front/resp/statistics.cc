@@ -19,11 +19,11 @@ constexpr std::size_t kWordBytesMax = 128;
 constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
 
 constexpr base::ByteView kKnownErrors[] = {
-    "ABORTED",   "ARCHIVED",     "BUSYGROUP", "BUSYKEY", "CONFLICT", "CROSSPREFIX", "ERR",
-    "EXECABORT", "EXPIRED",      "FENCED",    "LAGGING", "LOADING",  "LOST",        "MISMATCH",
-    "MOVED",     "NOAUTH",       "NOGROUP",   "NOPERM",  "NOPROTO",  "NOSCRIPT",    "OOM",
-    "PINNED",    "READONLY",     "REDUCER",   "SOLDOUT", "TRYAGAIN", "UNKNOWN",     "WRONGPASS",
-    "WRONGTYPE", "WRONGVERSION", "other"};
+    "ABORTED",   "ARCHIVED",  "BUSYGROUP",    "BUSYKEY", "CONFLICT", "CROSSPREFIX", "ERR",
+    "EXECABORT", "EXPIRED",   "FENCED",       "LAGGING", "LOADING",  "LOST",        "MISMATCH",
+    "MOVED",     "NOAUTH",    "NOGROUP",      "NOPERM",  "NOPROTO",  "NOSCRIPT",    "OOM",
+    "OUTDATED",  "PINNED",    "READONLY",     "REDUCER", "SOLDOUT",  "TRYAGAIN",    "UNKNOWN",
+    "WRONGPASS", "WRONGTYPE", "WRONGVERSION", "other"};
 
 std::string more(std::size_t count, const char* what) {
     return fmt::format("... ({} more {})", count, what);

@@ -166,9 +166,10 @@ Result<void> check_serves(const Record& record, const ActiveLead* lead,
         return base::fail(Errc::kRetry, "the mode of the partition is changing");
     }
     if (record.peering.is_outdated) {
-        return base::fail(Errc::kInvalid,
-                          "ERR this region has lost data of the keyspace; use another region, and "
-                          "see `distkv cluster status`");
+        return base::fail(
+            Errc::kInvalid,
+            "OUTDATED this region has lost data of the keyspace; use another region, and "
+            "see `distkv cluster status`");
     }
     if (!record.peering.is_whole(state)) {
         return base::fail(Errc::kNotFound, "this region has not finished its initial sync");

@@ -48,6 +48,18 @@ std::string disk_trouble(const control::Probes& probes) {
                : "";
 }
 
+std::string outdated_region(const directory::State& state, const control::Probes& probes) {
+    const directory::Member* const self = state.find(probes.here());
+    for (const auto& [node, member] : state.contents().members) {
+        if (self != nullptr && member.region == self->region &&
+            probes.reports(node, control::Condition::kOutdated)) {
+            return "this region has lost data of an active keyspace, and does not serve it; see "
+                   "`distkv cluster status`";
+        }
+    }
+    return "";
+}
+
 Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
     const directory::Member* const self = copy_.state().find(world_.node());
     if (self == nullptr) {
@@ -106,6 +118,10 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     if (std::ranges::any_of(here.empty() ? directory.branches_in(asked.keyspace) : here,
                             is_stuck)) {
         co_return base::fail(Errc::kRetry, "most disks of a partition are full, hang or are lost");
+    }
+    if (std::string why = outdated_region(directory, probes_);
+        !why.empty() && keyspace->is_active && !here.empty()) {
+        co_return base::fail(Errc::kRetry, std::move(why));
     }
     const raft::Membership group = probes_.directory_group();
     CO_TRY(check_majorities(directory, group, asked,

@@ -13,6 +13,9 @@ namespace distkv::admin {
 // Says why this node cannot write; empty if its disk is in order.
 std::string disk_trouble(const control::Probes& probes);
 
+// Says so if this node's region refuses an active keyspace because it has lost data; else empty.
+std::string outdated_region(const directory::State& state, const control::Probes& probes);
+
 class HealthChecks {
 public:
     // The arguments must outlive it, and it must outlive its routes.

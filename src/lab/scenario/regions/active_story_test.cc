@@ -148,6 +148,9 @@ private:
         world::World& world = visitor_.node.world;
         if (words[0] == "skew") {
             planet_.planet().node(node).clock().jump(1s * std::stoi(words[2]));
+        } else if (words[0] == "status") {
+            const auto answer = co_await ask_http(world, node.value, {.target = words[2]}, 5s);
+            EXPECT_EQ(answer.status, std::stoi(words[3])) << words[2] << ": " << answer.body;
         } else if (words[0] == "mute") {
             for (const base::NodeId to :
                  {base::NodeId{node.value % 3 + 1}, base::NodeId{(node.value + 1) % 3 + 1}}) {

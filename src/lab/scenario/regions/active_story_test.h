@@ -5,6 +5,7 @@
 //     cut, heal                all links; or one: cut 1 3, mend 1 3
 //     wait 10, regions a,b, restart 2, backup 2, restore 2, set merge siblings, pause asia-pac
 //     get /v1/lag drained      node 1 answers so over HTTP
+//     status 3 /health 503     that node answers a GET with that status
 //     rot 2 key                a byte of that key changes on the disk of node 2
 //     skew 2 60                the wall clock of node 2 jumps ahead by so many seconds
 //     mute 2 20                all that node 2 sends is lost for so many seconds

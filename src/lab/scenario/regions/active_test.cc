@@ -226,7 +226,13 @@ TEST(Active, ARegionOnAnOldDiskStopsUntilItIsAddedAgain) {
         wait 1
         restore 3
         3: INCR n ~> has lost data
+        status 3 /health 503
+        status 3 /v1/kv/carts/n 503
+        status 3 /v1/bdbs/2/availability 503
+        status 3 /v1/bdbs/1/availability 200
+        status 2 /health 200
         regions us-east,eu-west
+        status 3 /health 200
         regions us-east,eu-west,asia-pac
         3: INCR n => 3)");
 }
