@@ -85,10 +85,11 @@ HttpReply said(Json::Object members) {
     return http_json(Json(std::move(members)).line() + '\n');
 }
 
-Json source_of(const model::Explanation& how) {
+// The cache is the memory of the client's own region. A read that has left it has missed the cache.
+Json source_of(const model::Explanation& how, bool is_far) {
     Json source;
     for (const model::Step& step : how.steps) {
-        source = step.kind == model::StepKind::kFoundInMemory  ? Json("cache")
+        source = step.kind == model::StepKind::kFoundInMemory  ? Json(is_far ? "db" : "cache")
                  : step.kind == model::StepKind::kFoundInStore ? Json("db")
                                                                : std::move(source);
     }
@@ -193,7 +194,8 @@ public:
         context->certificate = &certificate;
         const auto found =
             co_await http_read(service_, *context, {{key, model::Look{}}, {key, model::Get{}}});
-        Json source = source_of(*context->explanation);
+        const std::string region(service_.cluster().region_of(certificate.node));
+        Json source = source_of(*context->explanation, region != regions_.here());
         if (turn.explanation == nullptr) {
             own.error = found ? std::nullopt : std::optional(found.error().detail);
             service_.explain(std::move(own));
@@ -202,7 +204,7 @@ public:
             co_return http_failure(service_, *context, found.error(), false);
         }
         note_seen(*context, found->at);
-        Json::Object facts{{"region", shown(service_.cluster().region_of(certificate.node))},
+        Json::Object facts{{"region", shown(region)},
                            {"source", std::move(source)},
                            {"age_ms", age_of(certificate)},
                            {"latency_ms", millis(service_.world().mono_now() - began)}};
