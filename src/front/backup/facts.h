@@ -24,8 +24,8 @@ struct Facts {
     };
 
     std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
-    std::vector<Child> children =
-        {};                    // All that any run has found, also those that are not saved here.
+    // All that any run has found, also those that are not saved here.
+    std::vector<Child> children = {};
     std::string cluster = {};  // The id of the one that it was read from.
     bool is_outdated = false;  // Its children have changed, or release 1.0 has made its base.
 

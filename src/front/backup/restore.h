@@ -27,8 +27,8 @@ struct Restored {
 
 struct RestoreOutcome {
     std::vector<Restored> restored = {};
-    std::string lacks =
-        {};  // The children that have no backup here. If any, the restore has failed.
+    // The children that have no backup here. If there are any, the restore has failed.
+    std::string lacks = {};
 };
 
 world::Task<base::Result<RestoreOutcome>> restore(admin::Calls& calls, const Archive& archive,

@@ -30,8 +30,8 @@ struct Saved {
 
 struct Outcome {
     std::vector<Saved> saved = {};
-    std::string lacks =
-        {};  // What is not saved, and why. Unless this is empty, the run has failed.
+    // What is not saved, and why. Unless this is empty, the run has failed.
+    std::string lacks = {};
 };
 
 // A key or a keyspace that fails does not keep the others from being backed up.

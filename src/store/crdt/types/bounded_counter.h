@@ -60,8 +60,8 @@ struct Books {
 
     [[nodiscard]] bool is_member(const model::Origin& origin) const;
     [[nodiscard]] std::int64_t rights(const model::Origin& origin) const;
-    [[nodiscard]] std::int64_t value()
-        const;  // The rights of all members, and those to be adopted.
+    // The rights of all members, and those to be adopted.
+    [[nodiscard]] std::int64_t value() const;
     [[nodiscard]] std::int64_t frozen() const;  // All other rights.
 
     // These return false, and change nothing, if the amount is too much.
