@@ -201,8 +201,8 @@ def killed(stack, folder):
         expect(f"killed runs leave sound backups, and journal={journal}",
                done("keyspace describe shop", node)["journal"] == journal)
     expect("what they have left is pruned",
-           sum(done(f"backup verify {folder}")[count] for count in ("files", "backups")) ==  # Each has a receipt.
-           len(list(folder.glob("keyspaces/shop/*"))))
+           sum(done(f"backup verify {folder}")[count] for count in ("files", "backups")) ==
+           len(list(folder.glob("keyspaces/shop/*"))))  # Each backup has a receipt.
     took = timed(f"restore {folder} --as whole", node)
     kills = sum(killed_once(f"restore {folder} --as copy", node, took / 2) for _ in range(6))
     answer = tried(f"restore {folder} --as copy", node)
@@ -341,7 +341,8 @@ def whole_cluster(stack, folder):
 
 def exported(node, words):
     """Returns the exit code, the commands and the messages."""
-    ran = subprocess.run([PROGRAM, "export", *words.split(), "--at", at(node)], capture_output=True, check=False)
+    ran = subprocess.run([PROGRAM, "export", *words.split(), "--at", at(node)],
+                         capture_output=True, check=False)
     return ran.returncode, ran.stdout.decode("latin-1"), ran.stderr.decode()
 
 
@@ -356,7 +357,8 @@ def set_mode(node, keyspace, mode):
 def omitted(stack, folder):
     """One key has siblings that are too large for a backup."""
     (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
-    distkv(at(node), f"keyspace create carts partitions=2 mode=active merge=siblings regions={only_region(node)}")
+    distkv(at(node),
+           f"keyspace create carts partitions=2 mode=active merge=siblings regions={only_region(node)}")
     client = connect(node, "carts")
     for key, values in {"bid": ["70", "50"], "huge": ["a" * (5 << 20), "b" * (5 << 20)]}.items():
         context = client.ask(["SIBLINGS", "GET", key])[-1]
@@ -367,7 +369,8 @@ def omitted(stack, folder):
     expect("verify names it too", '"huge"' in done(f"backup verify {folder} --deep")["notes"])
     notes = done(f"restore {folder}", new)["notes"]
     expect("a restore says what it lacks and forgets", '"huge"' in notes and "forget all sales" in notes)
-    bid, *rest = ask_all(connect(new, "carts"), [["SIBLINGS", "GET", "bid"], ["DBSIZE"], ["BCOUNTER", "GET", "seats"]])
+    bid, *rest = ask_all(connect(new, "carts"),
+                         [["SIBLINGS", "GET", "bid"], ["DBSIZE"], ["BCOUNTER", "GET", "seats"]])
     expect("all else is saved", "70" in str(bid) and "50" in str(bid) and rest == [":3", ":9"])
     code, commands, said = exported(node, "--keyspace carts")
     expect("an export names what Redis cannot hold, and goes on",
@@ -385,7 +388,8 @@ def omitted(stack, folder):
     done(f"backup run {folder} --keyspace twin", node)
     done(f"restore {folder} --keyspace carts --as twin", node)
     expect("restored siblings can be replaced", ask_all(connect(node, "twin"), [
-        ["APPEND", "bid", "0"], ["GET", "bid"], ["DEL", "bid"], ["EXISTS", "bid"]]) == [":3", "500", ":1", ":0"])
+        ["APPEND", "bid", "0"], ["GET", "bid"], ["DEL", "bid"], ["EXISTS", "bid"]
+    ]) == [":3", "500", ":1", ":0"])
     done(f"backup run {folder} --keyspace twin", node)
     done(f"restore {folder} --keyspace twin", new)
     ask_all(connect(new, "twin"), [["FLUSHDB"]])
@@ -423,13 +427,15 @@ def shared_place(stack, folder):
     done(backup, other)
     expect("after it has taken over, the first is refused", "another cluster" in tried(backup, one)["error"])
     max(folder.glob("cluster/*.manifest")).unlink()
-    expect("a restore notices a lost manifest", "manifest is gone" in tried(f"restore {folder}", one)["error"])
+    expect("a restore notices a lost manifest",
+           "manifest is gone" in tried(f"restore {folder}", one)["error"])
 
 
 def start_family(node):
     distkv(at(node), "keyspace create shop partitions=2 journal=1h")
     distkv(at(node), "keyspace create items parent=shop prefix=item: partitions=2 journal=1h")
-    distkv(at(node), f"keyspace create eu parent=shop prefix=eu: partitions=2 journal=1h allow={only_region(node)}")
+    distkv(at(node),
+           f"keyspace create eu parent=shop prefix=eu: partitions=2 journal=1h allow={only_region(node)}")
     client = connect(node, "shop")
     ask_all(client, [["MSET", "note", "hello", "item:tea", "3", "eu:anna", "Berlin"]])
     return client
@@ -471,7 +477,8 @@ def child_elsewhere(stack, folder):
     runs = [tried(f"backup run {outside} --region mars {which}", node) for which in ("--keyspace shop", "")]
     restored = tried(f"restore {outside}", new)
     client = connect(new, "shop")
-    expect("the restored parent refuses the child's keys", "LOADING" in client.ask(["SET", "eu:ben", "Paris"]))
+    expect("the restored parent refuses the child's keys",
+           "LOADING" in client.ask(["SET", "eu:ben", "Paris"]))
     expect("the runs name the child, and fail", all("eu: it is pinned" in run["error"] for run in runs))
     expect("the place has none of its files", not (outside / "keyspaces" / "eu").exists())
     expect("the restore names it, and has the rest",
@@ -487,7 +494,8 @@ def exported_children(stack, folder):
     client = start_family(node)
     code, commands, said = exported(node, "--keyspace shop")
     expect("an export has the children, and names the pinned one",
-           code == 1 and "item:tea" in commands and "eu:anna" not in commands and "Child eu is left out" in said)
+           code == 1 and "item:tea" in commands and "eu:anna" not in commands and
+           "Child eu is left out" in said)
     code, commands, _ = exported(node, "--keyspace shop --no-children")
     expect("or has the parent alone", code == 0 and "note" in commands and "item:tea" not in commands)
     out = folder / "commands"
