@@ -132,7 +132,7 @@ TEST(PartitionEntry, ANewerFeatureLevelIsRefusedWhateverFollows) {
     ASSERT_FALSE(refused.has_value());
     EXPECT_EQ(refused.error().code, Errc::kInvalid);
     EXPECT_EQ(refused.error().detail,
-              "an entry needs feature level 3, and this program knows 1: it is too old for this "
+              "an entry needs feature level 3, and this program knows 2: it is too old for this "
               "cluster");
 }
 
