@@ -203,7 +203,8 @@ private:
             co_return base::fail(Errc::kInvalid,
                                  "the keyspace has no script; set orphans=saga:FILE");
         }
-        const std::string name = "orphan:" + one.id();
+        // A child takes only names that begin with its prefix.
+        const std::string name = keyspace->prefix + "orphan:" + one.id();
         const base::Bytes what = one.kind == Kind::kIncrement ? std::to_string(one.by) : one.value;
         const base::ByteView keys[] = {one.key};
         const base::ByteView arguments[] = {kKinds[std::to_underlying(one.kind)], what,

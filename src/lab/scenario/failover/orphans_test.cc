@@ -121,6 +121,12 @@ TEST(Orphans, ASagaCompensatesALostWriteOnce) {
     EXPECT_EQ(ending_of(shop, Split::kSettled + 20s), "increment5 | 5 discarded");
 }
 
+TEST(Orphans, ASagaCompensatesALostWriteOfAChild) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSaga, 3, 1, "n");
+    lose_five(shop);
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 20s), "increment5 | 5 discarded");
+}
+
 TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
     for (time::Duration later = 4s; later < 9s; later += 1s) {
         SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);

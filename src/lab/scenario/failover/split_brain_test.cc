@@ -66,7 +66,7 @@ Task<std::string> Shopper::resolve(std::string json) const {
 }
 
 SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t regions,
-                       std::uint64_t partitions)
+                       std::uint64_t partitions, const std::string& prefix)
     : ThreeNodes(1, 200s, three_continents(), true) {
     for (std::uint64_t node = kServers + 1; node <= 2 * kServers; ++node) {
         at(5s, [node](ThreeNodes& its) { its.planet().node({node}).kill(); });  // Other clients.
@@ -83,6 +83,10 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
                                     .orphans = rule};
         if (rule == OrphanRule::kSaga) {
             create.policy.compensation = "return redis.call('APPEND', KEYS[1], ARGV[1] .. ARGV[2])";
+        }
+        if (!prefix.empty()) {
+            create.policy.parent = its.directory.state().keyspace_named("default").value();
+            create.policy.prefix = prefix;
         }
         co_await submit(its, create, 5s);
     });

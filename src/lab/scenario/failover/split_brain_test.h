@@ -39,9 +39,11 @@ public:
     static constexpr time::Duration kReturns = 42s;
     static constexpr time::Duration kSettled = 62s;
 
-    // The shop is in the first `regions` of three. It fails over even with loss.
+    // The shop is in the first `regions` of three. It fails over even with loss. With a
+    // `prefix`, it is a child of the default keyspace.
     SplitBrain(directory::Acknowledge acknowledge, directory::OrphanRule rule,
-               std::uint64_t regions = 3, std::uint64_t partitions = 1);
+               std::uint64_t regions = 3, std::uint64_t partitions = 1,
+               const std::string& prefix = "");
 
     void act(time::Duration when, std::uint64_t node,
              std::function<world::Task<void>(Shopper)> what);
