@@ -7,7 +7,7 @@ namespace distkv::scenario::test {
 namespace {
 
 // Far more is written during the copy than the log keeps for a branch that merely lags.
-TEST(SlowCopy, TheBranchGoesOnFromTheLogInsteadOfStartingOver) {
+TEST(SlowCopyLong, TheBranchGoesOnFromTheLogInsteadOfStartingOver) {
     ThreeNodes planet(1, 200s, three_continents(), true);
     planet.configure = [](node::AssemblyOptions& options) {
         options.host.flush_bytes = 256 << 10;
