@@ -100,6 +100,9 @@ std::optional<AgreedTime> agree_on_time(const std::vector<ToldClock>& told,
         return std::nullopt;
     }
     const Overlap continued = most_agree(continuing_walls(told, hearing.good));
+    if (told.size() == 1 && continued.clocks == 0) {
+        return std::nullopt;  // Neither another clock nor its own ceiling speaks for this wall.
+    }
     return AgreedTime{continued.clocks > 0 ? continued.where : walls.where, Standing::kAlone};
 }
 

@@ -78,6 +78,12 @@ TEST(AgreedTime, WhereNobodyServesTheEarliestCounts) {
         << "these may not decide";
 }
 
+TEST(AgreedTime, ANodeThatDecidesAloneTrustsItsWallOnlyAfterAShortStop) {
+    const Hearing heard{.clocks = 3, .all_heard = true, .decides = true};
+    EXPECT_EQ(time_of_first({{0s, -5s}}, heard), 0s);
+    EXPECT_EQ(time_of_first({{1h, -5s}}, heard), std::nullopt);
+}
+
 // Found by `distkv sim cluster --seed 1222`.
 TEST(AgreedTime, AWallBehindWhatWasStampedDoesNotCount) {
     const Hearing heard{.clocks = 3, .all_heard = true, .decides = true};

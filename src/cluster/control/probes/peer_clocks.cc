@@ -93,7 +93,7 @@ void PeerClocks::judge(const ClockRound& round) {
     const time::Hearing hearing{.clocks = round.clocks,
                                 .good = kGood,
                                 .all_heard = !round.patient || told.size() == round.clocks,
-                                .decides = round.decides && told.size() > 1};
+                                .decides = round.decides};
     if (const auto agreed = time::agree_on_time(told, hearing)) {
         go_by(*agreed, told.front());
         name(*agreed, told);
