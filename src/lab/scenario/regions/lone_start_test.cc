@@ -174,7 +174,9 @@ TEST(RunsAheadLong, StatusSaysUntilWhenAndWaitingCuresIt) {
         co_await here.wait(25s);
         EXPECT_EQ(co_await here.say(1, "SELECT carts,GET n"), "1");
         EXPECT_FALSE(here.planet.verdict_at(3).healthy);
-        co_await here.wait(45s);
+        EXPECT_SAYS(here.planet.verdict_at(3).text, "postpones");
+        const time::Hlc named = here.visitor.node.probes.stamps_ahead_on({2}).of_group;
+        co_await here.wait(named.physical() - here.visitor.node.world.wall_now());
         EXPECT_SAYS(here.planet.verdict_at(3).text, "Healthy");
     });
 }
@@ -230,8 +232,10 @@ TEST(RunsAheadLong, ItDrivesNoTransactionWithOtherNodes) {
         co_await here.start_alone(1s, 1h);
         here.planet.mend(kIreland, {4});
         co_await here.heal();
+        // A node tries until the deadline. From another region its last try is often still under
+        // way then, and the client hears UNKNOWN instead of the reason.
         for (const std::string keys : {"INCR a,INCR b", "INCR b,INCR a"}) {
-            EXPECT_SAYS(co_await here.say(3, "SELECT split,MULTI," + keys + ",EXEC"), "stamps");
+            EXPECT_SAYS(co_await here.say(4, "SELECT split,MULTI," + keys + ",EXEC"), "stamps");
         }
         EXPECT_FALSE(here.has_stamps_ahead(4));
     });
