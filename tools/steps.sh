@@ -375,6 +375,7 @@ step_queues() { timeout 300 tests/system/queues.py; }
 step_reactors() { timeout 240 tests/system/reactors.py; }
 step_golden() { timeout 120 tests/system/golden.py; }
 step_torture_cores() { DISTKV_NODE_REACTORS=3 step_torture; }
+step_pairs() { timeout 1800 tests/system/pairs.py; }
 step_large() { timeout 600 tests/system/large.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
