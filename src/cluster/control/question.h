@@ -62,7 +62,7 @@ struct Led {
 // The stamps on a node that are ahead of the time (clock::kAheadFrom); zero where none is.
 struct StampsAhead {
     time::Hlc of_clock = {};
-    base::GroupId group = {};  // Of those that the node leads, the one that is furthest ahead.
+    base::GroupId group = {};  // The node leads this group, and none that is further ahead.
     time::Hlc of_group = {};
 
     void join(const StampsAhead& other);
