@@ -93,14 +93,8 @@ Scenario cluster_scenario(const SimCluster& options) {
             scenario::ClusterRun run = run_of(options, seed);
             run.story = std::move(lines);
             scenario::ClusterReport report = scenario::run_cluster(run);
-            // Where machines stay broken for good, some work may never be finished.
             for (const std::string& what : report.unfinished) {
-                const std::string line = "not finished at the end: " + what;
-                if (report.all_healed) {
-                    report.violations.push_back(line);
-                } else if (run.story) {
-                    run.story(line);
-                }
+                report.violations.push_back("not finished at the end: " + what);
             }
             return std::move(static_cast<sim::RunReport&>(report));
         },

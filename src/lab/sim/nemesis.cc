@@ -254,11 +254,13 @@ void Nemesis::freeze(Node& victim) {
 
 void Nemesis::heal() {
     healed_ = true;
-    const std::size_t outbox_bytes_max = stage_.weather.outbox_bytes_max;
-    stage_.weather = Weather::calm();
-    stage_.weather.outbox_bytes_max = outbox_bytes_max;  // A knob, not a fault.
+    const Weather before = std::exchange(stage_.weather, Weather::calm());
+    stage_.weather.outbox_bytes_max = before.outbox_bytes_max;  // A knob, not a fault.
     fabric_.mend_everything();
-    leave_a_minority_broken();
+    if (!possible_.empty() && stage_.rng.chance(kMinorityStaysBrokenPpm) &&
+        before.may_leave_nodes_broken) {
+        leave_a_minority_broken();
+    }
     for (const auto& node : nodes_) {
         node->disk().set_full(false);
         if (broken_.contains(node->id())) {
@@ -276,9 +278,6 @@ void Nemesis::heal() {
 }
 
 void Nemesis::leave_a_minority_broken() {
-    if (possible_.empty() || !stage_.rng.chance(kMinorityStaysBrokenPpm)) {
-        return;
-    }
     const std::size_t most = (nodes_.size() - 1) / 2;
     for (std::size_t i = 0; i < most; ++i) {
         if (stage_.rng.chance(500'000)) {

@@ -34,6 +34,7 @@ struct Weather {
     std::size_t outbox_bytes_max = 0;
     std::size_t sector_bytes = 512;  // The unit that a device writes atomically.
     time::Duration pass_max{};  // A reactor is busy up to this long. What arrives meanwhile waits.
+    bool may_leave_nodes_broken = true;  // If not, the healing repairs every machine.
 
     [[nodiscard]] bool has(Fault fault) const { return on[static_cast<std::size_t>(fault)]; }
 

@@ -37,7 +37,7 @@ bool Testbed::is_lost(const directory::Branch& branch) const {
 }
 
 bool Testbed::is_all_healed() const {
-    return planet.nemesis().broken_for_ever().empty() && (!run.disasters || dead_.empty());
+    return !run.disasters || dead_.empty();
 }
 
 bool Testbed::has_lost_writes() const {

@@ -69,7 +69,7 @@ public:
     Facts facts;
     Watchers on;
     sim::RunReport report;
-    // What differs from the directory's plan at the end. An error only if all machines are healed.
+    // What differs from the directory's plan at the end.
     std::vector<std::string> unfinished;
 
     // Ends the run after this event.
@@ -96,7 +96,7 @@ public:
     [[nodiscard]] bool may_spares_join() const { return now() > facts.spares_join_at; }
     // Returns whether a disaster has destroyed the branch.
     [[nodiscard]] bool is_lost(const directory::Branch& branch) const;
-    // Returns whether neither the weather nor a disaster has left a machine broken.
+    // Returns whether no disaster has destroyed a machine for good.
     [[nodiscard]] bool is_all_healed() const;
     // Returns whether a failover has admitted a loss. Clients may then see writes vanish.
     [[nodiscard]] bool has_lost_writes() const;

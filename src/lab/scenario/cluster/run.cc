@@ -36,6 +36,9 @@ sim::Weather weather_of(const ClusterRun& run) {
         return sim::Weather::calm();
     }
     sim::Weather weather = weather_that_spares_disks(run.seed, run.length);
+    // A minority of the machines may be the majority of a group, so no checker could demand
+    // anything at the end. Nodes die for good only where a workload knows what must survive.
+    weather.may_leave_nodes_broken = false;
     if (has_commits(run) && run.seed % 3 == 1) {
         constexpr std::uint32_t kRarerBy = 50;
         for (std::uint32_t* const ppm : {&weather.loss_ppm, &weather.jitter_ppm,
@@ -103,8 +106,7 @@ public:
         if (bed_.report.violations.empty()) {
             check();
         }
-        return {planet_.report(bed_.report), bed_.unfinished,
-                planet_.nemesis().broken_for_ever().empty()};
+        return {planet_.report(bed_.report), bed_.unfinished};
     }
 
 private:

@@ -32,7 +32,6 @@ constexpr std::size_t cluster_nodes(std::uint64_t seed, std::size_t regions) {
 
 struct ClusterReport : sim::RunReport {
     std::vector<std::string> unfinished;  // What differs from the directory's plan at the end.
-    bool all_healed = false;              // No machine was left broken for good.
 };
 
 ClusterReport run_cluster(const ClusterRun& run);

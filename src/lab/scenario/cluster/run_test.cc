@@ -27,12 +27,10 @@ std::string lines(const std::vector<std::string>& all) {
     return text;
 }
 
-// The healing may leave a minority of the machines broken for good. Then a cluster that is still
-// growing may never settle. If all machines are healed, every run must settle.
 ClusterReport expect_correct(const ClusterRun& run) {
     ClusterReport report = run_cluster(run);
     EXPECT_EQ(lines(report.violations), "") << "seed " << run.seed;
-    EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << run.seed;
+    EXPECT_EQ(lines(report.unfinished), "") << "seed " << run.seed;
     return report;
 }
 
@@ -60,14 +58,10 @@ TEST(ClusterRunLong, ACalmClusterGrowsAndShrinks) {
 
 TEST(ClusterRunLong, ASwarmKeepsItsPromises) {
     sim::SwarmReport swarm;
-    std::uint64_t healed = 0;
     for (const std::uint64_t seed : cluster_seeds(6)) {
-        const ClusterReport report = expect_correct(run_of(seed, false));
-        healed += report.all_healed ? 1 : 0;
-        swarm.add(report);
+        swarm.add(expect_correct(run_of(seed, false)));
     }
     print_figures(swarm);
-    EXPECT_GT(healed, swarm.seeds().size() / 3);
     EXPECT_TRUE(swarm.enough_definite());
 }
 
@@ -81,9 +75,7 @@ TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
             EXPECT_GE(planet.fabric().link({2}, {3}).delay, 47ms);
         };
         const ClusterReport report = expect_correct(run);
-        if (report.all_healed) {  // Otherwise the founder may stay broken.
-            EXPECT_GT(report.figures.at("acknowledged"), 100U) << "seed " << seed;
-        }
+        EXPECT_GT(report.figures.at("acknowledged"), 100U) << "seed " << seed;
     }
 }
 
@@ -99,11 +91,9 @@ ClusterRun planet_of(std::uint64_t seed, bool calm) {
 TEST(ClusterRunLong, BranchesFollowTheirHomes) {
     for (const std::uint64_t seed : cluster_seeds(base::seeds_here(8))) {
         const ClusterReport report = expect_correct(planet_of(seed, seed % 4 == 1));
-        if (report.all_healed) {
-            EXPECT_GT(report.figures.at("ages checked"), 100U) << "seed " << seed;
-            EXPECT_GT(report.figures.at("branches compared"), 0U) << "seed " << seed;
-            EXPECT_GT(report.figures.at("levels checked"), 100U) << "seed " << seed;
-        }
+        EXPECT_GT(report.figures.at("ages checked"), 100U) << "seed " << seed;
+        EXPECT_GT(report.figures.at("branches compared"), 0U) << "seed " << seed;
+        EXPECT_GT(report.figures.at("levels checked"), 100U) << "seed " << seed;
     }
 }
 
@@ -155,7 +145,7 @@ TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
         ClusterRun run = run_of(seed, seed % 4 == 0);
         run.database = 3;
         const ClusterReport report = expect_correct(run);
-        EXPECT_TRUE(report.figures.at("acknowledged") > 0 || !report.all_healed) << "seed " << seed;
+        EXPECT_GT(report.figures.at("acknowledged"), 0U) << "seed " << seed;
     }
 }
 

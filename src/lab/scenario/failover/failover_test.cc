@@ -384,7 +384,7 @@ TEST(FailoverLong, SeedsThatOnceShowedABugShowNoneNow) {
                                                   .disasters = true,
                                                   .length = 120s});
         EXPECT_EQ(first_violation(report), "") << bug;
-        EXPECT_TRUE(report.unfinished.empty() || !report.all_healed) << bug;
+        EXPECT_TRUE(report.unfinished.empty()) << bug;
     }
 }
 

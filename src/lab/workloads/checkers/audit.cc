@@ -106,10 +106,6 @@ private:
 
     Task<void> audit(node::Running& running) {
         co_await running.world.sleep_for(bed_.time_until(run_.length - kAuditBefore));
-        if (running.world.node() == bed_.facts.corrupted &&
-            !bed_.planet.nemesis().broken_for_ever().empty()) {
-            co_return;  // Too few replicas may be left to detect the corruption.
-        }
         std::vector<GroupId> groups;
         for (const auto& [group, machine] : running.store.machines()) {
             groups.push_back(group);

@@ -156,8 +156,7 @@ private:
     [[nodiscard]] bool is_healed_member(NodeId node) const {
         const directory::Member* const member = bed_.newest_directory()->find(node);
         return member != nullptr && member->state == directory::MemberState::kActive &&
-               !bed_.dead().contains(node) &&
-               !bed_.planet.nemesis().broken_for_ever().contains(node);
+               !bed_.dead().contains(node);
     }
 
     [[nodiscard]] time::Duration clock_error(NodeId node) const {
