@@ -11,6 +11,12 @@ namespace distkv::cli {
 namespace {
 
 scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
+    if (options.mixed) {
+        scenario::ClusterRun run = scenario::mixed_run(seed);
+        run.calm = options.calm;
+        run.length = options.length;
+        return run;
+    }
     const bool has_branches = options.regions > 1;
     scenario::Regions regions = scenario::first_regions(has_branches ? options.regions : 0);
     const std::size_t nodes = options.nodes + options.nodes_per_region * options.regions;
@@ -73,32 +79,55 @@ std::string options_of(const SimCluster& options) {
     return text;
 }
 
+std::string features_of(const scenario::ClusterRun& run) {
+    std::string text =
+        fmt::format("the seed has drawn: {} nodes, {} regions, {} reactors, database {}", run.nodes,
+                    std::max<std::size_t>(run.regions.size(), 1), run.reactors, run.database);
+    for (const auto& [name, is_on] : {std::pair("calm weather", is_calm_run(run)),
+                                      {"disasters", run.disasters},
+                                      {"global", run.global},
+                                      {"places", run.places},
+                                      {"active", run.active},
+                                      {"applications", run.applications},
+                                      {"transactions", run.transactions},
+                                      {"feeds", run.feeds},
+                                      {"event streams", run.event_streams},
+                                      {run.example.c_str(), !run.example.empty()}}) {
+        text += is_on ? fmt::format(", {}", name) : "";
+    }
+    return text;
+}
+
 }  // namespace
 
 Scenario cluster_scenario(const SimCluster& options) {
     std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kClocks, world::MarkArea::kGroups,
                       world::MarkArea::kPartitions};
-    if (options.disasters) {
+    if (options.disasters || options.mixed) {
         areas.push_back(world::MarkArea::kRegions);
     }
-    if (options.transactions) {
+    if (options.transactions || options.mixed) {
         areas.push_back(world::MarkArea::kTransactions);
     }
     return {
         .name = "cluster",
-        .size = size_of(options),
-        .length_min = options.regions > 1 ? std::chrono::minutes(2) : kSimulatedMin,
+        .size = options.mixed ? "1 to 9 nodes in 1 to 3 regions" : size_of(options),
+        .length_min =
+            options.regions > 1 || options.mixed ? std::chrono::minutes(2) : kSimulatedMin,
         .length_why = "a cluster to grow, and to recover after the faults",
         .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
             scenario::ClusterRun run = run_of(options, seed);
             run.story = std::move(lines);
+            if (run.story && run.is_mixed) {
+                run.story(features_of(run));
+            }
             scenario::ClusterReport report = scenario::run_cluster(run);
             for (const std::string& what : report.unfinished) {
                 report.violations.push_back("not finished at the end: " + what);
             }
             return std::move(static_cast<sim::RunReport&>(report));
         },
-        .options = options_of(options),
+        .options = options.mixed ? "--mixed" : options_of(options),
         .areas = std::move(areas),
         // Only some seeds give a node several reactors; disks go as a whole, with their
         // node, because damage in the middle of a cluster that shrinks may cost a majority.
@@ -106,6 +135,11 @@ Scenario cluster_scenario(const SimCluster& options) {
 }
 
 Exit run_sim_cluster(const SimCluster& options, const Output& output) {
+    if (options.mixed && !options_of(options).empty()) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--mixed draws the size and the features from the seed; leave out their options");
+    }
     if (options.regions == 1 ? options.nodes_per_region > 0 : options.nodes > 0) {
         return complain(output, Exit::kBadUsage,
                         options.regions == 1

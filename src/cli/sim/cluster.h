@@ -11,6 +11,7 @@ struct SimCluster : SwarmOptions {
     std::size_t nodes = 0;  // In one region. 0: the seed decides.
     std::size_t regions = 1;
     std::size_t nodes_per_region = 0;  // With several regions. 0: the seed decides.
+    bool mixed = false;                // The seed decides the size and the features.
     bool disasters = false;
     bool transactions = false;
     bool active = false;

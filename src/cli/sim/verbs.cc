@@ -98,6 +98,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
     add_flag(app, "--event-streams", cluster_.event_streams,
              "Clients race to append events, repeat what has an unknown outcome, and fold them; "
              "with --feeds, a view and an index follow theirs");
+    add_flag(app, "--mixed", cluster_.mixed,
+             "Each seed draws its own size and features, starts nodes with wrong clocks, and ends "
+             "with a backup, a restore and a comparison");
     add_flag(app, "--lifetimes", cluster_.lifetimes, "Clients let the fields of hashes expire");
     add_whole(app, "--reactors", cluster_.reactors, {1, 16})
         ->description(

@@ -44,6 +44,9 @@ struct ClusterRun {
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
     bool lifetimes = false;      // More clients let the fields of hashes expire.
+    // The seed has drawn the features above. Nodes start with wrong clocks, and the run ends with a
+    // backup, a restore and a comparison.
+    bool is_mixed = false;
     // More clients play an application of examples/: one of kExamples.
     std::string example = {};
     std::size_t reactors = 1;  // Each server has from one to that many.
@@ -61,6 +64,12 @@ inline bool plays(const ClusterRun& run, std::string_view example) {
 
 inline bool has_commits(const ClusterRun& run) {
     return run.transactions || plays(run, "ledger");
+}
+
+// A region that dies for good takes its last writes to an active keyspace along, and the checkers
+// of `active` allow no loss. clients/wanderers.cc covers that case.
+inline bool may_lose_regions(const ClusterRun& run) {
+    return run.disasters && run.random_disasters && !run.active;
 }
 
 // Few failovers and commits finish in bad weather. So every third run has no faults but its

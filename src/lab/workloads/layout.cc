@@ -9,6 +9,10 @@ namespace distkv::workloads {
 
 using base::NodeId;
 
+std::string http_endpoint_of(NodeId node) {
+    return fmt::format("node-{}:8009", node);
+}
+
 Layout::Layout(const ClusterRun& run, base::Rng& rng)
     : first_servers(run.nodes), servers(run.nodes) {
     CHECK(run.branches || !run.disasters);
@@ -22,12 +26,12 @@ Layout::Layout(const ClusterRun& run, base::Rng& rng)
     }
     // Of five seeds, one replaces the disks of a region and another leaves the region dead.
     std::size_t losses = 0;
-    if (run.disasters && run.random_disasters && run.seed % 5 == 0) {
+    if (may_lose_regions(run) && run.seed % 5 == 0) {
         // In a region of three, one node may keep its disk. It is no majority.
         losses = per_region == 3 && run.seed / 10 % 2 == 0 ? 2 : per_region;
         replaces_doomed = true;
         servers += losses;
-    } else if (run.disasters && run.random_disasters && run.seed % 5 == 4 && per_region > 1) {
+    } else if (may_lose_regions(run) && run.seed % 5 == 4 && per_region > 1) {
         losses = replicas;
     }
     for (std::size_t i = 0; i < losses; ++i) {

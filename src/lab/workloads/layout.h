@@ -13,6 +13,8 @@
 
 namespace distkv::workloads {
 
+std::string http_endpoint_of(base::NodeId node);
+
 struct Layout {
     Layout(const ClusterRun& run, base::Rng& rng);
 

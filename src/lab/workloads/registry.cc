@@ -11,7 +11,7 @@ bool has_wanderers(const ClusterRun& run) {
 
 // A global group does not notice an old disk, and an active keyspace then needs an operator.
 bool has_old_disks(const ClusterRun& run) {
-    return run.disasters && !run.global && !has_wanderers(run);
+    return run.disasters && !run.global && !run.active && !has_wanderers(run);
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(region_loss, run.disasters)                    \
     X(disasters, run.disasters)                      \
     X(durability, run.disasters)                     \
-    X(health, run.disasters)                         \
+    X(health, run.disasters || run.is_mixed)         \
     X(upgrade, true)                                 \
     X(placement, true)                               \
     X(users, true)                                   \
@@ -72,6 +72,8 @@ bool has_old_disks(const ClusterRun& run) {
     X(event_streams, run.event_streams)              \
     X(lifetimes, run.lifetimes)                      \
     X(stalls, run.reactors > 1 && !is_calm_run(run)) \
+    X(wrong_starts, run.is_mixed && !run.calm)       \
+    X(backups, run.is_mixed)                         \
     X(views, run.feeds&& run.event_streams)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);

@@ -22,6 +22,8 @@ struct Facts {
     bool clocks_misled = false;
     // failovers: those of the default keyspace, oldest first.
     std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers;
+    // failovers: when the first one of any keyspace began that has admitted a loss.
+    time::Duration first_loss_at = time::Duration::max();
     // replacement: the node on which one replica is corrupted; 0: none.
     base::NodeId corrupted;
     // replacement, or region_loss in a run with disasters: the spares may join after this time.

@@ -35,6 +35,10 @@ public:
     // Runs after check(), if the directory has a leader. Reports what the cluster has not finished.
     virtual void check_settled(const node::Running& /*leader*/) {}
 
+    // Spawns tasks on a client's machine once all checks have passed. The other clients are gone
+    // then, and the cluster runs on until these tasks have ended. Only mixed runs get this far.
+    virtual void start_afterwards(world::Scope& /*tasks*/, world::World& /*world*/) {}
+
 protected:
     Testbed& bed_;
     const ClusterRun& run_;

@@ -21,6 +21,7 @@ constexpr std::uint64_t kPartitions = 8;
 constexpr std::size_t kClientMachines = 2;
 constexpr time::Duration kRestartServerAfter = 200ms;
 constexpr time::Duration kJoinPoll = 100ms;
+constexpr time::Duration kAfterwardsMax = 10min;
 
 template <class List, class... Arguments>
 void notify(const List& watchers, Arguments&... arguments) {
@@ -106,6 +107,9 @@ public:
         if (bed_.report.violations.empty()) {
             check();
         }
+        if (run_.is_mixed && bed_.report.violations.empty() && bed_.unfinished.empty()) {
+            run_afterwards();
+        }
         return {planet_.report(bed_.report), bed_.unfinished};
     }
 
@@ -157,12 +161,31 @@ private:
         }
     }
 
+    void run_afterwards() {
+        is_afterwards_ = true;
+        for (std::size_t i = 1; i <= kClientMachines; ++i) {
+            planet_.node({bed_.layout.servers + i}).kill();
+        }
+        planet_.node({bed_.layout.servers + 1}).start();
+        while (is_afterwards_ && bed_.report.violations.empty()) {
+            if (!planet_.stage().events.run_next(planet_.ends_at() + kAfterwardsMax)) {
+                bed_.violate("a backup or a restore after the run does not end");
+            }
+            after_event();
+        }
+    }
+
     Task<void> run_client(World& world) {
         world::Scope tasks(world.scheduler());
         for (const auto& workload : workloads_) {
-            workload->start_on_client(tasks, world);
+            if (is_afterwards_) {
+                workload->start_afterwards(tasks, world);
+            } else {
+                workload->start_on_client(tasks, world);
+            }
         }
         co_await tasks.join();
+        is_afterwards_ = false;
     }
 
     Task<void> run_server(World& world) {
@@ -286,12 +309,37 @@ private:
 
     const ClusterRun& run_;
     memory_engine::MemoryEngineOptions engine_;
+    bool is_afterwards_ = false;
     workloads::Testbed bed_;
     std::vector<std::unique_ptr<workloads::Workload>> workloads_;
     sim::Planet planet_;  // Destroyed first: its tasks use the workloads.
 };
 
 }  // namespace
+
+// A run costs as much as its features together. With a chance of a third each, a few hundred seeds
+// still have every three of them together.
+ClusterRun mixed_run(std::uint64_t seed) {
+    base::Rng rng = base::Rng(seed).fork("mixed");
+    const auto one_in = [&rng](std::uint64_t count) { return rng.below(count) == 0; };
+    constexpr std::size_t kRegions[] = {1, 2, 3, 3, 3, 3};
+    const std::size_t regions = kRegions[rng.below(std::size(kRegions))];
+    ClusterRun run{.seed = seed, .branches = regions > 1, .lifetimes = true, .is_mixed = true};
+    run.regions = first_regions(run.branches ? regions : 0);
+    run.nodes = run.branches ? regions * (one_in(4) ? 3 : 1) : 1 + 2 * rng.below(3);
+    run.disasters = regions == 3 && !one_in(4);
+    run.global = run.disasters && one_in(3);
+    run.places = run.disasters && one_in(2);
+    run.active = run.branches && one_in(3);
+    run.applications = one_in(3);
+    run.transactions = one_in(3);
+    run.feeds = one_in(3);
+    run.event_streams = one_in(3);
+    run.example = one_in(4) ? kExamples[rng.below(std::size(kExamples) - 1)] : "";
+    run.database = one_in(4) ? 1 : 0;
+    run.reactors = one_in(4) ? 3 : 1;
+    return run;
+}
 
 ClusterReport run_cluster(const ClusterRun& run) {
     CHECK(run.nodes >= 1 &&

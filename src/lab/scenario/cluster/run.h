@@ -30,6 +30,9 @@ constexpr std::size_t cluster_nodes(std::uint64_t seed, std::size_t regions) {
     return regions == 1 ? cluster_nodes(seed) : regions * (seed % 2 == 0 ? 3 : 1);
 }
 
+// Returns a run whose size and features are drawn from the seed, each independently of the others.
+ClusterRun mixed_run(std::uint64_t seed);
+
 struct ClusterReport : sim::RunReport {
     std::vector<std::string> unfinished;  // What differs from the directory's plan at the end.
 };

@@ -49,6 +49,12 @@ private:
             bed_.facts.failovers[{failover.id, failover.from}] = failover;
         }
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            for (const directory::Failover& failover : keyspace.failovers) {
+                const time::Duration began = began_.emplace(failover.id, bed_.now()).first->second;
+                if (failover.lossy > 0) {
+                    bed_.facts.first_loss_at = std::min(bed_.facts.first_loss_at, began);
+                }
+            }
             if (std::ranges::count(keyspace.failovers, directory::FailoverCause::kOldDisk,
                                    &directory::Failover::cause) > 0 &&
                 !bed_.facts.disk_was_restored) {
@@ -77,6 +83,7 @@ private:
 
     // The latest epoch of each partition, and its home.
     std::map<std::pair<model::KeyspaceId, model::SlotId>, std::pair<std::uint64_t, GroupId>> homes_;
+    std::map<std::uint64_t, time::Duration> began_;  // By the id of a failover.
     std::uint64_t revision_seen_ = 0;
 };
 

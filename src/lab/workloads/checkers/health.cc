@@ -6,6 +6,7 @@
 //  - Status names stamps that are ahead. Only clocks that no right one has checked may leave any.
 #include "admin/routes/health_checks.h"
 #include "admin/status/cluster_status.h"
+#include "workloads/support/merged_keyspace.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -28,21 +29,27 @@ public:
     using Workload::Workload;
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
-        tasks.spawn("health", watch(running));
+        tasks.spawn("health", watch(running, directory::kDefaultKeyspace, bed_.quiet_from()));
+        if (run_.active) {
+            tasks.spawn("health", watch(running, kMergedKeyspace, merges_end_at(run_)));
+        }
     }
 
     void check_settled(const node::Running& /*leader*/) override {
         const bool may_be_ahead = run_.nodes == 1 || bed_.facts.clocks_misled;
         for (const auto& [node, running] : bed_.up) {
+            if (node == bed_.layout.leaver) {
+                continue;
+            }
             const admin::Verdict verdict = verdict_of(*running);
             if (bed_.dead().contains(node) && admin::disk_trouble(running->probes).empty()) {
                 bed_.violate(
                     fmt::format("the disk of node {} hangs, but /health does not say so", node));
-            } else if (bed_.dead().empty() && has_stamps_ahead() &&
+            } else if (bed_.is_all_healed() && has_stamps_ahead() &&
                        !verdict.text.contains(kStampsAhead)) {
                 bed_.violate(
                     fmt::format("stamps are ahead, but node {} says: {}", node, verdict.text));
-            } else if (bed_.dead().empty() && !verdict.healthy &&
+            } else if (bed_.is_all_healed() && !verdict.healthy &&
                        !(may_be_ahead && verdict.text.starts_with(kStampsAhead)) &&
                        !verdict.text.starts_with("Keyspace 'restored' takes no writes")) {
                 bed_.miss(fmt::format("node {} is not healthy: {}", node, verdict.text));
@@ -65,12 +72,17 @@ private:
     }
 
     // Writes key after key, each until it succeeds, and reads this node's status meanwhile.
-    Task<void> watch(node::Running& running) {
+    Task<void> watch(node::Running& running, std::string_view name, time::Duration until) {
         World& world = running.world;
         time::Duration truthful_at = bed_.now();
-        for (std::uint64_t key = 0; !bed_.is_quiet(); co_await world.sleep_for(500ms)) {
+        for (std::uint64_t key = 0; bed_.now() <= until; co_await world.sleep_for(500ms)) {
+            const auto keyspace = running.directory.state().keyspace_named(name);
+            if (!keyspace) {
+                truthful_at = bed_.now();
+                continue;
+            }
             const auto written = co_await running.coordinator.execute(
-                {.context = {.keyspace = kDefaultKeyspace,
+                {.context = {.keyspace = *keyspace,
                              .budget = time::Budget::starting(world.mono_now(), 2s)},
                  .ops = {{"health" + std::to_string(key % 8), model::Increment{1}}}});
             key += written ? 1 : 0;
@@ -80,8 +92,8 @@ private:
                 truthful_at = bed_.now();
             } else if (bed_.now() - truthful_at > kHealthLiesAfter) {
                 bed_.violate(
-                    fmt::format("node {} reports healthy, but its clients cannot write: {}",
-                                world.node(), written.error().detail));
+                    fmt::format("node {} reports healthy, but its clients cannot write to {}: {}",
+                                world.node(), name, written.error().detail));
             }
         }
     }

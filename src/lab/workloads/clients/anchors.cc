@@ -55,7 +55,7 @@ private:
     audit::Client client_of_any_node(World& world) const {
         const auto send = [&world,
                            node = 1 + world.rng().below(run_.nodes)](admin::HttpQuestion question) {
-            question.endpoint = fmt::format("node-{}:8009", node);
+            question.endpoint = http_endpoint_of({node});
             return admin::http_call(world, std::move(question),
                                     time::Budget::starting(world.mono_now(), kTimeout));
         };
@@ -93,7 +93,7 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_excused() const override { return bed_.facts.disk_was_restored; }
+    [[nodiscard]] bool is_excused() const override { return false; }
 
     base::NodeId auditor_;
     std::vector<audit::Anchor> anchors_;

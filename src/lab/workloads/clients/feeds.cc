@@ -309,8 +309,8 @@ private:
         }
     }
 
-    // A standby that takes over on an old disk loses writes, and the cluster cannot tell which.
-    [[nodiscard]] bool is_excused() const override { return bed_.facts.disk_was_restored; }
+    // A consumer is told of each loss, so its checks hold after one too.
+    [[nodiscard]] bool is_excused() const override { return false; }
 
     std::map<base::NodeId, Consumer> consumers_;
     std::vector<Write> writes_;

@@ -25,16 +25,12 @@ namespace {
 
 constexpr std::string_view kRestoredKeyspace = "restored";
 
-std::string http_of(base::NodeId node) {
-    return fmt::format("node-{}:8009", node.value);
-}
-
 class Restores final : public Transacting {
 public:
     using Transacting::Transacting;
 
     void configure(base::NodeId node, node::AssemblyOptions& options) override {
-        options.http.endpoint = http_of(node);
+        options.http.endpoint = http_endpoint_of(node);
     }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
@@ -99,7 +95,7 @@ private:
 
     admin::CopiesClient copies_of(World& world, std::string_view keyspace) const {
         const auto send = [this, &world](admin::HttpQuestion question) {
-            question.endpoint = http_of({1 + world.rng().below(run_.nodes)});
+            question.endpoint = http_endpoint_of({1 + world.rng().below(run_.nodes)});
             return admin::http_call(world, std::move(question),
                                     time::Budget::starting(world.mono_now(), kTimeout));
         };
@@ -254,9 +250,7 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_excused() const override {
-        return bed_.has_lost_writes() || has_lost_ || bed_.facts.disk_was_restored;
-    }
+    [[nodiscard]] bool is_excused() const override { return bed_.has_lost_writes() || has_lost_; }
 
     base::NodeId client_;
     Attempt attempt_;

@@ -49,7 +49,7 @@ public:
 
     // A failover may admit its loss after a snapshot has noticed it.
     void check() override {
-        if (!missed_.empty() && !has_lost_ && !bed_.facts.disk_was_restored) {
+        if (!missed_.empty() && !has_lost_) {
             bed_.violate(missed_);
         }
     }

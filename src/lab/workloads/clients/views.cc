@@ -132,7 +132,7 @@ private:
     template <class Request>
     Task<bool> call(World& world, admin::Operation<Request, admin::Changed> operation,
                     Request request) {
-        const std::string at = fmt::format("node-{}:8009", 1 + world.rng().below(run_.nodes));
+        const std::string at = http_endpoint_of({1 + world.rng().below(run_.nodes)});
         const auto said =
             co_await admin::http_call(world, admin::question_for(operation, request, at),
                                       time::Budget::starting(world.mono_now(), kTimeout));
@@ -215,7 +215,7 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_excused() const override { return bed_.facts.disk_was_restored; }
+    [[nodiscard]] bool is_excused() const override { return false; }
 
     base::NodeId keeper_;
     std::size_t created_ = 0;

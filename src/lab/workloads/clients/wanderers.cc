@@ -46,6 +46,8 @@ public:
 
 private:
     [[nodiscard]] std::string prefix() const override { return "w"; }
+    // An active keyspace loses the last writes of a region that dies.
+    [[nodiscard]] bool may_have_lost() const override { return !bed_.dead().empty(); }
 
     Task<void> operate(node::Running& running, model::KeyspaceId id) override {
         const directory::State& state = running.directory.state();

@@ -75,8 +75,8 @@ private:
             votes_to_spare += !member.directory_voter ? 0 : struck.contains(member.region) ? -1 : 1;
         }
         ++disasters_;
-        const bool may_last =
-            bed_.dead().empty() && votes_to_spare > 0 && !bed_.layout.replaces_doomed;
+        const bool may_last = may_lose_regions(run_) && bed_.dead().empty() && votes_to_spare > 0 &&
+                              !bed_.layout.replaces_doomed;
         if (run_.nodes > run_.regions.size() && !victims.empty() && bed_.losses_rng.below(3) == 0) {
             strike_in_turn(victims);
         } else if (may_last && rng_.below(16) == 0) {

@@ -83,9 +83,19 @@ void Application::note(std::vector<std::string>& findings, std::string_view what
     }
 }
 
+void Application::violate(std::string_view what) {
+    note(violations_, what);
+    if (!violations_.empty()) {
+        first_violation_at_ = std::min(first_violation_at_, bed_.now());
+    }
+}
+
 void Application::check() {
     bed_.violate(damage_);
     if (is_excused()) {
+        if (first_violation_at_ < bed_.facts.first_loss_at) {
+            bed_.violate(violations_.front());
+        }
         return;
     }
     check_at_end(bed_.is_all_healed());

@@ -1,5 +1,6 @@
 // The base of workloads whose clients check replies against a model. A model does not know which
-// writes a lossy failover has removed, so its findings count only at the end of a run without one.
+// writes a lossy failover has removed, so in a run with one only the findings from before it count
+// (docs/decisions/0065-mixed-swarms.md).
 //
 // A client's machine may crash at any moment, so a client records each request before it sends it.
 #pragma once
@@ -34,7 +35,7 @@ protected:
     static constexpr time::Duration kTimeout = std::chrono::seconds(6);
 
     virtual void check_at_end(bool /*all_healed*/) {}
-    // Whether the findings do not count.
+    // Whether the model may be wrong, because a failover has admitted a loss.
     [[nodiscard]] virtual bool is_excused() const { return bed_.has_lost_writes(); }
 
     // A run has either listeners or queues. Both would cost too much, and listeners keep all groups
@@ -52,13 +53,14 @@ protected:
     world::Task<Replies> ask(RespClient& client, std::vector<Words> requests,
                              time::Duration timeout = kTimeout);
 
-    void violate(std::string_view what) { note(violations_, what); }
+    void violate(std::string_view what);
     void count(const std::string& what, std::uint64_t more = 1) { counts_[what] += more; }
 
 private:
     void note(std::vector<std::string>& findings, std::string_view what) const;
 
     std::vector<std::string> violations_;
+    time::Duration first_violation_at_ = time::Duration::max();
     std::vector<std::string> damage_;  // Unreadable values. Not even a lossy failover allows them.
     std::map<std::string, std::uint64_t> counts_;
 };

@@ -30,11 +30,6 @@ void Depositing::start_on_client(world::Scope& tasks, World& world) {
     tasks.spawn("read_back", read_back(world));
 }
 
-// An active keyspace loses the last writes of a region that dies.
-bool Depositing::is_excused() const {
-    return !bed_.dead().empty() || bed_.facts.disk_was_restored;
-}
-
 base::Result<directory::CreateKeyspace> Depositing::plan(node::Running& running, std::string name,
                                                          std::size_t home) const {
     const directory::State& state = running.directory.state();
@@ -80,6 +75,13 @@ Task<void> Depositing::deposit(World& world) {
             names.push_back(fmt::format("{}{}", prefix(), keys_.size()));
             keys_[names.back()] = Outcome::kUnknown;
             requests.push_back({"SET", names.back(), names.back()});
+            if (run_.lifetimes && world.rng().below(2) == 0) {
+                const bool is_brief = world.rng().below(2) == 0 && !is_late();
+                requests.back().insert(requests.back().end(), {"EX", is_brief ? "2" : "90000"});
+                if (is_brief) {
+                    brief_.insert(names.back());
+                }
+            }
         }
         if (is_pair) {
             requests.insert(requests.begin(), {"MULTI"});
@@ -110,13 +112,22 @@ Task<void> Depositing::read_back(World& world) {
         auto value = replies.back()->items.begin();
         for (const auto& [key, outcome] : keys_) {
             const bool is_there = (value++)->text == key;
-            if (outcome != Outcome::kUnknown && is_there != (outcome == Outcome::kAnswered)) {
-                violate(key + (is_there ? " was refused, and is there"
-                                        : " was acknowledged, and is lost"));
+            const bool is_gone = outcome == Outcome::kRefused || brief_.contains(key);
+            if (is_there && is_gone) {
+                violate(key + " was refused or has expired, and is there");
+            } else if (!is_there && !is_gone && outcome == Outcome::kAnswered && !may_have_lost()) {
+                violate(key + " was acknowledged, and is lost");
             }
             count("deposits found", is_there ? 1 : 0);
         }
+        is_read_back_ = true;
         break;
+    }
+}
+
+void Depositing::check_at_end(bool all_healed) {
+    if (all_healed && !keys_.empty() && !is_read_back_) {
+        violate(fmt::format("keyspace {} answers no strong read at the end", keyspace_));
     }
 }
 

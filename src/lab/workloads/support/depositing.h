@@ -1,6 +1,6 @@
 // The base of workloads in which an operator does something to a keyspace of its own. Meanwhile
 // clients at all nodes write each key once, alone or in a transaction. In the end one reads them
-// all: each acknowledged key must be there, and no refused one.
+// all: each acknowledged key must be there, and no refused or expired one.
 #pragma once
 
 #include "workloads/support/application.h"
@@ -26,7 +26,9 @@ protected:
                                                                std::string name,
                                                                std::size_t home) const;
     [[nodiscard]] bool is_late() const { return bed_.now() > run_.length * 3 / 5; }
-    [[nodiscard]] bool is_excused() const override;
+    // The keyspace fails over only without loss, whatever happens to the default one.
+    [[nodiscard]] bool is_excused() const final { return false; }
+    [[nodiscard]] virtual bool may_have_lost() const { return false; }
 
     bool stays_empty_ = false;  // While this is set, clients write nothing.
 
@@ -34,9 +36,12 @@ private:
     world::Task<void> tend(node::Running& running);
     world::Task<void> deposit(world::World& world);
     world::Task<void> read_back(world::World& world);
+    void check_at_end(bool all_healed) final;
 
     std::string keyspace_;
     std::map<std::string, Outcome> keys_;
+    std::set<std::string> brief_;  // These keys expire long before the end.
+    bool is_read_back_ = false;
 };
 
 }  // namespace distkv::workloads

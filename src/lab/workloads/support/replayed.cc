@@ -34,6 +34,11 @@ void Replayed::apply(const RespValue& change) {
     }
     for (const RespValue& element : member_of(change, "elements").items) {
         const RespValue& values = element.items.at(1);
+        if (element.items.size() > 2) {
+            expiring.insert(element.items[0].text);
+        } else {
+            expiring.erase(element.items[0].text);
+        }
         if (values.kind == RespValue::Kind::kNull) {
             elements.erase(element.items[0].text);
         } else {
@@ -60,7 +65,11 @@ bool Replayed::equals(const RespValue& found) const {
         return found.integer == (type == "stream" ? std::ssize(elements) : type != "none");
     }
     const std::size_t step = type == "hash" || type == "zset" ? 2 : 1;
-    if (found.items.size() != step * elements.size()) {
+    std::set<std::string> expired = expiring;
+    for (std::size_t i = 0; i < found.items.size(); i += step) {
+        expired.erase(found.items[i].text);
+    }
+    if (found.items.size() != step * (elements.size() - expired.size())) {
         return false;
     }
     auto in_order = elements.begin();

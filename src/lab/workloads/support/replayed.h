@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 
@@ -21,6 +22,7 @@ struct Replayed {
     bool expires = false;
     std::string value = {};
     std::map<std::string, std::string> elements = {};
+    std::set<std::string> expiring = {};  // These elements may be gone before the feed says so.
 
     void apply(const wire::RespValue& change);
     // Returns the command whose reply equals() judges.

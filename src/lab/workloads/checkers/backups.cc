@@ -1,0 +1,244 @@
+// After the run, an operator backs up each keyspace with its children, by the code of `distkv
+// backup`, and restores it under another name. The copy must answer each read as the original does.
+//
+// The original is the only model, so no failover excuses a difference. Its keys may still expire,
+// so it is read before and after, and the answers that have not changed are compared.
+//
+// Status is judged too. If a node says that the cluster is healthy, its client can write to the
+// keyspace, and the backup and the restore succeed.
+#include <algorithm>
+#include <numeric>
+
+#include "admin/status/cluster_status.h"
+#include "backup/restore.h"
+#include "backup/run.h"
+#include "workloads/support/application.h"
+
+namespace distkv::workloads {
+
+using base::Errc;
+using base::NodeId;
+using base::Result;
+using wire::RespValue;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kOperatorPatience = 40s;  // Longer than a node tries a request.
+constexpr time::Duration kExpiriesDifferBy = 2s;   // Between two leaders whose clocks are right.
+
+// What a client can see of a key K of each type.
+constexpr std::pair<std::string_view, std::string_view> kReadsByType[] = {
+    {"string", "GET K"},
+    {"string", "SIBLINGS GET K"},
+    {"hash", "HGETALL K"},
+    {"set", "SMEMBERS K"},
+    {"zset", "ZRANGE K 0 -1 WITHSCORES"},
+    {"list", "LRANGE K 0 -1"},
+    {"stream", "XRANGE K - +"},
+    {"stream", "XINFO GROUPS K"},
+    {"remove-wins-set", "RWSET MEMBERS K"},
+    {"flag", "FLAG GET K"}};
+
+class MemoryPlace final : public backup::Place {
+public:
+    Result<void> put(const std::string& path, base::Bytes bytes) override {
+        files_[path] = std::move(bytes);
+        return {};
+    }
+    Result<base::Bytes> get(const std::string& path) override {
+        if (!files_.contains(path)) {
+            return base::fail(Errc::kNotFound, "there is no file " + path);
+        }
+        return files_.at(path);
+    }
+    Result<void> remove(const std::string& path) override {
+        files_.erase(path);
+        return {};
+    }
+    Result<Words> list(const std::string& folder) override {
+        std::set<std::string> names;
+        for (const auto& [path, bytes] : files_) {
+            if (path.starts_with(folder)) {
+                const std::size_t last = std::min(path.find('/', folder.size()), path.size());
+                names.insert(path.substr(folder.size(), last + 1 - folder.size()));
+            }
+        }
+        return Words(names.begin(), names.end());
+    }
+
+private:
+    std::map<std::string, base::Bytes> files_;
+};
+
+// Leaves out what a restore need not keep: the order of unordered elements, and causal contexts.
+std::string kept_part_of(const Words& read, const RespValue& reply) {
+    const std::string& verb = read.front();
+    if (verb != "HGETALL" && verb != "SMEMBERS" && verb != "RWSET" && verb != "SIBLINGS") {
+        return to_string(reply);
+    }
+    const std::vector<RespValue>& items =
+        verb == "SIBLINGS" ? reply.items.at(1).items : reply.items;
+    std::multiset<std::string> sorted;
+    for (std::size_t i = 0; i < items.size(); i += verb == "HGETALL" ? 2 : 1) {
+        sorted.insert(to_string(items[i]) + (verb == "HGETALL" ? to_string(items.at(i + 1)) : ""));
+    }
+    return std::accumulate(sorted.begin(), sorted.end(), std::string());
+}
+
+// Returns the reads that an answer leads to, from a page of keys down to the lifetime of a field.
+std::vector<Words> reads_after(const Words& read, const RespValue& reply) {
+    std::vector<Words> reads;
+    if (read[0] == "SCAN") {
+        for (const RespValue& key : reply.items.at(1).items) {
+            reads.push_back({"TYPE", key.text});
+            reads.push_back({"PEXPIRETIME", key.text});
+        }
+        if (reply.items[0].text != "0") {
+            reads.push_back({"SCAN", reply.items[0].text, "COUNT", "300"});
+        }
+    }
+    for (const auto& [type, words] : kReadsByType) {
+        if (read[0] == "TYPE" && reply.text == type) {
+            std::ranges::replace(reads.emplace_back(split(words)), "K", read[1]);
+        }
+    }
+    if (read[0] == "HGETALL" && !reply.items.empty()) {
+        Words& lifetimes = reads.emplace_back(
+            Words{"HPEXPIRETIME", read[1], "FIELDS", std::to_string(reply.items.size() / 2)});
+        for (std::size_t i = 0; i < reply.items.size(); i += 2) {
+            lifetimes.push_back(reply.items[i].text);
+        }
+        std::sort(lifetimes.begin() + 4, lifetimes.end());
+    }
+    return reads;
+}
+
+class Backups final : public Workload {
+public:
+    using Workload::Workload;
+
+    void configure(NodeId node, node::AssemblyOptions& options) override {
+        options.http.endpoint = http_endpoint_of(node);
+    }
+
+    void start_afterwards(world::Scope& tasks, World& world) override {
+        const directory::State& state = *bed_.newest_directory();
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            if (keyspace.state != directory::KeyspaceState::kActive || !keyspace.view.empty() ||
+                !keyspace.prefix.empty() || keyspace.name.starts_with('_') ||
+                keyspace.access != model::Access::kReadWrite) {
+                continue;
+            }
+            std::vector<NodeId> nodes;
+            for (const auto& [node, member] : state.contents().members) {
+                if (bed_.up.contains(node) && !member.is_removed() && !bed_.dead().contains(node) &&
+                    keyspace.pin.allows(member.region)) {
+                    nodes.push_back(node);
+                }
+            }
+            if (!nodes.empty()) {
+                tasks.spawn("backup",
+                            judge(world, nodes[world.rng().below(nodes.size())], keyspace.name));
+            }
+        }
+    }
+
+private:
+    using Answers = std::map<Words, std::string>;
+
+    Task<void> judge(World& world, NodeId node, std::string keyspace) {
+        const node::Running& running = *bed_.up.at(node);
+        const admin::Verdict verdict =
+            admin::verdict_on(admin::gather_status(running.directory.state(), running.probes));
+        const Result<void> done = co_await copy_and_compare(world, node, keyspace);
+        ++bed_.counter(done ? "backups compared" : "backups that failed as status had warned");
+        if (!done && run_.story) {
+            run_.story(fmt::format("no backup of {}: {}; status: {}", keyspace, done.error().detail,
+                                   verdict.text));
+        }
+        if (!done && verdict.healthy) {
+            bed_.violate(fmt::format("node {} reports healthy, but keyspace {} fails: {}", node,
+                                     keyspace, done.error().detail));
+        }
+    }
+
+    Task<Result<void>> copy_and_compare(World& world, NodeId node, std::string keyspace) {
+        admin::Calls calls(world, [&world, node](admin::HttpQuestion question) {
+            question.endpoint = http_endpoint_of(node);
+            return admin::http_call(world, std::move(question),
+                                    time::Budget::starting(world.mono_now(), kOperatorPatience));
+        });
+        const backup::Archive archive{.place = std::make_unique<MemoryPlace>(),
+                                      .region = bed_.layout.regions.at(node)};
+        const backup::Teller teller;
+        const std::string copy = keyspace + "-again";
+        RespClient client(world);
+        CO_TRY(co_await client.connect(bed_.layout.endpoints[node.value - 1], kOperatorPatience));
+        CO_TRY(co_await client.ask(split("SELECT " + keyspace), kOperatorPatience));
+        for (const char* const write : {"SET last:a 1 EX 9000", "SET last:b 2", "SET last:c 3"}) {
+            CO_TRY(co_await client.ask(split(write), kOperatorPatience));
+        }
+        Answers before = CO_TRY(co_await read_everything(client, keyspace));
+        const backup::RunOptions what{.keyspace = keyspace};
+        const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, teller));
+        // The clients of event streams archive events without a file that a backup could have.
+        if (!saved.lacks.empty() && !saved.lacks.contains("lacks the archived events")) {
+            co_return base::fail(Errc::kInvalid, saved.lacks);
+        }
+        const backup::RestoreOptions where{.keyspace = keyspace, .as = copy};
+        CO_TRY(co_await backup::restore(calls, archive, where, teller));
+        Answers restored = CO_TRY(co_await read_everything(client, copy));
+        co_await world.sleep_for(kExpiriesDifferBy);
+        Answers after = CO_TRY(co_await read_everything(client, keyspace));
+        for (const auto& [read, answer] : restored) {
+            if (read[0] == "TYPE") {
+                before.try_emplace(read);  // The copy may have a key too many.
+            }
+        }
+        for (const auto& [read, answer] : before) {
+            if (after[read] == answer && restored[read] != answer) {
+                bed_.violate(
+                    fmt::format("a restore of {} answers {} {} .. {} with '{:.200}', not '{:.200}'",
+                                keyspace, read[0], read[1], read.back(), restored[read], answer));
+                break;
+            }
+            bed_.counter("answers of restores compared") += after[read] == answer ? 1 : 0;
+        }
+        co_return Result<void>();
+    }
+
+    // No scan lists an escrow counter, so the one of clients/escrow.cc is read by its name.
+    static Task<Result<Answers>> read_everything(RespClient& client, std::string keyspace) {
+        CO_TRY(co_await client.ask(split("SELECT " + keyspace), kOperatorPatience));
+        Answers answers;
+        std::vector<Words> next{split("SCAN 0 COUNT 300"), split("BCOUNTER GET stock")};
+        while (!next.empty()) {
+            const std::vector<Words> reads = std::exchange(next, {});
+            const Replies replies = co_await client.ask_all(reads, kOperatorPatience);
+            for (std::size_t i = 0; i < reads.size(); ++i) {
+                const bool is_scan = reads[i][0] == "SCAN";
+                if (!replies[i] && !is_scan && outcome_of(replies[i]) == Outcome::kAnswered) {
+                    answers[reads[i]] = split(replies[i].error().detail).at(0);
+                    continue;
+                }
+                const RespValue reply = CO_TRY(replies[i]);
+                std::ranges::move(reads_after(reads[i], reply), std::back_inserter(next));
+                if (!is_scan) {
+                    answers[reads[i]] = kept_part_of(reads[i], reply);
+                }
+            }
+        }
+        co_return answers;
+    }
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_backups(Testbed& bed) {
+    return std::make_unique<Backups>(bed);
+}
+
+}  // namespace distkv::workloads
