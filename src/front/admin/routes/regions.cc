@@ -25,8 +25,10 @@ Task<Result<RegionList>> list_regions(const Parts& parts, NoFields /*request*/, 
     meanwhile.spawn("links", ask_for_links());
     const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
     co_await meanwhile.join();
-    RegionList list = region_list(parts.state(), reports,
-                                  [&parts](base::NodeId node) { return parts.probes.is_up(node); });
+    RegionList list = region_list(parts.state(), reports, [&parts](base::NodeId node) {
+        return parts.probes.is_up(node) &&
+               !parts.probes.conditions_of(node).has(control::Condition::kDiskHangs);
+    });
     for (RoundTrip& trip : list.round_trips) {
         for (const RoundTrip& link : links) {
             if (std::minmax(link.from, link.to) == std::minmax(trip.from, trip.to)) {
