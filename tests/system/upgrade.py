@@ -9,7 +9,8 @@ than the old one, it is told to know the made-up level (model/feature_level.h).
 
 All nodes get the present program, go back to the old one, and get the present one for good. Then the
 level rises, and a return is refused. After each restart, every load must succeed through every node.
-After each phase, all that was ever written is judged.
+After each phase, all that was ever written is judged. While the programs are mixed, each makes a backup
+that the other restores.
 """
 import collections
 import concurrent.futures
@@ -341,6 +342,24 @@ class Upgrade:
         home = ages.pop(get(node, f"/v1/keyspaces/{FOLLOWED}")["home"])
         self.met |= {(*home, *follower) for follower in ages.values() if len(home) == len(follower) == 1}
 
+    def back_up_and_restore(self, saver, restorer):
+        """Each sample must come through a backup, and a scan must find each key of the copy once."""
+        for name in KEYSPACES:
+            copy = f"{name}-{saver.number}"
+            with tempfile.TemporaryDirectory() as place:
+                distkv(f"127.0.0.1:{saver.http}", f"backup run {place} --keyspace {name}")
+                distkv(f"127.0.0.1:{restorer.http}", f"restore {place} --as {copy}")
+            link, cursor, keys = connect(restorer, copy), None, []
+            eventually(f"the restore of {name} has the data of all types", lambda: [
+                (words, said) for keyspace, words, wanted in self.samples
+                if keyspace == name and (said := link.ask(shlex.split(words))) != wanted])
+            while cursor != "0":
+                _, cursor, (_, *page) = link.ask(["SCAN", cursor or "0", "COUNT", "300"])
+                keys += page
+            expect(f"{name} is saved through node {saver.number}, and restored with {len(keys)} keys",
+                   sorted(keys) == sorted(link.ask(["KEYS", "*"])[1:]))
+            distkv(f"127.0.0.1:{restorer.http}", f"keyspace drop {copy} --yes")
+
     def return_too_late(self, node):
         new = self.runs[node]
         wait("the node remembers the level",
@@ -417,6 +436,9 @@ def main(stack, folder, old_program=None):
     with upgrade.phase(f"They are upgraded for good, to level {new.level}"):
         for node in nodes:
             upgrade.replace(node, new)
+            if node is nodes[len(nodes) // 2]:
+                upgrade.back_up_and_restore(nodes[0], nodes[-1])
+                upgrade.back_up_and_restore(nodes[-1], nodes[0])
         upgrade.return_too_late(nodes[1])
     upgrade.check.judge()
     expect("each program has been the home of the other", upgrade.met >= {(True, False), (False, True)})
