@@ -7,6 +7,7 @@ RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # of the swarm of groups; half as many
 CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # of the swarm of whole nodes
 PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # of those in three regions
 DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # of those that lose whole regions
+MIXED_SEEDS=${DISTKV_SIM_MIXED_SEEDS:-100}  # of those that draw their own features
 TXN_SEEDS=${DISTKV_SIM_TXN_SEEDS:-40}  # of those with transactions; half as many with disasters
 SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last.
 
@@ -90,26 +91,26 @@ strict_swarm() {
 # has_counted NAME FIGURE: a checker whose reads all fail finds no violation either.
 has_counted() { tail -n 1 "build/sim/$1.json" | grep "\"$2\":[1-9]" >/dev/null || die "the swarm $1 has no $2"; }
 
-# The deep test has more seeds of each kind.
+# The deep test has more seeds, and a swarm for each feature.
 step_swarm() {
     swarm short-raft 10 raft --voters 3 --for "$SIM_FOR"
-    swarm short-cluster 2 cluster
-    swarm short-disasters 2 cluster --regions 3 --disasters
-    swarm short-lifetimes 4 cluster --lifetimes --for 1m
-    swarm short-txn 2 cluster --transactions
-    swarm short-txn-disasters 2 cluster --transactions --regions 3 --disasters
-    feature_swarms 2
+    mixed_swarm 8
 }
-# feature_swarms SEEDS
-feature_swarms() {
-    swarm lone-active "$1" cluster --active --regions 3 --nodes-per-region 1
-    swarm events "$1" cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
-    swarm journals "$1" cluster --feeds --event-streams
-    swarm places "$1" cluster --global --places --regions 3 --nodes-per-region 1 --disasters
+# mixed_swarm SEEDS
+mixed_swarm() {
+    swarm mixed "$1" cluster --mixed
+    has_counted mixed "answers of restores compared"
+    has_counted mixed "starts with a wrong clock"
+}
+step_mixed_swarm() { mixed_swarm "$MIXED_SEEDS"; }
+step_feature_swarm() {
+    swarm lone-active "$PLANET_SEEDS" cluster --active --regions 3 --nodes-per-region 1
+    swarm events "$PLANET_SEEDS" cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
+    swarm journals "$PLANET_SEEDS" cluster --feeds --event-streams
+    swarm places "$PLANET_SEEDS" cluster --global --places --regions 3 --nodes-per-region 1 --disasters
     has_counted journals "journals verified"
     has_counted places "deposits found"
 }
-step_feature_swarm() { feature_swarms "$PLANET_SEEDS"; }
 step_raft_swarm() {
     strict_swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
     strict_swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"

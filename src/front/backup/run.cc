@@ -9,6 +9,7 @@
 #include "backup/facts.h"
 #include "base/format.h"
 #include "base/log.h"
+#include "base/mutant.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/archive.h"
 #include "model/hidden.h"
@@ -335,6 +336,9 @@ private:
     }
 
     Result<void> take(const model::Change& change, Writer& writer) {
+        if (MUTANT(backup_omits_hidden_keys) && model::is_hidden(change.key)) {
+            return {};
+        }
         if (change.event == service::kOmittedEvent) {
             omit("key", change.key, change.value.value_or(""));
             return {};

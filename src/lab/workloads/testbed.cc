@@ -44,6 +44,10 @@ bool Testbed::has_lost_writes() const {
     return std::ranges::any_of(facts.failovers, [](const auto& at) { return at.second.lossy > 0; });
 }
 
+bool Testbed::knew_the_time() const {
+    return !planet.stage().walls_erred() || (run.nodes > 1 && !facts.clocks_misled);
+}
+
 void Testbed::bury(NodeId node) {
     if (dead_.insert(node).second) {
         after({}, [this, node] { planet.node(node).crash(); });

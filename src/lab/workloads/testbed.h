@@ -102,6 +102,8 @@ public:
     [[nodiscard]] bool is_all_healed() const;
     // Returns whether a failover has admitted a loss. Clients may then see writes vanish.
     [[nodiscard]] bool has_lost_writes() const;
+    // Returns whether each wrong clock was compared with a right one. A single node has no other.
+    [[nodiscard]] bool knew_the_time() const;
 
     // Kills the node for good. If its machine restarts, it runs nothing.
     void bury(base::NodeId node);

@@ -302,6 +302,14 @@ TEST(PlantedBugs, ASessionThatForgetsWhatItHasReadIsNoticed) {
     EXPECT_TRUE(is_noticed("resp_sessions_forget_reads", slow_disks_down, "monotonic reads"));
 }
 
+TEST(PlantedBugs, ABackupWithoutAnEscrowCounterIsNoticed) {
+    expect_caught("backup_omits_hidden_keys", "answers BCOUNTER GET", 3, [](std::uint64_t number) {
+        ClusterRun run = planet_of((6 * number) - 3, true);  // These seeds keep the mode active.
+        run.active = run.is_mixed = true;
+        return run_cluster(run);
+    });
+}
+
 TEST(PlantedBugs, RepliesThatBelongToOtherCommandsAreNoticed) {
     const base::PlantedBug bug("resp_replies_out_of_order");
     EXPECT_NE(lines(run_cluster(run_of(3, true)).violations), "");

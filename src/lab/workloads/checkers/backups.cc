@@ -5,7 +5,8 @@
 // so it is read before and after, and the answers that have not changed are compared.
 //
 // Status is judged too. If a node says that the cluster is healthy, its client can write to the
-// keyspace, and the backup and the restore succeed.
+// keyspace. If it can, the backup and the restore succeed, even while a region is dead. Only stamps
+// that are ahead of the time may keep a backup from succeeding, and status must then warn.
 #include <algorithm>
 #include <numeric>
 
@@ -153,19 +154,39 @@ private:
         const node::Running& running = *bed_.up.at(node);
         const admin::Verdict verdict =
             admin::verdict_on(admin::gather_status(running.directory.state(), running.probes));
-        const Result<void> done = co_await copy_and_compare(world, node, keyspace);
+        RespClient client(world);
+        const Result<Answers> before = co_await write_and_read(client, node, keyspace);
+        Result<void> done;
+        if (before) {
+            done = co_await copy_and_compare(world, client, node, keyspace, *before);
+        } else {
+            done = std::unexpected(before.error());
+        }
         ++bed_.counter(done ? "backups compared" : "backups that failed as status had warned");
         if (!done && run_.story) {
             run_.story(fmt::format("no backup of {}: {}; status: {}", keyspace, done.error().detail,
                                    verdict.text));
         }
-        if (!done && verdict.healthy) {
-            bed_.violate(fmt::format("node {} reports healthy, but keyspace {} fails: {}", node,
-                                     keyspace, done.error().detail));
+        if (!done && (verdict.healthy || (before && !verdict.text.contains("stamps ahead")))) {
+            bed_.violate(fmt::format(
+                "keyspace {} cannot be {} through node {}: {}; status says: {}", keyspace,
+                before ? "saved and restored" : "used", node, done.error().detail, verdict.text));
         }
     }
 
-    Task<Result<void>> copy_and_compare(World& world, NodeId node, std::string keyspace) {
+    Task<Result<Answers>> write_and_read(RespClient& client, NodeId node, std::string keyspace) {
+        CO_TRY(co_await client.connect(bed_.layout.endpoints[node.value - 1], kOperatorPatience));
+        CO_TRY(co_await client.ask(split("SELECT " + keyspace), kOperatorPatience));
+        for (const char letter :
+             std::string_view("abcdefgh")) {  // Each quarter of the slots has two.
+            CO_TRY(co_await client.ask(split(fmt::format("SET {} 1 EX 9000", letter)),
+                                       kOperatorPatience));
+        }
+        co_return co_await read_everything(client, keyspace);
+    }
+
+    Task<Result<void>> copy_and_compare(World& world, RespClient& client, NodeId node,
+                                        std::string keyspace, Answers before) {
         admin::Calls calls(world, [&world, node](admin::HttpQuestion question) {
             question.endpoint = http_endpoint_of(node);
             return admin::http_call(world, std::move(question),
@@ -175,13 +196,6 @@ private:
                                       .region = bed_.layout.regions.at(node)};
         const backup::Teller teller;
         const std::string copy = keyspace + "-again";
-        RespClient client(world);
-        CO_TRY(co_await client.connect(bed_.layout.endpoints[node.value - 1], kOperatorPatience));
-        CO_TRY(co_await client.ask(split("SELECT " + keyspace), kOperatorPatience));
-        for (const char* const write : {"SET last:a 1 EX 9000", "SET last:b 2", "SET last:c 3"}) {
-            CO_TRY(co_await client.ask(split(write), kOperatorPatience));
-        }
-        Answers before = CO_TRY(co_await read_everything(client, keyspace));
         const backup::RunOptions what{.keyspace = keyspace};
         const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, teller));
         // The clients of event streams archive events without a file that a backup could have.

@@ -302,7 +302,7 @@ private:
             if (const auto& events = streams_[i].at_end) {
                 check_appends(i, *events);
                 check_states(streams_[i], *events);
-            } else if (all_healed && is_calm_run(run_) && !run_.disasters) {
+            } else if (all_healed) {
                 violate("an event stream could not be read");
             }
         }

@@ -303,7 +303,7 @@ private:
                 check_writes(consumer);
             }
             count("feeds read to their end", consumer.has_all ? 1 : 0);
-            if (all_healed && is_calm_run(run_) && !run_.disasters && !consumer.has_all) {
+            if (all_healed && !consumer.has_all) {
                 violate("a feed has not come to its end");
             }
         }

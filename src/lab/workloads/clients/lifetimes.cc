@@ -15,6 +15,7 @@ constexpr std::uint64_t kHashesPerMachine = 3;
 constexpr std::string_view kRunAndShowFields = R"(
     local hash, time = KEYS[#KEYS], redis.call('TIME')
     redis.call('EXISTS', KEYS[1])
+    local before = table.concat(redis.call('HKEYS', hash))
     redis.call(ARGV[1], hash, unpack(ARGV, 2))
     local names = redis.call('HKEYS', hash)
     table.sort(names)
@@ -23,7 +24,7 @@ constexpr std::string_view kRunAndShowFields = R"(
         shown = shown .. string.format(' %s=%s@%.0f', name, redis.call('HGET', hash, name),
                                        redis.call('HPEXPIRETIME', hash, 'FIELDS', 1, name)[1])
     end
-    return {time[1] * 1000 + math.floor(time[2] / 1000), shown})";
+    return {time[1] * 1000 + math.floor(time[2] / 1000), shown, before})";
 
 struct FieldStep {
     enum Kind : std::uint8_t { kSet, kSetFor, kAdd, kExpire, kPersist, kRemove, kRead };
@@ -121,6 +122,12 @@ private:
         const auto reply = co_await ask_last(client, {std::move(script)});
         if (reply) {
             const std::int64_t now_ms = reply->items.at(0).integer;
+            // A wrong time that no other clock has checked may have come and gone between two
+            // steps.
+            std::erase_if(hash.fields, [&](const auto& field) {
+                return !bed_.knew_the_time() && field.second.expires_ms != ExpiringHash::kStays &&
+                       !reply->items.at(2).text.contains(field.first);
+            });
             count("fields expired", hash.take(step, now_ms));
             if (const std::string& shown = reply->items.at(1).text; shown != hash.shown()) {
                 violate(fmt::format("at {} ms, {} leaves the fields '{}'; the model says '{}'",
