@@ -1,5 +1,6 @@
 #include "resp/rights.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "resp/error_text.h"
@@ -21,6 +22,26 @@ constexpr time::Duration kStrangerSilenceMax = std::chrono::seconds(10);
 bool is_for_strangers(const Command& command) {
     return command.name == "auth" || command.name == "hello" || command.name == "quit" ||
            command.name == "reset";
+}
+
+// A client may send the next commands before it has the answer to one of these. If it is refused
+// for a reason that passes, they would run outside their transaction, or in another keyspace.
+bool governs_later_commands(const Command& command) {
+    constexpr ByteView kNames[] = {"multi", "begin", "watch", "select", "consistency", "session"};
+    return std::ranges::count(kNames, command.name) > 0;
+}
+
+Result<void> log_in_by_connection(RespService& service, Connection& client) {
+    if (!client.login) {
+        log_in(service, client,
+               TRY(service.logins().by_connection(client.certified_name, client.peer)));
+    }
+    return {};
+}
+
+Result<void> refuse_stranger(const base::Error& why) {
+    return refuse(why.code == base::Errc::kNotFound ? "NOAUTH " + why.detail
+                                                    : error_text(why, false));
 }
 
 bool keeps_subscriptions(Connection& client) {
@@ -75,17 +96,8 @@ std::string deny(RespService& service, const Connection& client, const commands:
 }
 
 Result<void> recognise(RespService& service, Connection& client) {
-    if (client.login) {
-        return {};
-    }
-    auto login = service.logins().by_connection(client.certified_name, client.peer);
-    if (!login) {
-        return refuse(login.error().code == base::Errc::kNotFound
-                          ? "NOAUTH " + login.error().detail
-                          : error_text(login.error(), false));
-    }
-    log_in(service, client, *std::move(login));
-    return {};
+    const Result<void> known = log_in_by_connection(service, client);
+    return known ? known : refuse_stranger(known.error());
 }
 
 void start_afresh(RespService& service, Connection& client) {
@@ -101,7 +113,11 @@ Result<void> check_rights(RespService& service, Connection& client, const Comman
     if (is_for_strangers(command)) {
         return {};
     }
-    TRY(recognise(service, client));
+    if (const Result<void> known = log_in_by_connection(service, client); !known) {
+        client.closing =
+            known.error().code == base::Errc::kRetry && governs_later_commands(command);
+        return refuse_stranger(known.error());
+    }
     const auto denial = client.permit.check(command_table(), command, words);
     return denial ? refuse(deny(service, client, *denial)) : Result<void>();
 }

@@ -87,6 +87,18 @@ TEST(Rights, ALongRequestToANodeThatStartsIsNoProtocolError) {
     });
 }
 
+TEST(Rights, CommandsDoNotRunWithoutTheOneThatGovernsThem) {
+    talk([](Stage& stage, Client&) -> Task<void> {
+        for (const char* const first : {"MULTI", "BEGIN", "WATCH k", "SELECT 1"}) {
+            stage.service.users().forget();
+            Client client = co_await stage.connect();
+            EXPECT_TRUE((co_await client.ask(first)).starts_with("(error) TRYAGAIN"));
+            stage.service.users().adopt({}, {});
+            EXPECT_EQ(co_await client.ask("SET k v"), "(error) closed") << first;
+        }
+    });
+}
+
 TEST(Rights, EveryCommandIsRefusedAfterAWrongPassword) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         EXPECT_EQ(co_await admin.ask("ACL SETUSER default >pw"), "OK");

@@ -207,6 +207,8 @@ void select(Turn& turn) {
     auto found = turn.service.cluster().find_keyspace(name);
     if (!found) {
         turn.out.error(error_text(found.error(), false));
+        // Commands that are already on their way must not run in the keyspace from before.
+        turn.client.closing = found.error().code == base::Errc::kRetry;
         return;
     }
     const auto now = keyspace_of(turn);
