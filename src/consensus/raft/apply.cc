@@ -17,7 +17,7 @@ void Core::commit_to(std::uint64_t index) {
         uncommitted_.pop_front();
     }
     const std::optional<std::uint64_t> change = log_.change_above(membership_index_);
-    if (change && *change <= index) {
+    if (is_guarded() || (change && *change <= index)) {
         commit_dirty_ = true;
     }
 }

@@ -208,6 +208,9 @@ bool Core::settle_terms(const Message& m) {
         if (comes_from_leader && role_ == Role::kLeader) {
             return false;  // There is one leader a term (5.2), and it is this one.
         }
+        if (comes_from_leader && has_diverged()) {
+            return false;
+        }
         if (comes_from_leader && (leader_ != m.from || role_ != Role::kFollower)) {
             become_follower(m.term, m.from);
         }

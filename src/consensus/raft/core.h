@@ -112,6 +112,16 @@ public:
     // Also shortens running timers that would wait longer than the new timeouts.
     void set_timeouts(const time::Timeouts& timeouts);
 
+    // A voter on an older copy of its disk can help to elect a leader that lacks committed entries.
+    // A *guarded* replica that has those entries notices this, and keeps them (guard.cc). Pass the
+    // wall time to turn the guard on, and nullopt to turn it off.
+    void set_guard(time::MonoTime now, std::optional<time::WallTime> wall);
+    [[nodiscard]] bool is_guarded() const { return wall_offset_.has_value(); }
+    // Whether the leader of this term lacks what is committed here. The replica then ignores it.
+    [[nodiscard]] bool has_diverged() const { return diverged_in_ == hard_state_.term; }
+    // The owner calls this if a snapshot shows it. The core cannot look into one.
+    void diverge();
+
     [[nodiscard]] Status status() const;
     [[nodiscard]] Role role() const { return role_; }
     [[nodiscard]] std::uint64_t term() const { return hard_state_.term; }
@@ -261,6 +271,11 @@ private:
     void reject_append(const Message& m);
     void check_repaired();
 
+    // guard.cc
+    [[nodiscard]] std::uint64_t next_term();
+    [[nodiscard]] bool contradicts(Position theirs) const;
+    [[nodiscard]] std::uint64_t presumed_match() const;
+
     // replicate.cc
     void take_append_answer(const Message& m);
     void take_match(Progress& progress, std::uint64_t index);
@@ -325,7 +340,7 @@ private:
     std::deque<Flight> flights_;
     std::deque<Held> held_;
     bool promise_dirty_ = false;
-    bool commit_dirty_ = false;     // The commit index newly covers a membership entry.
+    bool commit_dirty_ = false;     // The commit index must become durable.
     std::uint64_t asked_last_ = 0;  // Entries up to here were handed to the storage.
     std::uint64_t durable_last_ = 0;
     HardState durable_;
@@ -352,6 +367,9 @@ private:
     std::uint64_t verified_ = 0;  // Up to here the log matches that of this term's leader.
     std::map<std::uint64_t, FollowerRead> follower_reads_;
     std::uint64_t next_context_ = 0;
+
+    std::optional<time::Duration> wall_offset_;  // If guarded: the wall time minus now_.
+    std::optional<std::uint64_t> diverged_in_;   // A term.
 
     // State of leaders.
     std::map<ReplicaId, Progress> progress_;

@@ -42,7 +42,7 @@ void Core::become_follower(std::uint64_t term, ReplicaId leader) {
         hard_state_.vote = kNobody;
         promise_changed();
         held_.clear();
-        verified_ = hard_state_.commit;  // Every later leader has the committed entries.
+        verified_ = presumed_match();
     }
     role_ = Role::kFollower;
     leader_ = leader;
@@ -106,11 +106,11 @@ void Core::begin_vote(Role role, bool forced) {
     votes_.clear();
     const bool pre = role == Role::kPreCandidate;
     if (!pre) {
-        hard_state_.term += 1;
+        hard_state_.term = next_term();
         hard_state_.vote = options_.id;
         promise_changed();
         held_.clear();
-        verified_ = hard_state_.commit;
+        verified_ = presumed_match();
         stamp_floor_ = hard_state_.ceiling;
     }
     wait_for_election();

@@ -16,12 +16,17 @@ void Core::take_append(Message& m) {
     if (snapshot_ || (refused_ && !m.entries.empty())) {
         return;  // The leader will resend it.
     }
+    const auto differs = [this](const Entry& entry) { return contradicts(entry.position()); };
+    if (is_guarded() && (contradicts(m.at) || std::ranges::any_of(m.entries, differs))) {
+        diverge();
+        return;
+    }
     const std::uint64_t matched = m.at.index + m.entries.size();
     if (matched <= hard_state_.commit) {
-        // An old append, or a leader that does not know our position yet. Every leader has the
-        // committed entries.
-        verified_ = std::max(verified_, hard_state_.commit);
-        acknowledge(m, hard_state_.commit);
+        // An old append, or a leader that does not know our position yet.
+        const std::uint64_t known = std::max(matched, presumed_match());
+        verified_ = std::max(verified_, known);
+        acknowledge(m, known);
         return;
     }
     if (m.at.index >= log_.cut().index && !log_.holds(m.at)) {
@@ -123,10 +128,14 @@ void Core::on(const OfferSnapshot& offer) {
     if (at.term > hard_state_.term) {
         return;  // The leader's next heartbeat brings its term, and then it offers this again.
     }
+    if (has_diverged() || contradicts(at)) {
+        diverge();
+        return;
+    }
     Message append = message(MessageKind::kAppend, options_.id);
     append.from = offer.from;
     if (at.index <= hard_state_.commit) {
-        acknowledge(append, hard_state_.commit);
+        acknowledge(append, std::max(at.index, presumed_match()));
         return;
     }
     if (log_.holds(at)) {
