@@ -133,10 +133,10 @@ std::string warning(const Running& running, const admin::TlsFacts& tls) {
 Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<void>& outcome) {
     control::Enrolment enrolment(running.world, running.host, running.clock, running.directory,
                                  std::move(options));
-    outcome = co_await enrolment.run();
-    if (!outcome) {
-        running.world.ask_to_stop();  // The cluster refuses this node for good.
+    while ((outcome = co_await enrolment.run())) {
+        co_await enrolment.await_loss();
     }
+    running.world.ask_to_stop();  // The cluster refuses this node for good.
 }
 
 std::optional<std::string> http_address_of(const Running& running, NodeId node) {

@@ -39,6 +39,10 @@ Facts facts_of(const DevFaults& faults) {
 }
 
 std::string failover_news(const admin::FailoverInfo& failover) {
+    if (failover.lossy > 0 && failover.to == failover.from) {
+        return fmt::format("Keyspace {} has lost writes to an old disk: see `distkv orphans list`",
+                           failover.keyspace);
+    }
     return fmt::format("Keyspace {} has failed over from {} to {}, and {}", failover.keyspace,
                        failover.from, shown(failover.to),
                        failover.lossy > 0 || failover.unverified

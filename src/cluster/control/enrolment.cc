@@ -17,6 +17,7 @@ namespace {
 
 constexpr time::Duration kJoinTimeout = 5s;
 constexpr time::Duration kJoinAgainAfter = 200ms;
+constexpr time::Duration kLookForLossEvery = 1s;
 
 // The first replica id that the directory issues.
 constexpr raft::ReplicaId kFirstReplica{1};
@@ -83,7 +84,26 @@ bool Enrolment::is_known() const {
     return !is_lost() && client_.state().find(options_.incarnation) != nullptr;
 }
 
+Task<void> Enrolment::await_loss() {
+    while (!is_lost()) {
+        co_await world_.sleep_for(kLookForLossEvery);
+    }
+    world_.log().error("directory_diverged",
+                       {{"why",
+                         "the other nodes have lost changes of the directory, as after a start on "
+                         "an old disk; this node takes their directory"}});
+    options_.founds.reset();
+}
+
 bool Enrolment::is_lost() const {
+    // A replica that has reported itself hears no leader, so after a crash only its seat tells.
+    if (const multiraft::GroupView* const here = host_.find(kDirectoryGroup);
+        here != nullptr && here->core.is_guarded()) {
+        return here->core.has_diverged() ||
+               std::ranges::any_of(client_.addresses().seats(), [&](const Seat& seat) {
+                   return seat.node == world_.node() && seat.replica > here->replica;
+               });
+    }
     return std::ranges::any_of(host_.lost(),
                                [](const auto& lost) { return lost.group == kDirectoryGroup; });
 }

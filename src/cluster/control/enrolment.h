@@ -34,6 +34,9 @@ public:
     // kInvalid: the cluster refuses this node for good.
     world::Task<base::Result<void>> run();
 
+    // Returns when this node's replica of the directory must be replaced, which run() does.
+    world::Task<void> await_loss();
+
 private:
     world::Task<base::Result<void>> found();
     world::Task<base::Result<void>> join();

@@ -57,6 +57,12 @@ const model::Losses& Coordinator::losses() {
     if (losses_revision_ < directory.revision()) {
         losses_revision_ = directory.revision();
         losses_ = losses_in(directory);
+    } else if (losses_revision_ > directory.revision()) {
+        // The copy is catching up again, or an old disk has taken the whole directory back.
+        if (model::Losses now = losses_in(directory); now.latest > losses_.latest) {
+            losses_revision_ = directory.revision();
+            losses_ = std::move(now);
+        }
     }
     return losses_;
 }

@@ -146,6 +146,7 @@ void fields(auto& f, Like<FailOver> auto& command) {
     f.choice(command.cause, FailoverCause::kSilence, FailoverCause::kCannotWrite);
     f.table(command.homes, kPartitionsMax, "home");
     f(command.to, command.at, command.silent_ms);
+    f.since(model::kFeatureLevel2, command.forgotten_from, time::Hlc{});
 }
 
 void fields(auto& f, Like<GiveUpCut> auto& command) {

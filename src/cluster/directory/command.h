@@ -229,12 +229,16 @@ struct SetStandbys {
 
 // Begins to move homes out of their region. Each is named with its epoch, and is left out if that
 // has changed, or if it has no other branch.
+//
+// With `forgotten_from`, nothing moves. It records that these homes have gone on without writes
+// that an old disk lacked, and that the region `to` has found.
 struct FailOver {
     FailoverCause cause = FailoverCause::kSilence;
     std::map<GroupId, std::uint64_t> homes;
-    RegionId to;  // Set only for a planned failover.
+    RegionId to;  // Set only for a planned failover, and for forgotten writes.
     time::Hlc at;
     std::uint64_t silent_ms = 0;
+    time::Hlc forgotten_from = {};  // No earlier write is lost. Needs feature level 2.
     bool operator==(const FailOver&) const = default;
 };
 

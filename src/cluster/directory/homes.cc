@@ -16,6 +16,8 @@ using base::fail;
 
 namespace {
 
+constexpr time::Duration kSameLossWithin = std::chrono::minutes(10);
+
 // A new home waits for a standby from its first write on, if there is one.
 Standbys first_standbys(const Policy& policy, const MoveHome& command) {
     const Acknowledge acknowledge = policy.protection.acknowledge;
@@ -36,7 +38,8 @@ Standbys first_standbys(const Policy& policy, const MoveHome& command) {
 Failover* under_way(Keyspace& keyspace, RegionId from, bool planned) {
     const auto last = std::find_if(
         keyspace.failovers.rbegin(), keyspace.failovers.rend(), [&](const Failover& each) {
-            return each.from == from && (each.cause == FailoverCause::kPlanned) == planned;
+            return each.from == from && (each.cause == FailoverCause::kPlanned) == planned &&
+                   !each.is_of_forgotten_writes();
         });
     return last == keyspace.failovers.rend() || last->is_finished() ? nullptr : &*last;
 }
@@ -63,6 +66,44 @@ void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
     if ((command.lossy || command.is_takeover) && !(failover.is_cut && failover.settled > 1)) {
         failover.loss_revision = revision;
     }
+}
+
+Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
+    if (keyspace.failovers.size() == kFailoversMax) {
+        keyspace.failovers.erase(keyspace.failovers.begin());
+    }
+    return keyspace.failovers.emplace_back(failover);
+}
+
+// Each partition reports by itself, and may repeat that. Reports share the record that was made
+// since their writes, which therefore counts all partitions. Returns whether anything has changed.
+bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& keyspace) {
+    const time::Hlc kept_until{command.forgotten_from.word - 1};
+    for (Failover& known : keyspace.failovers) {
+        if (known.is_of_forgotten_writes() && known.from == command.to &&
+            known.decided >= command.forgotten_from &&
+            command.at <= known.decided.ahead_by(kSameLossWithin)) {
+            if (known.kept_until <= kept_until) {
+                return false;
+            }
+            known.kept_until = kept_until;
+            known.loss_revision = revision;
+            return true;
+        }
+    }
+    add_failover({.id = revision,
+                  .cause = FailoverCause::kOldDisk,
+                  .from = command.to,
+                  .to = command.to,
+                  .decided = command.at,
+                  .finished = command.at,
+                  .partitions = keyspace.partitions,
+                  .settled = keyspace.partitions,
+                  .lossy = keyspace.partitions,
+                  .kept_until = kept_until,
+                  .loss_revision = revision},
+                 keyspace);
+    return true;
 }
 
 }  // namespace
@@ -194,7 +235,13 @@ base::Result<Answer> State::run(const SetStandbys& command) {
 base::Result<Answer> State::run(const FailOver& command) {
     Answer answer;
     for (const auto& [group, epoch] : command.homes) {
-        if (home_at(group, epoch) && !followers_of(group).empty() && fail_over(group, command)) {
+        if (command.forgotten_from != time::Hlc{}) {
+            if (active_branch(group) && cluster().regions.contains(command.to)) {
+                answer.changed |= note_forgotten(command, revision() + 1,
+                                                 contents_.keyspaces.at(find(group)->keyspace));
+            }
+        } else if (home_at(group, epoch) && !followers_of(group).empty() &&
+                   fail_over(group, command)) {
             answer.changed = true;
         }
     }
@@ -244,15 +291,13 @@ bool State::fail_over(GroupId group, const FailOver& command) {
     }
     // Homes that are deposed a moment later belong to the same failover.
     if (failover == nullptr || (planned && failover->id != id)) {
-        if (keyspace.failovers.size() == kFailoversMax) {
-            keyspace.failovers.erase(keyspace.failovers.begin());
-        }
-        failover = &keyspace.failovers.emplace_back(Failover{.id = id,
-                                                             .cause = command.cause,
-                                                             .from = home.region,
-                                                             .to = home.region,
-                                                             .silent_ms = command.silent_ms,
-                                                             .decided = command.at});
+        failover = &add_failover({.id = id,
+                                  .cause = command.cause,
+                                  .from = home.region,
+                                  .to = home.region,
+                                  .silent_ms = command.silent_ms,
+                                  .decided = command.at},
+                                 keyspace);
     }
     ++failover->partitions;
     return true;

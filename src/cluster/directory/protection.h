@@ -100,6 +100,10 @@ struct Failover {
     bool is_unverified = false;
 
     [[nodiscard]] bool is_finished() const { return settled >= partitions; }
+    // Whether it only records writes that an old disk has lost. `from` is the region that had them.
+    [[nodiscard]] bool is_of_forgotten_writes() const {
+        return cause == FailoverCause::kOldDisk && from == to && lossy > 0;
+    }
     bool operator==(const Failover&) const = default;
 };
 inline constexpr std::size_t kFailoversMax = 16;  // A keyspace remembers the latest ones.

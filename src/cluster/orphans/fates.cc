@@ -68,6 +68,8 @@ Task<Result<base::Bytes>> answer_kept(partition::LocalReplicas& replicas, base::
     }
     base::Encoder out;
     record.seen.encode(out);
+    out.varint(record.mark.at.term);
+    base::write_fields(out, record.tenures);
     co_return std::move(out).take();
 }
 
@@ -93,6 +95,15 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, peer::Servi
     }
 }
 
+Task<Result<base::Bytes>> ask_for_history(const Parts& parts, GroupId home) {
+    const directory::State& directory = parts.directory.state();
+    base::Encoder out;
+    out.fixed(kQuestionVersion);
+    out.varint(home.value);
+    out.varint(directory.policy_version_of(*directory.find(home)));
+    return ask_home(parts, home, peer::Service::kKept, std::move(out).take());
+}
+
 }  // namespace
 
 void serve_fates(const Parts& parts) {
@@ -107,15 +118,29 @@ void serve_fates(const Parts& parts) {
 }
 
 Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home) {
-    const directory::State& directory = parts.directory.state();
-    base::Encoder out;
-    out.fixed(kQuestionVersion);
-    out.varint(home.value);
-    out.varint(directory.policy_version_of(*directory.find(home)));
-    const base::Bytes answer =
-        CO_TRY(co_await ask_home(parts, home, peer::Service::kKept, std::move(out).take()));
+    const base::Bytes answer = CO_TRY(co_await ask_for_history(parts, home));
     base::Decoder in(answer);
     co_return model::VersionVector::decode(in);
+}
+
+Task<Result<partition::Loss>> ask_loss(const Parts& parts, GroupId group) {
+    const base::Bytes answer = CO_TRY(co_await ask_for_history(parts, group));
+    base::Decoder in(answer);
+    const model::VersionVector seen = CO_TRY(model::VersionVector::decode(in));
+    const std::uint64_t term = CO_TRY(in.varint());
+    const auto tenures = CO_TRY(base::read_fields<partition::Tenures>(in));
+    const multiraft::GroupView* const here = parts.host.find(group);
+    if (here == nullptr || here->core.term() != term ||
+        here->applied.at.index < here->core.commit()) {
+        co_return base::fail(Errc::kRetry,
+                             "the leader has changed, or the replica is still applying its log");
+    }
+    const partition::Record& own = parts.store.find(group)->now();
+    const time::Hlc newest = own.seen.newest();
+    co_return partition::Loss{
+        .tip = own.tip(),
+        .cutoff = own.tenures.fork(newest, tenures, seen.newest()).value_or(newest),
+        .is_forgotten = true};
 }
 
 Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,

@@ -7,7 +7,9 @@
 // A region that was dropped from an active keyspace asks instead what the others have kept.
 //
 //     question: byte version, 1; varint group; varint a policy version that has the drop
-//     answer:   a version vector
+//     answer:   a version vector; varint the leader's term; its tenures (release 1.0 sends neither)
+//
+// A voter that has diverged from its group asks the same.
 #pragma once
 
 #include <span>
@@ -27,5 +29,8 @@ world::Task<base::Result<std::vector<partition::Fate>>> ask_fates(const Parts& p
 
 // Returns the writes that the home's partition has. For dropped origins the answer is final.
 world::Task<base::Result<model::VersionVector>> ask_kept(const Parts& parts, base::GroupId home);
+
+// Returns what the replica on this node has and its group's leader lacks.
+world::Task<base::Result<partition::Loss>> ask_loss(const Parts& parts, base::GroupId group);
 
 }  // namespace distkv::orphans

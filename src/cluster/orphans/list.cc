@@ -77,8 +77,14 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, 
     if (const auto own = state.keyspace_named(wanted.name)) {
         co_return List(parts, keyspace, *own, is_strong);
     }
-    std::erase(wanted.regions, home->region);
-    wanted.regions.insert(wanted.regions.begin(), home->region);
+    if (wanted.regions.empty()) {
+        wanted.regions = wanted.span;
+    }
+    // A global partition has no region, and its first one may be dead. This node's is not.
+    const model::RegionId first =
+        home->region != model::RegionId{} ? home->region : state.find(parts.world.node())->region;
+    std::erase(wanted.regions, first);
+    wanted.regions.insert(wanted.regions.begin(), first);
     directory::CreateKeyspace create = CO_TRY(parts.plan(wanted));
     create.policy.source = keyspace;
     create.policy.protection = {.acknowledge = directory::Acknowledge::kSemiSync,

@@ -270,9 +270,10 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
 }
 
 // Advances to this write. Returns false if it is not the next lost one: the log also has
-// repetitions, and writes that an earlier copy has replaced.
+// repetitions, and writes that an earlier copy has replaced. A global partition takes no copies,
+// and the writes that one voter has not applied may have been acknowledged all the same.
 bool Search::reach(const model::EntryHeader& header) {
-    if (header.hlc <= reached_ || header.hlc > newest_ ||
+    if (header.hlc <= reached_ || (header.hlc > newest_ && !state_.is_global) ||
         (origin_ ? header.origin != origin_ : header.epoch < reigns_.at(header.hlc).epoch)) {
         return false;
     }

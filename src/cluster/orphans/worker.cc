@@ -33,10 +33,22 @@ constexpr std::size_t kStepBytes = std::size_t{1} << 20;
 // Whether the branch has its loss because it must make a cut before it becomes the home.
 bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
     const directory::Branch* const found = parts.directory.state().find(branch);
-    return found != nullptr && found->cut != time::Hlc{} && found->cut == loss.cutoff;
+    return found != nullptr && !loss.is_forgotten && found->cut != time::Hlc{} &&
+           found->cut == loss.cutoff;
 }
 
-// One attempt to list the orphans of a branch.
+// Whether the replica on this node has diverged from its group, and has not reported that yet.
+bool must_be_replaced(const Parts& parts, GroupId group) {
+    const multiraft::GroupView* const here = parts.host.find(group);
+    if (here == nullptr || !here->core.has_diverged()) {
+        return false;
+    }
+    const directory::Branch* const branch = parts.directory.state().find(group);
+    return branch != nullptr && branch->replicas.contains(here->replica) &&
+           !branch->replicas.at(here->replica).lost;
+}
+
+// One attempt to list the orphans of a branch, or of a voter that has diverged.
 class Listing {
 public:
     Listing(const Parts& parts, GroupId branch, const Loss& loss, model::KeyspaceId keyspace)
@@ -46,13 +58,16 @@ public:
           keyspace_(keyspace),
           is_list_(listed_by(*parts.directory.state().find(keyspace)).has_value()),
           is_view_(!parts.directory.state().find(keyspace)->view.empty()),
+          is_voter_(must_be_replaced(parts, branch)),
           search_(parts.store.find(branch)->now(), loss.cutoff,
-                  parts.directory.state().find(keyspace)->failovers) {}
+                  loss.is_forgotten ? std::vector<directory::Failover>()
+                                    : parts.directory.state().find(keyspace)->failovers) {}
 
     Task<Result<std::uint64_t>> run() {
         CO_TRY(search_.add_intents(parts_.store.find(branch_)->now().transactions));
         CO_TRY(co_await read_log());
-        if (parts_.partitions.follower.unlisted(branch_) != loss_) {
+        if (is_voter_ ? !must_be_replaced(parts_, branch_)
+                      : parts_.partitions.follower.unlisted(branch_) != loss_) {
             co_return base::fail(Errc::kRetry, "the branch has another leader or home");
         }
         if (search_.end_log()) {
@@ -73,8 +88,13 @@ public:
 
 private:
     Task<Result<void>> read_log() {
+        // A voter does not know how much of its log the former leader has committed.
+        const std::uint64_t last = is_voter_ ? parts_.host.find(branch_)->core.durable_last() : 0;
         for (std::uint64_t after = parts_.host.find(branch_)->core.log().cut().index;;) {
-            const auto entries = CO_TRY(co_await parts_.host.committed(branch_, after, kStepBytes));
+            const raft::Fetch rest{.first = after + 1, .last = last, .bytes_max = kStepBytes};
+            const auto entries =
+                CO_TRY(co_await (after < last ? parts_.host.read_log(branch_, rest)
+                                              : parts_.host.committed(branch_, after, kStepBytes)));
             if (entries.empty()) {
                 co_return Result<void>();
             }
@@ -100,6 +120,9 @@ private:
         if (is_view_) {
             found.clear();  // It gets them again from its source.
         }
+        for (Orphan& one : found) {
+            one.write.reign = loss_.is_forgotten ? partition::kForgottenReign : one.write.reign;
+        }
         // A successor has no home to ask. resolve_list() later removes writes that clients retry.
         // It also removes what owners finish again. A home judges that only after the finish, for
         // which it may need this branch as its standby.
@@ -123,10 +146,36 @@ private:
             co_return Result<void>();
         }
         count_ += lost.size();
+        if (loss_.is_forgotten) {
+            CO_TRY(co_await report_forgotten(lost));
+        }
         const directory::Branch* const branch = parts_.directory.state().find(branch_);
         const bool follows = branch != nullptr && !branch->is_home();
-        const List list = CO_TRY(co_await List::find_or_make(parts_, branch_, follows));
+        const List list =
+            CO_TRY(co_await List::find_or_make(parts_, branch_, follows || is_voter_));
         co_return co_await list.add(lost);
+    }
+
+    // Sessions, feeds and the operator learn of a loss from the directory. The cutoff of an idle
+    // partition may be days old, so the report names the first lost write where that is known.
+    Task<Result<void>> report_forgotten(const std::vector<Orphan>& lost) {
+        const directory::Member* const self = parts_.directory.state().find(parts_.world.node());
+        if (self == nullptr) {
+            co_return base::fail(Errc::kRetry, "this node is still reading the directory");
+        }
+        directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{branch_, 0}},
+                                   .to = self->region,
+                                   .at = time::Hlc::at(parts_.clock.stamping_wall()),
+                                   .forgotten_from = time::kHlcMax};
+        for (const Orphan& one : lost) {
+            const bool is_exact = one.kind != Kind::kGap && one.part == Part::kNone;
+            report.forgotten_from = std::min(
+                report.forgotten_from, is_exact ? one.write.at : time::Hlc{loss_.cutoff.word + 1});
+        }
+        static_cast<void>(
+            CO_TRY(co_await parts_.directory.submit(std::move(report), parts_.budget())));
+        co_return Result<void>();
     }
 
     const Parts& parts_;
@@ -135,6 +184,7 @@ private:
     model::KeyspaceId keyspace_;
     bool is_list_;
     bool is_view_;
+    bool is_voter_;
     Search search_;
     std::uint64_t count_ = 0;
 };
@@ -148,7 +198,9 @@ public:
             if (parts_.partitions.follower.unlisted(group) && busy_.insert(group).second) {
                 tasks_.spawn("list_orphans", list_branch(group));
             } else if (was_dropped(parts_, group) && busy_.insert(group).second) {
-                tasks_.spawn("retire_replica", retire(group));
+                tasks_.spawn("retire_replica", retire(group, list_and_destroy(parts_, group)));
+            } else if (must_be_replaced(parts_, group) && busy_.insert(group).second) {
+                tasks_.spawn("replace_voter", retire(group, list_and_replace(group)));
             }
         }
         const directory::State& state = parts_.directory.state();
@@ -202,11 +254,29 @@ private:
         busy_.erase(branch);
     }
 
-    Task<void> retire(GroupId group) {
-        if (const Result<void> done = co_await list_and_destroy(parts_, group); !done) {
+    Task<void> retire(GroupId group, Task<Result<void>> work) {
+        if (const Result<void> done = co_await std::move(work); !done) {
             note_failure("orphans_not_listed", group, done.error());
         }
         busy_.erase(group);
+    }
+
+    Task<Result<void>> list_and_replace(GroupId group) {
+        CO_TRY(co_await parts_.directory.catch_up(parts_.budget()));
+        if (!must_be_replaced(parts_, group)) {
+            co_return Result<void>();
+        }
+        const directory::ReplicaLost lost{group, parts_.host.find(group)->replica,
+                                          parts_.world.node()};
+        const Loss loss = CO_TRY(co_await ask_loss(parts_, group));
+        if (!must_be_replaced(parts_, group)) {
+            co_return Result<void>();
+        }
+        Listing listing(parts_, group, loss, parts_.directory.state().find(group)->keyspace);
+        const std::uint64_t count = CO_TRY(co_await listing.run());
+        parts_.world.log().error("voter_diverged", {{"group", group}, {"orphans", count}});
+        static_cast<void>(CO_TRY(co_await parts_.directory.submit(lost, parts_.budget())));
+        co_return Result<void>();
     }
 
     // The report must stop promising a cut before the branch shows what it keeps.
@@ -235,6 +305,9 @@ private:
         parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
         if (loss.tip.newest <= loss.cutoff) {
             co_return Result<void>();  // The successor had only intents to list.
+        }
+        if (loss.is_forgotten) {
+            co_return Result<void>();  // Its epoch may go on, so only a copy can remove them.
         }
         const Result<void> undone = co_await parts_.partitions.follower.take_back(branch, loss);
         if (undone) {

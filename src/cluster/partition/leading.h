@@ -99,6 +99,7 @@ private:
     LastWrites removed_;
     Bundle bundle_;                  // The last entry of requests. More may join it.
     std::uint64_t clear_index_ = 0;  // The last Clear. Nothing is evaluated before it is applied.
+    bool has_begun_tenure_ = false;  // An entry says so (tenures.h).
 };
 
 // What this leader has told readers and other branches about stamps. It outlasts a change of epoch.

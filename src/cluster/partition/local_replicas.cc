@@ -38,6 +38,9 @@ Result<LocalReplica> LocalReplicas::here(GroupId id) const {
     if (group->loading || group->reopening) {
         return base::fail(Errc::kRetry, "the replica is loading a snapshot");
     }
+    if (group->core.has_diverged()) {
+        return base::fail(Errc::kRedirect, "the replica has writes that its group has lost");
+    }
     return LocalReplica{*group, *machine};
 }
 

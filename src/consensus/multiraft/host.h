@@ -95,6 +95,11 @@ struct HostServices {
         return time::kHlcMax;
     };
 
+    // Returns the wall time if the group's replica shall be guarded (raft::Core::set_guard).
+    std::function<std::optional<time::WallTime>(GroupId)> guard = [](GroupId) {
+        return std::nullopt;
+    };
+
     // Called when a host stops answering pulses.
     std::function<void(world::Address)> fell_silent = [](world::Address) {};
 

@@ -135,6 +135,7 @@ void Loop::fire_timers() {
             continue;  // The timer was rescheduled since.
         }
         group->loop.timer_at = time::MonoTime::max();
+        group->core.set_guard(now, host_.services.guard(id));
         if (group->core.next_tick() <= now) {
             step(*group, raft::Tick{});
             sleep_.after_tick(*group);
@@ -157,6 +158,9 @@ void Loop::take(Address from, GroupMessage& item) {
         }
     }
     if (group != nullptr && trim_to_room(*group, item.message)) {
+        if (item.message.term != group->core.term() || group->core.leader() == raft::kNobody) {
+            group->core.set_guard(host_.world.mono_now(), host_.services.guard(group->id));
+        }
         refuse_future(from, *group, item.message);
         step(*group, std::move(item.message));
     }

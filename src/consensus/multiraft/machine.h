@@ -87,6 +87,9 @@ public:
     // Nothing else is called meanwhile.
     virtual world::Task<base::Result<void>> load(Source& source, const Mark& mark) = 0;
 
+    // Whether that snapshot, though it is of a later entry, lacks writes that were applied here.
+    virtual world::Task<base::Result<bool>> would_lose_by(Source& /*snapshot*/) { co_return false; }
+
     // Leaves nothing behind; may be called again after a crash.
     virtual world::Task<base::Result<void>> destroy() = 0;
 };

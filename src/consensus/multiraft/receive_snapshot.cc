@@ -51,7 +51,8 @@ void Snapshots::take(Address from, SnapshotOffer& item) {
     if (item.mark.membership.voters.empty()) {
         return;  // A replica that installed it could never vote again.
     }
-    if (item.mark.at.index <= group->core.commit()) {
+    group->core.set_guard(host_.world.mono_now(), host_.services.guard(group->id));
+    if (item.mark.at.index <= group->core.commit() || group->core.has_diverged()) {
         give_to_core(*group, from, item);  // We need none of its data.
         return;
     }
@@ -180,7 +181,21 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     }
     CO_TRY(co_await file->sync());
     CO_TRY(co_await host_.world.disk().sync_directory(host_.options.snapshots));
-    co_return co_await verify(*file, offer.size, offer.crc);
+    CO_TRY(co_await verify(*file, offer.size, offer.crc));
+    FileSource source(*file, offer.size);
+    co_return group.core.is_guarded() ? co_await compare(group, source) : Result<void>();
+}
+
+// A snapshot has no log in which the core could find a contradiction, so the machine looks for one.
+Task<Result<void>> Snapshots::compare(Group& group, Source& snapshot) {
+    if (group.applied.at.index < group.core.commit()) {
+        co_return base::fail(Errc::kRetry, "the replica is still applying its log");
+    }
+    const bool would_lose = CO_TRY(co_await group.machine->would_lose_by(snapshot));
+    if (would_lose) {
+        group.core.diverge();
+    }
+    co_return Result<void>();
 }
 
 // Asks for the missing pieces of the window, and waits for the next one or a timeout.

@@ -90,6 +90,7 @@ private:
     world::Task<void> receive(Group& group);
     void give_to_core(Group& group, world::Address from, const SnapshotOffer& offer);
     world::Task<base::Result<void>> pull(Group& group, std::string path);
+    world::Task<base::Result<void>> compare(Group& group, Source& snapshot);
     world::Task<void> want_more(Group& group);
     world::Task<void> load_staged(Group& group);
     world::Task<base::Result<void>> load(Group& group, const Staged& staged);

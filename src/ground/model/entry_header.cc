@@ -19,6 +19,7 @@ void fields(auto& f, base::Like<EntryHeader> auto& header) {
         part(header.trace, wide_id);
         part(header.transaction, wide_id);
         part(header.causes);
+        part(header.begins_tenure);
     });
 }
 

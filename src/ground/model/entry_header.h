@@ -1,5 +1,4 @@
-// The header before the effects in every entry of a partition's log. All parts exist from the first
-// release, so that a log written by one version can be read by the next. Most are empty in most
+// The header before the effects in every entry of a partition's log. Most parts are empty in most
 // entries, and an empty part costs one bit.
 //
 //     byte    version, 1
@@ -14,6 +13,7 @@
 //     bit 6   trace id: 16 bytes
 //     bit 7   transaction id: 16 bytes
 //     bit 8   causes: version vector
+//     bit 9   begins a tenure: no bytes; from feature level 2 on
 #pragma once
 
 #include <array>
@@ -62,7 +62,8 @@ struct EntryHeader {
     VersionVector dependencies;
     TraceId trace;
     TransactionId transaction;
-    RegionStamps causes = {};  // What other active regions had shown the writer's session.
+    RegionStamps causes = {};    // What other active regions had shown the writer's session.
+    bool begins_tenure = false;  // It is the first write of its leader.
 
     bool operator==(const EntryHeader&) const = default;
 

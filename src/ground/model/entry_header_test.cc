@@ -46,6 +46,7 @@ TEST(EntryHeader, GoldenBytes) {
         "\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00",
         4 + 4 + 8 + 2 + 1 + 1 + 11 + 16 + 16);
     EXPECT_EQ(encoded(full_header()), golden);
+    EXPECT_EQ(encoded({.begins_tenure = true}), "\x01\x01\x80\x04");
     EXPECT_EQ(decoded(golden).value(), full_header());
 }
 
@@ -61,7 +62,7 @@ TEST(EntryHeader, EveryTruncationIsRefused) {
 }
 
 TEST(EntryHeader, UnknownPartsVersionsAndEmptyPartsAreRefused) {
-    EXPECT_NE(decoded(base::Bytes("\x01\x00\x80\x04", 4)).error().detail.find("unknown parts"),
+    EXPECT_NE(decoded(base::Bytes("\x01\x00\x80\x08", 4)).error().detail.find("unknown parts"),
               std::string::npos);
     EXPECT_FALSE(decoded(base::Bytes("\x02\x00\x00", 3)).has_value());
     EXPECT_FALSE(decoded(base::Bytes("\x01\x00\x08\x00", 4)).has_value()) << "an epoch of zero";

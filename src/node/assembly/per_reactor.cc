@@ -15,6 +15,28 @@ using control::Condition;
 
 namespace {
 
+// The voters of a global partition are guarded (decision 63). An old disk forks the directory with
+// them, and a voter needs the directory to list its orphans, so that is guarded too.
+bool needs_guard(ReactorStorage& reactor, GroupId group) {
+    // Either source may be behind: after a start, or while the directory's replica is replaced.
+    const partition::StoreMachine* const machine = reactor.store.find(group);
+    if (machine != nullptr && machine->now().state.is_global &&
+        !machine->now().tenures.all.empty()) {
+        return true;
+    }
+    if (reactor.knowledge.copy.feature_level() < model::kFeatureLevel2) {
+        return false;
+    }
+    const directory::State& state = reactor.knowledge.copy.state();
+    if (group == control::kDirectoryGroup) {
+        return std::ranges::any_of(state.contents().keyspaces,
+                                   [](const auto& at) { return at.second.is_global(); });
+    }
+    const directory::Branch* const branch = state.find(group);
+    return branch != nullptr && branch->region == directory::RegionId{} &&
+           state.find(branch->keyspace)->is_global();
+}
+
 multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t level_known) {
     Knowledge& knowledge = reactor.knowledge;
     return {
@@ -41,6 +63,11 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
             },
         .close_time = [&] { return reactor.clock.stamp_now().value_or(time::Hlc{}); },
         .ceiling_max = [&](world::Address from) { return knowledge.latest_from(from.node); },
+        .guard =
+            [&](GroupId group) {
+                return needs_guard(reactor, group) ? std::optional(reactor.clock.stamping_wall())
+                                                   : std::nullopt;
+            },
         .fell_silent =
             [&](world::Address there) {
                 reactor.calls.give_up(there);

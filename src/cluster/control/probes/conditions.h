@@ -20,6 +20,10 @@ enum class Condition : std::uint8_t {
     kUnsigned = 9,        // It is late in signing the journal of an audited keyspace.
     kRefusesWrites = 10,  // Those of a node whose messages come faster than light.
     kAhead = 11,          // Its stamps are ahead of the time, because its clock once was.
+    // It has not heard another voter of a global partition since it started. If its own disk is an
+    // older copy, only that voter may have the latest writes.
+    kUnconfirmed = 12,
+    kDiverged = 13,  // One of its replicas has committed entries that the group has lost.
 };
 
 class Conditions {
@@ -31,7 +35,8 @@ public:
     [[nodiscard]] bool bar_leading() const {
         return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated) &
                 ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps) &
-                ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites)) != 0;
+                ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites) &
+                ~bit(Condition::kUnconfirmed) & ~bit(Condition::kDiverged)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

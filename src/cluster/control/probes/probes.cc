@@ -337,7 +337,25 @@ std::optional<std::uint64_t> Probes::requests_per_s(GroupId group) const {
     return leader == heard_.end() ? std::nullopt : std::optional(leader->second.leads.at(group));
 }
 
+void Probes::look_at_guards() {
+    bool is_unconfirmed = false;
+    bool has_diverged = false;
+    for (const GroupId id : host_.groups()) {
+        const raft::Core& core = host_.find(id)->core;
+        const auto is_unheard = [&](const raft::Member& voter) {
+            const auto at = addresses_.address_of(id, voter.id);
+            return at && at->node != world_.node() && !heard_ago(at->node);
+        };
+        has_diverged |= core.has_diverged();
+        is_unconfirmed |= id != kDirectoryGroup && core.is_guarded() &&
+                          std::ranges::any_of(core.membership().voters, is_unheard);
+    }
+    conditions_here_.set(Condition::kUnconfirmed, is_unconfirmed);
+    conditions_here_.set(Condition::kDiverged, has_diverged);
+}
+
 void Probes::count(bool is_due) {
+    look_at_guards();
     std::map<GroupId, Rate> led;
     for (const GroupId group : host_.groups()) {
         if (!host_.find(group)->is_leader()) {

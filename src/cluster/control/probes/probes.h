@@ -78,6 +78,7 @@ public:
     [[nodiscard]] bool is_up(base::NodeId node) const;
     [[nodiscard]] base::NodeId here() const { return world_.node(); }
     [[nodiscard]] time::MonoTime now() const { return world_.mono_now(); }
+    [[nodiscard]] time::WallTime wall_now() const { return world_.wall_now(); }
 
     // Returns the time since that node's last probe; nullopt if none came since startup.
     [[nodiscard]] std::optional<time::Duration> heard_ago(base::NodeId node) const;
@@ -141,6 +142,7 @@ private:
     world::Task<void> watch_elections();
     void judge_clocks(DirectoryClient& client);
     void count(bool is_due);
+    void look_at_guards();
     [[nodiscard]] StampsAhead find_ahead() const;
     void note_room(base::NodeId node, Conditions conditions);
     [[nodiscard]] std::map<base::NodeId, Heard>::const_iterator last_leader(

@@ -66,6 +66,7 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
 void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) const {
     const GroupState& next = staged.state.value();
     staged.reigns = Reigns();
+    staged.starts.emplace_back();  // No tenure is left.
     staged.peering = Peering();
     if (next.is_active()) {
         staged.peering->collected = shared_part(staged.seen);
@@ -202,6 +203,8 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.seen = std::move(record.seen);
     staged.cuts = {.firm = staged.seen.newest(), .made = std::move(record.cuts.made)};
     staged.reigns = std::move(record.reigns);
+    staged.tenures = std::move(record.tenures);
+    staged.starts.clear();
     staged.remembered = std::move(record.remembered);
     staged.retries = std::move(record.retries);
     staged.transactions = std::move(record.transactions);

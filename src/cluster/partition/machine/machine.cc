@@ -237,6 +237,12 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     for (const Span& span : staged.spans) {
         record.spans.add(span);
     }
+    if (staged.tenures) {
+        record.tenures = *staged.tenures;
+    }
+    for (const Tenures::Start& start : staged.starts) {
+        record.tenures.go_on(start);
+    }
     const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
     for (Staged::Done& done : staged.done) {
         if (done.is_taken_back) {
@@ -426,20 +432,6 @@ Task<Result<Mark>> StoreMachine::flush() {
         }
     }
     co_return *recorded_;
-}
-
-void StoreMachine::reset() {
-    store_.tier().forget(now_.state.slots);
-    life_ = store_.next_life();
-    now_ = Record();
-    written_ = transacted_ = LastWrites();
-    rows_until_ = {};
-    recorded_.reset();
-    past_.forget();
-    past_kept_from_ = {};
-    past_written_from_.clear();
-    journal_trimmed_ = {};
-    audited_ = Audited{};
 }
 
 // Returns all rows but the record: those of the keys, those of their past, and the journal.

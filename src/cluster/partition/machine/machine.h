@@ -34,6 +34,7 @@ public:
         return recorded_ ? recorded_->at.index : 0;
     }
     world::Task<base::Result<multiraft::Mark>> save(multiraft::Sink& sink) override;
+    world::Task<base::Result<bool>> would_lose_by(multiraft::Source& snapshot) override;
     world::Task<base::Result<void>> load(multiraft::Source& source,
                                          const multiraft::Mark& mark) override;
     world::Task<base::Result<void>> destroy() override;

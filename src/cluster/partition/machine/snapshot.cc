@@ -199,4 +199,28 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
     co_return co_await store_.flush();
 }
 
+Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
+    PieceReader in(snapshot);
+    const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
+    const Record theirs = CO_TRY(decode_record(saved ? *saved : base::Bytes()));
+    // In another reign the group may have given writes up by its own log.
+    co_return theirs.mark.at.index > now_.mark.at.index&& theirs.state.is_global&& theirs.reigns ==
+        now_.reigns&& now_.tenures.fork(now_.seen.newest(), theirs.tenures, theirs.seen.newest())
+            .has_value();
+}
+
+void StoreMachine::reset() {
+    store_.tier().forget(now_.state.slots);
+    life_ = store_.next_life();
+    now_ = Record();
+    written_ = transacted_ = LastWrites();
+    rows_until_ = {};
+    recorded_.reset();
+    past_.forget();
+    past_kept_from_ = {};
+    past_written_from_.clear();
+    journal_trimmed_ = {};
+    audited_ = Audited{};
+}
+
 }  // namespace distkv::partition

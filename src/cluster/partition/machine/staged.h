@@ -37,6 +37,8 @@ struct StoreMachine::Staged {
     Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the memory tier has is outdated.
     std::optional<Reigns> reigns;
+    std::optional<Tenures> tenures;      // Replaces the current ones.
+    std::vector<Tenures::Start> starts;  // For Tenures::go_on(), after that.
     std::optional<Peering> peering;
     model::RegionStamps causes;
     std::optional<GroupState> state;
@@ -52,6 +54,9 @@ struct StoreMachine::Staged {
     bool audits = false;
 
     void note_stamp(const model::EntryHeader& header) {
+        if (header.begins_tenure) {
+            starts.push_back({seen.newest(), header.hlc});
+        }
         if (header.hlc != time::Hlc{}) {
             seen.raise({header.hlc, header.origin});
         }

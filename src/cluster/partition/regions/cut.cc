@@ -100,6 +100,7 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
             remove_from_journal(rows_id(state), entry, staged.batch);
         }
         staged.seen = header.dependencies;
+        staged.starts.push_back({.inherited = staged.seen.newest()});
         staged.cuts.made[header.epoch] = staged.seen.newest();
         staged.followed = Record::Cursor{group_, index};
         staged.takes_back = true;

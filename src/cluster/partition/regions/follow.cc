@@ -192,7 +192,14 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
     const bool is_last = !piece.record.empty();
     if (is_last) {
         const Record home = CO_TRY(decode_record(piece.record));
-        CO_TRY(check_listed(*leading, store_.find(id)->now(), home.reigns));
+        const Record& own = store_.find(id)->now();
+        const auto fork = own.tenures.fork(own.reigns.cutoff(own.seen.newest(), home.reigns),
+                                           home.tenures, home.seen.newest());
+        // A late copy lacks writes too, but replaces nothing.
+        CO_TRY(
+            fork && taken_from(piece.source, own) < piece.index
+                ? check_listed(*leading, {.tip = own.tip(), .cutoff = *fork, .is_forgotten = true})
+                : check_listed(*leading, own, home.reigns));
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(piece)));
     leading->proposals.note_data(at.index);

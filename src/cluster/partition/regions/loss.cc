@@ -16,9 +16,24 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
+namespace {
+
+std::optional<Fate> remembered_fate(const LostWrite& write, const Record& home) {
+    const auto answer = home.remembered.find(write.request);
+    if (!answer) {
+        return std::nullopt;
+    }
+    return *answer && !is_failure(**answer) ? Fate::kPresent : Fate::kLost;
+}
+
+}  // namespace
+
 Fate fate_of(const LostWrite& write, const Record& home) {
     if (home.reigns.at(write.at).epoch == write.reign || home.retries.has(write.request)) {
         return Fate::kPresent;
+    }
+    if (write.reign == kForgottenReign && write.request.sequence > 0) {
+        return remembered_fate(write, home).value_or(Fate::kUnsure);
     }
     const std::vector<Reign>& reigns = home.reigns.all();
     const auto next = std::ranges::upper_bound(reigns, write.reign, {}, &Reign::epoch);
@@ -31,8 +46,8 @@ Fate fate_of(const LostWrite& write, const Record& home) {
     if (revived && write.request.incarnation == kRepairIncarnation) {
         return Fate::kUnsure;
     }
-    if (const auto answer = home.remembered.find(write.request)) {
-        return *answer && !is_failure(**answer) ? Fate::kPresent : Fate::kLost;
+    if (const auto fate = remembered_fate(write, home)) {
+        return *fate;
     }
     const time::Hlc revived_until = next->inherited.ahead_by(time::SkewLimits{}.refusal);
     if (revived && time::Hlc{write.request.sequence} <= revived_until) {
@@ -45,7 +60,12 @@ Fate fate_of(const LostWrite& write, const Record& home) {
 // ---- At the branch. A new leader lists everything again, which changes nothing.
 
 Result<void> Follower::check_listed(Leading& leading, const Record& record, const Reigns& home) {
-    return check_listed(leading, {record.tip(), record.reigns.cutoff(record.seen.newest(), home)});
+    const Loss loss{record.tip(), record.reigns.cutoff(record.seen.newest(), home)};
+    // A copy may have shown forgotten writes, which reach further back than the reigns show.
+    const std::optional<Loss> known = leading.following.loss_;
+    const bool is_covered =
+        known && known->is_forgotten && known->tip == loss.tip && known->cutoff <= loss.cutoff;
+    return check_listed(leading, is_covered ? *known : loss);
 }
 
 Result<void> Follower::check_listed(Leading& leading, const Loss& loss) {
@@ -86,7 +106,8 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     std::vector<Fate> fates;
     std::set<model::ProposalId> may_come;
     for (const LostWrite& write : writes) {
-        if (leading.writes.overlay_.find(write.request) || write.reign > record.state.epoch) {
+        if (leading.writes.overlay_.find(write.request) ||
+            (write.reign > record.state.epoch && write.reign != kForgottenReign)) {
             co_return base::fail(Errc::kRetry, "the home is still applying its log");
         }
         for (const auto& [attempt, intent] : record.transactions.intents()) {

@@ -12,12 +12,16 @@ namespace distkv::partition {
 struct Loss {
     Tip tip;
     time::Hlc cutoff;
+    bool is_forgotten = false;  // An old disk has lost them (tenures.h), and no failover says so.
 
     bool operator==(const Loss&) const = default;
 };
 
 // The incarnation in the id of a request that writes orphans again.
 inline constexpr std::uint64_t kRepairIncarnation = UINT64_MAX;
+
+// Stands for the reign of a forgotten write. The home has its true reign, but not the write.
+inline constexpr std::uint64_t kForgottenReign = UINT64_MAX;
 
 struct LostWrite {
     model::ProposalId request;  // Sequence 0: not known.

@@ -62,7 +62,7 @@ inline constexpr std::size_t kRequestEntryBytesMax =
     base::limits::kValueBytesMax + (std::size_t{512} << 10);
 
 // What is needed, besides the change set, to list a write as an orphan and to take it back. Only
-// homes with branches write hints.
+// keyspaces in several regions have hints.
 struct Hints {
     // A cell holds only the total of all increments.
     struct Increment {

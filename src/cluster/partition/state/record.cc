@@ -26,12 +26,17 @@ void fields(auto& f, base::Like<Record> auto& record) {
         f(record.peering, record.causes);
     }
     const auto has_tail = [&] {
-        return record.transactions != Transactions() || record.spans != Spans();
+        return record.transactions != Transactions() || record.spans != Spans() ||
+               !record.tenures.all.empty();
     };
     if (f.goes_on(has_tail())) {
         f(record.transactions);
         f.list(record.spans.all, Spans::kKeptMax, "span",
                [](auto& f, auto& span) { f(span.first, span.last); });
+        if (f.goes_on(!record.tenures.all.empty())) {
+            f(record.tenures);
+            f.check(!record.tenures.all.empty(), "a record ends with no tenures");
+        }
         f.check(has_tail(), "a record ends with no transactions and no spans");
     }
 }

@@ -11,7 +11,8 @@
 //     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
 //     varint  index, term of rows_until; then, in an active keyspace, its peering and causes
 //     ...     intents and decisions (transactions.h), then the spans, each as two stamps; neither
-//             if there never were any
+//             if there never were any, and nothing follows
+//     ...     tenures (tenures.h), if there are any; from feature level 2 on
 #pragma once
 
 #include "model/version_vector.h"
@@ -24,6 +25,7 @@
 #include "partition/state/remembered.h"
 #include "partition/state/retries.h"
 #include "partition/state/spans.h"
+#include "partition/state/tenures.h"
 #include "partition/state/transactions.h"
 
 namespace distkv::partition {
@@ -66,6 +68,7 @@ struct Record {
     Spans spans = {};
     Peering peering = {};
     model::RegionStamps causes = {};  // The greatest of all its entries.
+    Tenures tenures = {};
 
     // For an active branch: all that its writes are, or may rest on.
     [[nodiscard]] model::RegionStamps vector() const {

@@ -40,6 +40,11 @@ TEST(Record, GoldenBytes) {
     EXPECT_EQ(encode(example_record()), bytes);
     EXPECT_EQ(decode_record(bytes).value(), example_record());
     EXPECT_EQ(decode_record(encode(Record{})).value(), Record{});
+
+    Record led = example_record();
+    led.tenures.go_on({{1}, {2}});
+    EXPECT_TRUE(encode(led).ends_with("\0\1\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"s));
+    EXPECT_EQ(decode_record(encode(led)).value(), led);
 }
 
 TEST(Record, TruncationsAndTailsAreCorrupt) {

@@ -80,7 +80,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
         entry.header.causes = request.context.elsewhere;
     }
     Hints& hints = outcome.hints;
-    if (state.has_branches || state.is_active()) {
+    if (state.has_branches || state.is_global || state.is_active()) {
         for (const auto& [place, by, sum] : written.increments) {
             hints.increments.push_back({.place = place, .by = by, .sum = sum});
         }
@@ -89,6 +89,8 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
         hints.summaries = std::move(written.summaries);
         hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
         hints.is_strong = request.context.write_level == model::WriteLevel::kStrong;
+    }
+    if (state.has_branches || state.is_global) {
         hints.is_guarded = std::ranges::any_of(request.ops, commands::is_guarded);
     }
     return entry;
@@ -284,15 +286,17 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
 model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
                                      time::Hlc at) const {
-    return {.proposal = {},
+    const bool spans_regions = state.has_branches || state.is_global;
+    const bool begins_tenure = spans_regions && !leading.writes.has_begun_tenure_ &&
+                               options_.feature_level() >= model::kFeatureLevel2;
+    return {.feature_level = begins_tenure ? model::kFeatureLevel2 : 1U,
             .hlc = at,
             .origin = state.is_active() ? leading.active.writer : state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies = state.has_branches || state.is_active() ? leading.writes.seen_
-                                                                    : model::VersionVector(),
-            .trace = {},
-            .transaction = {}};
+            .dependencies =
+                spans_regions || state.is_active() ? leading.writes.seen_ : model::VersionVector(),
+            .begins_tenure = begins_tenure};
 }
 
 // Returns the index of the entry, which the request shares with the others of this pass. From now
@@ -322,6 +326,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
     CHECK(at.term == leading.tenure.term);
 
     leading.writes.seen_.raise({entry.header.hlc, entry.header.origin});
+    leading.writes.has_begun_tenure_ |= entry.header.begins_tenure;
     leading.writes.overlay_.put(at.index, request);
     leading.proposals.note_data(at.index);
     return at.index;

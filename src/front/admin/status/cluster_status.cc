@@ -267,6 +267,9 @@ std::string alarms_of_regions(const ClusterStatus& status) {
         {kOutdated,
          "An active keyspace has lost data on {}, as after a start on an old disk, and serves "
          "nothing there. Run `distkv region drop` for that region, then add it again."},
+        {kDiverged,
+         "A group has lost entries that are still on {}, as after another node's start on an old "
+         "disk. Keep that data: lost writes are being listed as orphans."},
         {kRegionsDiffer,
          "Regions differ although they have the same writes. The log of {} names the keys, "
          "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
@@ -337,19 +340,6 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     return "";
 }
 
-std::string narrow_spans(const directory::State& state) {
-    for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kActive &&
-            directory::seats_of(state, keyspace).empty()) {
-            return fmt::format(
-                "Keyspace '{0}' is global, and needs an active node in three of its regions. Add "
-                "one (distkv cluster add), or name others: distkv keyspace set {0} regions=...",
-                keyspace.name);
-        }
-    }
-    return "";
-}
-
 std::string changes_of_mode(const directory::State& state) {
     std::string text;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
@@ -374,6 +364,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     const NodeId here = probes.here();
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
     status.directory_group = probes.directory_group();
+    status.now = time::Hlc::at(probes.wall_now());
     for (const auto& [node, member] : directory.contents().members) {
         if (member.is_removed()) {
             continue;
@@ -452,7 +443,8 @@ Verdict verdict_on(const ClusterStatus& status) {
         if (!wrong.empty()) {
             return {.healthy = false,
                     .text = wrong + (ahead.empty() || wrong == ahead ? "" : " " + ahead) +
-                            (modes.empty() ? "" : " Meanwhile " + modes + ".")};
+                            (modes.empty() ? "" : " Meanwhile " + modes + ".") +
+                            forgotten_writes(status)};
         }
     }
     if (status.leaderless > 0) {
@@ -493,7 +485,8 @@ Verdict verdict_on(const ClusterStatus& status) {
         }
     }
     return {.healthy = true,
-            .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
+            .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "." +
+                    forgotten_writes(status)};
 }
 
 }  // namespace distkv::admin

@@ -32,6 +32,7 @@ struct ClusterStatus {
     std::size_t leaderless = 0;                // Partitions whose home has no known leader.
     std::size_t leaderless_branches = 0;       // Branches that follow a home and have none.
     raft::Membership directory_group = {};     // Says who really votes.
+    time::Hlc now = {};
 
     // Whether any node hears it.
     [[nodiscard]] bool is_up(base::NodeId node) const;

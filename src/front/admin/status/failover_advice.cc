@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "admin/status/safety.h"
+#include "base/format.h"
 #include "directory/branch.h"
+#include "directory/global.h"
 
 namespace distkv::admin {
 
@@ -90,6 +92,37 @@ std::string failover_advice(const ClusterStatus& status) {
         }
     }
     return worst.text;
+}
+
+std::string narrow_spans(const directory::State& state) {
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kActive &&
+            directory::seats_of(state, keyspace).empty()) {
+            return fmt::format(
+                "Keyspace '{0}' is global, and needs an active node in three of its regions. Add "
+                "one (distkv cluster add), or name others: distkv keyspace set {0} regions=...",
+                keyspace.name);
+        }
+    }
+    return "";
+}
+
+std::string forgotten_writes(const ClusterStatus& status) {
+    const auto is_news = [&](const directory::Failover& one) {
+        return one.is_of_forgotten_writes() &&
+               status.now < one.decided.ahead_by(std::chrono::days(1));
+    };
+    std::string text;
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (keyspace.state == directory::KeyspaceState::kActive &&
+            std::ranges::any_of(keyspace.failovers, is_news)) {
+            text += fmt::format(
+                " Keyspace '{}' has lost writes, because a node was started on an old disk: see "
+                "`distkv failover report` and `distkv orphans list`.",
+                keyspace.name);
+        }
+    }
+    return text;
 }
 
 }  // namespace distkv::admin

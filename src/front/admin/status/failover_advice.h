@@ -11,4 +11,10 @@ namespace distkv::admin {
 // these. The directory must have its majority.
 std::string failover_advice(const ClusterStatus& status);
 
+// Names a global keyspace that has too few regions to survive the loss of one; empty if none has.
+std::string narrow_spans(const directory::State& state);
+
+// Returns a sentence, after a space, for each keyspace that an old disk has lately cost writes.
+std::string forgotten_writes(const ClusterStatus& status);
+
 }  // namespace distkv::admin

@@ -64,6 +64,29 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
         << report;
 }
 
+TEST_F(FailoverPlanTest, ReportsOfForgottenWritesShareARowAndMoveNothing) {
+    for (auto [node, member] : std::map(state.contents().members)) {
+        member.info.feature_level = model::kFeatureLevel2;
+        test::apply(state, directory::UpdateMember{
+                               node, member.incarnation, member.info, {member.said.word + 1}});
+    }
+    test::apply(state, directory::SetFeatureLevel{model::kFeatureLevel2});
+    for (const std::uint64_t from : {50U, 30U, 50U}) {
+        const directory::Command report =
+            directory::FailOver{.cause = directory::FailoverCause::kOldDisk,
+                                .homes = {{homes[0], 0}},
+                                .to = {2},
+                                .at = {100},
+                                .forgotten_from = {from}};
+        EXPECT_EQ(feature_level_of(report), model::kFeatureLevel2);
+        EXPECT_EQ(directory::decode_command(encode(report)).value(), report);
+        test::apply(state, report);
+    }
+    EXPECT_EQ(failover_infos(state).size(), 1U);
+    EXPECT_EQ(state.find(test::kDefault)->failovers.at(0).kept_until.word, 29U);
+    EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kNo);
+}
+
 TEST_F(FailoverPlanTest, OnlyALossWithoutACutMayTearTransactions) {
     test::apply(state, commands_for(state, plan({2})).at(0));
     const auto may_be_torn = [this](directory::MoveHome move) {

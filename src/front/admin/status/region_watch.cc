@@ -183,7 +183,8 @@ Safety RegionWatch::safety() const {
             is_up,
             [this](base::GroupId group) {
                 return parts_.probes.runs_ahead(*parts_.copy.state().find(group));
-            }};
+            },
+            [this](NodeId node) { return parts_.probes.conditions_of(node); }};
 }
 
 bool RegionWatch::are_voters_settled() const {

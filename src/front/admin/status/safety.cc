@@ -34,6 +34,24 @@ SafetyState state_of_global(const Safety& safety, const directory::Branch& branc
                                   : SafetyState::kNoMajority;
 }
 
+// Whether a global group may have lost writes to an old disk. Only a voter that has them can tell.
+bool is_in_doubt(const Safety& safety, const directory::Branch& branch) {
+    bool lacks_voter = false;
+    bool is_unconfirmed = false;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.votes()) {
+            const control::Conditions conditions = safety.conditions_of(replica.node);
+            if (conditions.has(control::Condition::kDiverged)) {
+                return true;
+            }
+            lacks_voter |= !safety.is_up(replica.node);
+            is_unconfirmed |=
+                safety.is_up(replica.node) && conditions.has(control::Condition::kUnconfirmed);
+        }
+    }
+    return lacks_voter && is_unconfirmed;
+}
+
 SafetyState state_of_home(const Safety& safety, GroupId home) {
     const State& state = safety.state;
     const directory::Branch& branch = *state.find(home);
@@ -179,6 +197,9 @@ time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
 Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {
     Rpo all;
     for (const GroupId home : homes) {
+        if (state.find(home)->region == RegionId{} && is_in_doubt(*this, *state.find(home))) {
+            return {.us = std::nullopt, .writes = std::nullopt};
+        }
         const bool is_exposed = standbys_of(home).empty() && state.find(home)->region != RegionId{};
         const Rpo one = is_exposed ? rpo_of_home(state, home, reports) : Rpo{};
         all.grows = all.grows || is_exposed;

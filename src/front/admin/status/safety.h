@@ -8,6 +8,7 @@
 
 #include "admin/api/keyspaces.h"
 #include "admin/status/region_report.h"
+#include "control/probes/probes.h"
 #include "directory/state.h"
 
 namespace distkv::admin {
@@ -46,6 +47,9 @@ struct Safety {
     bool directory_has_majority = true;
     std::function<bool(base::NodeId)> is_up = [](base::NodeId) { return true; };
     std::function<bool(base::GroupId)> runs_ahead = [](base::GroupId) { return false; };
+    std::function<control::Conditions(base::NodeId)> conditions_of = [](base::NodeId) {
+        return control::Conditions();
+    };
 
     // Returns the confirmed standbys of a home that are not silent.
     [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;

@@ -1,0 +1,209 @@
+// Writes that a keyspace forgets because a region starts on an old disk (decision 63).
+#include <gtest/gtest.h>
+
+#include "model/slot.h"
+#include "scenario/regions/globe_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+struct Forgetting {
+    std::uint64_t each = 1;  // Nodes in each region.
+    bool is_global = true;
+    bool has_old_disk = true;
+    bool has_short_logs = false;  // The witness returns to a snapshot or a copy.
+    bool witness_dies = true;     // Else it is cut off, and other clients keep all nodes busy.
+    int later_writes = 40;
+    std::size_t reactors = 1;
+};
+
+// Tokyo is cut off while the two other regions take writes. One of them goes back to a disk from
+// before, and goes on with Tokyo. The other one, the *witness*, returns later.
+class ForgettingPlanet : public ThreeNodes {
+public:
+    explicit ForgettingPlanet(const Forgetting& how)
+        : ThreeNodes(1, 400s, regions_of(how.each), true), how_(how) {
+        keep_defaults();
+        set_reactors(std::vector(3 * how.each, how.reactors));
+        configure = [this](node::AssemblyOptions& options) {
+            if (how_.has_short_logs) {
+                options.host.flush_bytes = 4 * multiraft::kEntryBytesMin;
+                options.host.laggard_bytes_max = 0;
+            }
+        };
+        for (std::uint64_t client = 3 * how.each + 1; how.witness_dies && client <= 6 * how.each;
+             ++client) {
+            at(5s, [client](ThreeNodes& its) { its.planet().node({client}).kill(); });
+        }
+        act(12s * how.each, first_of(kFar), [this](node::Running& running) -> Task<void> {
+            Globetrotter here{running};
+            co_await lose_writes(here);
+            co_await go_on_without_the_witness(here);
+            co_await expect_the_truth(here);
+        });
+    }
+
+private:
+    static constexpr std::uint64_t kFar = 2;
+    static constexpr int kLostWrites = 21;
+
+    [[nodiscard]] std::uint64_t first_of(std::uint64_t region) const {
+        return region * how_.each + 1;
+    }
+    void in_region(std::uint64_t region, const std::function<void(sim::Node&)>& what) {
+        for (std::uint64_t node = first_of(region); node < first_of(region + 1); ++node) {
+            at(0s, [=](ThreeNodes& its) { what(its.planet().node({node})); });
+        }
+    }
+    void cut_off(std::uint64_t region) {
+        in_region(region, [=, this](sim::Node& node) {
+            for (std::uint64_t other = 1; other <= 3 * how_.each; ++other) {
+                if ((other - 1) / how_.each != region) {
+                    cut(node.id(), {other});
+                }
+            }
+        });
+    }
+    raft::Log leaders_log(base::GroupId group) {
+        for (std::uint64_t node = 1; node <= 3 * how_.each; ++node) {
+            const auto* const its =
+                running(node) == nullptr ? nullptr : running(node)->host.find(group);
+            if (its != nullptr && its->is_leader()) {
+                return its->core.log();
+            }
+        }
+        return {{}, {}};  // Another reactor leads.
+    }
+    // The tag leaves the other partition without writes.
+    static Task<void> write_keys(Globetrotter& here, std::string name, int count) {
+        EXPECT_EQ(co_await here.say("SELECT x"), "OK");
+        for (int i = 0; i < count; ++i) {
+            EXPECT_EQ(co_await here.say(fmt::format("SET {{t}}{}{} v", name, i)), "OK");
+        }
+    }
+
+    Task<void> lose_writes(Globetrotter& here) {
+        world::World& world = here.node.world;
+        EXPECT_EQ(co_await here.create(fmt::format(
+                      R"("name":"x","regions":["us-east","eu-west","asia-pac"],{})",
+                      how_.is_global ? R"("mode":"global")" : R"("acknowledge":"async")")),
+                  "OK");
+        co_await world.sleep_for(5s);
+        co_await write_keys(here, "early", 3);
+        co_await world.sleep_for(2s);
+        cut_off(kFar);
+        in_region(forgetter_,
+                  [this](sim::Node& node) { backups_[node.id()] = node.disk().back_up(); });
+        act(3s, 1, [this](node::Running& running) -> Task<void> {
+            Globetrotter there{running};
+            if (how_.is_global) {  // The directory forks too.
+                EXPECT_EQ(co_await there.try_set("level", R"("eventual")"), "OK");
+            }
+            co_await write_keys(there, "lost", kLostWrites);
+        });
+        co_await world.sleep_for(8s);
+    }
+
+    Task<void> go_on_without_the_witness(Globetrotter& here) {
+        const base::GroupId group =
+            *here.state().branch_of(*here.state().keyspace_named("x"), model::slot_of("t"));
+        const std::uint64_t old_end = leaders_log(group).last_index();
+        if (how_.witness_dies) {
+            in_region(witness_, [](sim::Node& node) { node.crash(); });
+        }
+        planet().fabric().mend_everything();
+        cut_off(witness_);
+        in_region(forgetter_, [this](sim::Node& node) {
+            node.crash();
+            if (how_.has_old_disk) {
+                node.disk().restore(backups_.at(node.id()));
+            }
+        });
+        co_await here.node.world.sleep_for(1s);  // One late heartbeat would give the old disk away.
+        in_region(forgetter_, [](sim::Node& node) { node.start(); });
+        co_await here.node.world.sleep_for(15s);
+        co_await write_keys(here, "later", how_.later_writes);
+        EXPECT_EQ(leaders_log(group).cut().index > old_end, how_.has_short_logs);
+        if (how_.is_global) {
+            EXPECT_SAYS(co_await here.get("/v1/keyspaces/x"), R"("rpo_ms":null)");
+        }
+        planet().fabric().mend_everything();
+        if (how_.witness_dies) {
+            in_region(witness_, [](sim::Node& node) { node.start(); });
+        }
+        co_await here.node.world.sleep_for(35s);
+    }
+
+    Task<void> expect_the_truth(Globetrotter& here) {
+        const bool has_lost = how_.has_old_disk;
+        const std::string orphans = co_await here.get("/v1/orphans?keyspace=x");
+        int listed = 0;
+        for (int i = 0; i < kLostWrites; ++i) {
+            listed += orphans.contains(fmt::format(R"("{{t}}lost{}")", i)) ? 1 : 0;
+        }
+        EXPECT_EQ(listed, has_lost ? kLostWrites : 0) << orphans;
+        EXPECT_FALSE(orphans.contains("}early") || orphans.contains("}later")) << orphans;
+        const std::string report = co_await here.get("/v1/failovers");
+        EXPECT_EQ(report.contains(R"("keyspace":"x","cause":"old disk")"), has_lost) << report;
+        for (std::uint64_t node = 1; node <= 3 * how_.each; ++node) {
+            const admin::Verdict verdict = verdict_at(node);
+            EXPECT_TRUE(verdict.healthy) << verdict.text;
+            EXPECT_EQ(verdict.text.contains("'x' has lost writes"), has_lost) << verdict.text;
+            EXPECT_EQ(running(node)->directory.state().revision(), here.state().revision());
+            EXPECT_EQ(co_await here.at(node, "SELECT x,WITH eventual GET {t}lost0") == "v",
+                      !has_lost);
+            EXPECT_EQ(co_await here.at(node, "SELECT x,WITH eventual GET {t}later0") == "v",
+                      how_.later_writes > 0);
+        }
+        if (how_.is_global) {
+            EXPECT_SAYS(co_await here.get("/v1/keyspaces/x"), R"("rpo_ms":0)");
+        }
+        if (const std::size_t id = orphans.find(R"("id":)");
+            id != std::string::npos && !how_.has_short_logs) {
+            const std::string order = fmt::format(R"({{"rule":"newest",{}}})",
+                                                  orphans.substr(id, orphans.find(',', id) - id));
+            EXPECT_EQ(co_await here.call("POST", "/v1/orphans/resolve", order), "OK");
+            EXPECT_EQ(co_await here.at(1, "SELECT x,WITH strong GET {t}lost0"), "v");
+        }
+    }
+
+    Forgetting how_;
+    std::uint64_t forgetter_ = how_.is_global ? 1 : 0;  // Region 0 leads, or is the home.
+    std::uint64_t witness_ = 1 - forgetter_;
+    std::map<base::NodeId, sim::DiskImage::Backup> backups_;
+};
+
+TEST(ForgottenLong, AGlobalVoterListsWhatTheLeadersLogLacks) {
+    ForgettingPlanet({}).play();
+}
+
+TEST(ForgottenLong, AGlobalVoterListsWhatASnapshotLacks) {
+    ForgettingPlanet({.has_short_logs = true}).play();
+}
+
+TEST(ForgottenLong, AVoterThatWasCutOffFindsAGroupWithoutNewWrites) {
+    ForgettingPlanet({.witness_dies = false, .later_writes = 0, .reactors = 2}).play();
+}
+
+TEST(ForgottenLong, ANodeServesClientsWhileItsDirectoryIsReplaced) {
+    ForgettingPlanet({.witness_dies = false, .reactors = 2}).play();
+}
+
+TEST(ForgottenLong, RegionsOfThreeNodesListThemToo) {
+    ForgettingPlanet({.each = 3}).play();
+    ForgettingPlanet({.each = 3, .has_short_logs = true}).play();
+}
+
+TEST(ForgottenLong, ABranchListsWhatACopyLacks) {
+    ForgettingPlanet({.is_global = false}).play();
+    ForgettingPlanet({.is_global = false, .has_short_logs = true}).play();
+}
+
+TEST(ForgottenLong, RestartsAndElectionsRaiseNoAlarm) {
+    ForgettingPlanet({.has_old_disk = false}).play();
+    ForgettingPlanet({.has_old_disk = false, .has_short_logs = true}).play();
+    ForgettingPlanet({.is_global = false, .has_old_disk = false, .has_short_logs = true}).play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
