@@ -9,9 +9,9 @@ bool has_wanderers(const ClusterRun& run) {
     return run.places && run.seed / 3 % 3 == 2;
 }
 
-// A global group does not notice an old disk, and an active keyspace then needs an operator.
+// After a start on an old disk, an active keyspace needs an operator.
 bool has_old_disks(const ClusterRun& run) {
-    return run.disasters && !run.global && !run.active && !has_wanderers(run);
+    return run.disasters && !run.active && !has_wanderers(run);
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ private:
     void back_up(time::Duration age) {
         base::Rng& rng = bed_.disks_rng;
         const directory::State& state = *bed_.newest_directory();
-        const std::vector<directory::RegionId>& regions = state.find(kDefaultKeyspace)->regions;
+        const std::vector<directory::RegionId>& regions = state.find(kDefaultKeyspace)->places();
         const directory::RegionId region =
             regions.at(rng.below(3) == 0 ? rng.below(regions.size()) : 0);
         const bool one_only = rng.below(4) == 0;
