@@ -155,6 +155,12 @@ void print_failovers(const FailoverReport& all, const Output& output) {
         if (each.obstacle) {
             output.out << "Keyspace " << what_stops(each) << ".\n";
         }
+        if (each.revived_by) {
+            output.out << fmt::format(
+                "Writes that the failover of {} from {} lost may be back: a later failover chose a "
+                "region\nthat had not given them up yet. Check what you have repeated since.\n",
+                shown(each.keyspace), shown(each.from));
+        }
         if (each.may_be_torn && each.lossy == 0) {
             output.out << fmt::format(
                 "The failover of {} from {} kept all transactions whole, unless a node of its "

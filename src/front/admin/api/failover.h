@@ -132,6 +132,7 @@ struct FailoverInfo {
     std::optional<std::string> kept_until;
     std::optional<std::string> quorum_kept_until;
     std::optional<std::string> obstacle = {};
+    std::optional<std::uint64_t> revived_by = {};
     Fields fields() {
         return {{"id", id},
                 {"keyspace", keyspace},
@@ -151,6 +152,8 @@ struct FailoverInfo {
                 {"quorum_kept_until", quorum_kept_until},
                 {"may_be_torn", may_be_torn,
                  "A transaction over several partitions may have survived only in part."},
+                maybe({"revived_by", revived_by,
+                       "The id of a later failover that may have brought lost writes back."}),
                 maybe({"obstacle", obstacle})};
     }
 };

@@ -180,6 +180,19 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
     return all;
 }
 
+// A later failover that keeps no more than an earlier one has promoted a region that never joined
+// the home in between. It may have writes that the earlier one lost, and only a cut removes them.
+std::optional<std::uint64_t> reviver_of(const directory::Failover& earlier,
+                                        const directory::Keyspace& keyspace) {
+    for (const directory::Failover& later : joined_failovers(keyspace)) {
+        if (earlier.lossy > 0 && later.id > earlier.id && later.lossy > 0 && !later.is_cut &&
+            !later.is_of_forgotten_writes() && later.kept_until <= earlier.kept_until) {
+            return later.id;
+        }
+    }
+    return std::nullopt;
+}
+
 FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::Failover& one) {
     // A planned failover gives up the homes that are deposed meanwhile, perhaps all of them.
     const bool is_finished = one.is_finished() && one.settled > 0;
@@ -193,6 +206,7 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
     const bool is_open = is_under_way(state, id, one);
     // The partitions that an overtaken failover has left are not cut with the others.
     const bool is_one_cut = one.is_cut && (is_finished || is_open);
+    const auto revived_by = reviver_of(one, *state.find(id));
     return {.id = one.id,
             .keyspace = state.find(id)->name,
             .cause = kCauseNames[std::to_underlying(one.cause)],
@@ -207,15 +221,22 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
             .partitions = one.partitions,
             .settled = one.settled,
             .lossy = one.lossy,
-            .cut = one.is_cut,
+            .cut = one.is_cut && !revived_by,
             .unverified = one.is_unverified,
             .may_be_torn = state.find(id)->partitions > 1 &&
                            ((one.lossy > 0 && !is_one_cut) || one.is_unverified),
             .kept_until = has_stamp ? std::optional(text_of(one.kept_until)) : std::nullopt,
-            .quorum_kept_until = quorum.transform(text_of)};
+            .quorum_kept_until = quorum.transform(text_of),
+            .revived_by = revived_by};
 }
 
 }  // namespace
+
+bool is_draining(const State& state, RegionId region) {
+    return std::ranges::none_of(state.contents().members, [&](const auto& at) {
+        return at.second.region == region && at.second.state == directory::MemberState::kActive;
+    });
+}
 
 std::vector<KeyspacePlan> plan_failover(const Safety& safety, RegionId region,
                                         const control::Survivors& survivors) {

@@ -360,6 +360,9 @@ TEST(Feeds, ACursorIsSentBackToWritesThatASecondFailoverRevives) {
         EXPECT_SAYS(told, "LOST a failover may have lost changes after");
         feed.cursor = workloads::split(told).back();
         EXPECT_SAYS(co_await feed.read_all(), "set a=revived; ");
+        const auto report = co_await ask_http(talk.world, 2, {.target = "/v1/failovers"}, 5s);
+        EXPECT_SAYS(report.body, R"("revived_by")");
+        EXPECT_FALSE(report.body.contains(R"("cut":true)")) << report.body;
     };
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }
