@@ -27,7 +27,9 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
         return safety.is_silent(group)          ? region + " is silent"
                : safety.state.is_paused(branch) ? region + " is paused"
                : safety.runs_ahead(group) ? "the stamps of " + region + " are ahead of the time"
-                                          : "";
+               : is_draining(safety.state, branch.region)
+                   ? "all nodes of " + region + " are draining"
+                   : "";
     }
     for (const auto& [id, replica] : branch.replicas) {
         const std::string disk = fmt::format("the disk of node {} in {}", replica.node, region);

@@ -47,7 +47,8 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         const bool can_write = safety.can_write(home);
         if (can_write && survivors.contains(home)) {
             return to(FailoverWay::kPlanned, std::ranges::find_if(others, [&](GroupId branch) {
-                          return !state.is_paused(*state.find(branch)) && is_fit(branch);
+                          return !state.is_paused(*state.find(branch)) && is_fit(branch) &&
+                                 !is_draining(state, state.find(branch)->region);
                       }));
         }
         if (can_write && (is_heard || !safety.is_silent(home))) {

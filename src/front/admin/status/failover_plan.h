@@ -37,4 +37,7 @@ FailoverPlan plan_info(const Safety& safety, directory::RegionId region,
 std::vector<FailoverInfo> failover_infos(const directory::State& state,
                                          const Obstacle& obstacle = {});
 
+// Whether all nodes of the region are about to leave. A living home is not handed to it.
+bool is_draining(const directory::State& state, directory::RegionId region);
+
 }  // namespace distkv::admin

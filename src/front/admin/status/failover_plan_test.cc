@@ -35,6 +35,13 @@ TEST_F(FailoverPlanTest, ALivingHomeHandsOverToARegionThatFollows) {
     EXPECT_EQ(plan({1, 2}).at(0).way, FailoverWay::kImpossible);
 }
 
+TEST_F(FailoverPlanTest, OnlyADeadHomeGoesToARegionThatIsDraining) {
+    test::apply(state, directory::Drain{{2}});
+    EXPECT_EQ(plan({1, 2, 3}).at(0).to.value, 3U);
+    EXPECT_EQ(plan({1, 2}).at(0).way, FailoverWay::kImpossible);
+    EXPECT_EQ(plan({2}).at(0).to.value, 2U);
+}
+
 TEST_F(FailoverPlanTest, AHomeThatABranchHearsIsNotDeposed) {
     EXPECT_EQ(plan({2, 3}, {}).at(0).way, FailoverWay::kUndecided);
     EXPECT_TRUE(commands_for(state, plan({2, 3}, {})).empty());
