@@ -487,13 +487,8 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     if (!world.is_first_reactor()) {
         options.http.endpoint.clear();
     }
-    const Result<bool> may_open = co_await await_folders(world, options.enrolment.incarnation);
-    Result<void> outcome = may_open ? Result<void>() : std::unexpected(may_open.error());
-    if (may_open.value_or(false)) {
-        outcome = co_await run_reactor(world, std::move(options), std::move(companion));
-    }
-    stop_other_reactors(world);
-    co_return outcome;
+    const directory::Incarnation owner = options.enrolment.incarnation;
+    return run_together(world, owner, run_reactor(world, std::move(options), std::move(companion)));
 }
 
 }  // namespace distkv::node

@@ -1,10 +1,13 @@
 #include "node/assembly/folders.h"
 
 #include <charconv>
+#include <map>
 
+#include "base/crc32c.h"
 #include "base/digits.h"
 #include "base/format.h"
 #include "base/limits.h"
+#include "world/deadline.h"
 
 namespace distkv::node {
 
@@ -17,6 +20,7 @@ namespace {
 
 constexpr const char* kReactorsFile = "reactors";
 constexpr std::size_t kFolderFileBytesMax = 128;
+constexpr time::Duration kRoundEvery = std::chrono::seconds(1);
 
 std::string owner_file(std::size_t reactor) {
     return world::folder_of({reactor}) + "owner";
@@ -25,6 +29,63 @@ std::string owner_file(std::size_t reactor) {
 Task<Result<std::string>> read_or(World& world, std::string path, std::string missing) {
     auto text = co_await world.disk().read_all(std::move(path), kFolderFileBytesMax);
     co_return text || text.error().code != Errc::kNotFound ? text : missing;
+}
+
+std::string round_file(std::size_t reactor) {
+    return world::folder_of({reactor}) + "round";
+}
+
+std::string round_text(std::uint64_t round) {
+    return fmt::format("{} {}\n", round, base::crc32c(std::to_string(round)));
+}
+
+// Returns each round with a reactor that has it. A missing or damaged file proves nothing: release
+// 1.0 writes none.
+Task<std::map<std::uint64_t, std::size_t>> read_rounds(World& world, std::size_t folders) {
+    std::map<std::uint64_t, std::size_t> rounds;
+    for (std::size_t reactor = 0; reactor < folders; ++reactor) {
+        const std::string text = (co_await read_or(world, round_file(reactor), "")).value_or("");
+        std::uint64_t round = 0;
+        std::from_chars(text.data(), text.data() + text.size(), round);
+        if (text == round_text(round)) {
+            rounds.emplace(round, reactor);
+        }
+    }
+    co_return rounds;
+}
+
+Task<Result<void>> check_rounds(World& world, std::size_t folders) {
+    const auto rounds = co_await read_rounds(world, folders);
+    if (rounds.empty() || rounds.rbegin()->first - rounds.begin()->first <= 1) {
+        co_return Result<void>();
+    }
+    const std::size_t old = rounds.begin()->second;
+    co_return base::fail(
+        Errc::kInvalid,
+        fmt::format("{} is an older copy than the rest of the data directory; put the newest one "
+                    "back, or empty the directory and join as a new node. To start without the "
+                    "later writes, delete the file `{}`",
+                    old == 0 ? "what lies beside the folders reactor-N"
+                             : "the folder " + world::folder_of({old}),
+                    round_file(old)));
+}
+
+// If the disk refuses a write, the next call repeats that round.
+Task<void> write_rounds(World& world, std::uint64_t& next, std::uint64_t count) {
+    for (const std::uint64_t end = next + count; next < end; ++next) {
+        for (std::size_t reactor = 0; reactor < world.reactor_count(); ++reactor) {
+            if (!co_await world.disk().replace(round_file(reactor), round_text(next))) {
+                co_return;
+            }
+        }
+    }
+}
+
+Task<Result<void>> await_wish_to_stop(World& world) {
+    while (!world.stopping()) {
+        co_await world.stop_signal().wait();
+    }
+    co_return Result<void>();
 }
 
 }  // namespace
@@ -52,6 +113,7 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
         const std::string text = fmt::format(
             "{} {}\n", base::hex(base::Bytes(owner.bytes.begin(), owner.bytes.end())), reactor);
         if (reactor >= had) {
+            CO_TRY(co_await world.disk().replace(round_file(reactor), ""));  // Of an earlier use.
             CO_TRY(co_await world.disk().replace(owner_file(reactor), text));
         } else if (CO_TRY(co_await read_or(world, owner_file(reactor), "")) != text) {
             co_return base::fail(
@@ -65,7 +127,20 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
     if (CO_TRY(co_await read_or(world, kReactorsFile, "")) != count) {  // The disk may be full.
         CO_TRY(co_await world.disk().replace(kReactorsFile, count));
     }
-    co_return Result<void>();
+    co_return co_await check_rounds(world, had);
+}
+
+// It first completes the round that a crash may have interrupted. Two more rounds at the start and
+// at the stop expose every copy that was taken before, however short the run is.
+Task<void> count_rounds(World& world) {
+    const auto rounds = co_await read_rounds(world, world.reactor_count());
+    std::uint64_t next = rounds.empty() ? 0 : rounds.rbegin()->first;
+    co_await write_rounds(world, next, 3);
+    while (!co_await world::with_deadline(world.scheduler(), world.mono_now() + kRoundEvery,
+                                          await_wish_to_stop(world))) {
+        co_await write_rounds(world, next, 1);
+    }
+    co_await write_rounds(world, next, 2);
 }
 
 Task<Result<void>> give_up_folders(World& world, std::size_t keep) {

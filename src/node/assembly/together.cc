@@ -10,6 +10,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kLookAtReactorsEvery = 2ms;
+constexpr time::Duration kLastRoundsWithin = 1s;  // The disk may hang.
 
 // The directory has heard of this start, so it puts no more replicas on the surplus.
 bool has_left_surplus(const Running& running, std::size_t wanted) {
@@ -24,6 +25,22 @@ bool has_left_surplus(const Running& running, std::size_t wanted) {
            std::ranges::none_of(state.branches_on(node), [&](base::GroupId group) {
                return std::ranges::any_of(state.find(group)->replicas, is_on_surplus);
            });
+}
+
+// Returns false if the node stops meanwhile.
+Task<base::Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
+    world::Tally checked = world.shared_tally("folders checked");
+    if (world.is_first_reactor() && world.reactor_count() > 1) {
+        CO_TRY(co_await open_folders(world, owner));
+        checked.add(1);
+    }
+    while (!world.is_first_reactor() && checked.value() == 0) {
+        if (world.stopping()) {
+            co_return false;
+        }
+        co_await world.sleep_for(kLookAtReactorsEvery);
+    }
+    co_return true;
 }
 
 }  // namespace
@@ -51,19 +68,24 @@ Task<void> Together::await_last_client(time::MonoTime due) {
     }
 }
 
-Task<base::Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
-    world::Tally checked = world.shared_tally("folders checked");
-    if (world.is_first_reactor() && world.reactor_count() > 1) {
-        CO_TRY(co_await open_folders(world, owner));
-        checked.add(1);
-    }
-    while (!world.is_first_reactor() && checked.value() == 0) {
-        if (world.stopping()) {
-            co_return false;
+Task<base::Result<void>> run_together(world::World& world, directory::Incarnation owner,
+                                      Task<base::Result<void>> reactor) {
+    const base::Result<bool> may_open = co_await await_folders(world, owner);
+    base::Result<void> outcome =
+        may_open ? base::Result<void>() : std::unexpected(may_open.error());
+    world::Scope rounds(world.scheduler());
+    if (may_open.value_or(false)) {
+        if (world.is_first_reactor() && world.reactor_count() > 1) {
+            rounds.spawn("rounds", count_rounds(world));
         }
+        outcome = co_await std::move(reactor);
+    }
+    stop_other_reactors(world);
+    const time::MonoTime due = world.mono_now() + kLastRoundsWithin;
+    while (world.stopping() && rounds.size() > 0 && world.mono_now() < due) {
         co_await world.sleep_for(kLookAtReactorsEvery);
     }
-    co_return true;
+    co_return outcome;
 }
 
 void stop_other_reactors(world::World& world) {

@@ -31,9 +31,9 @@ private:
     world::Counterparts<Together> others_{world_, *this};
 };
 
-// No reactor touches its files before the first has checked all folders. Returns false if the node
-// stops meanwhile.
-world::Task<base::Result<bool>> await_folders(world::World& world, directory::Incarnation owner);
+// Runs `reactor` once the first reactor has checked all folders, and then stops the others.
+world::Task<base::Result<void>> run_together(world::World& world, directory::Incarnation owner,
+                                             world::Task<base::Result<void>> reactor);
 
 void stop_other_reactors(world::World& world);
 

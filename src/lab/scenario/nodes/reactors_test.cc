@@ -1,4 +1,5 @@
 // Nodes with several reactors (decision 57).
+#include "model/slot.h"
 #include "node/assembly/folders.h"
 #include "scenario/nodes/talk_test.h"
 
@@ -128,6 +129,26 @@ TEST(Reactors, AMissingOrForeignFolderStopsTheStart) {
         EXPECT_FALSE(co_await node::open_folders(node.world, {{2}}));
         EXPECT_TRUE(co_await node.world.disk().remove("reactor-2/owner"));
         EXPECT_FALSE(co_await node::open_folders(node.world, own));
+    });
+    planet.play();
+}
+
+// A crash must not look like an old copy. The copy is put back while the node runs, because a start
+// that fails would fail the planet.
+TEST(Reactors, AnOldCopyOfOneFolderStopsTheStart) {
+    ThreeNodes planet(1, 20s, {"us-east"});
+    planet.set_reactors({3});
+    sim::DiskImage::Backup old;
+    planet.at(2s, [&](ThreeNodes& it) { old = it.planet().node({1}).disk().back_up(); });
+    planet.at(2001ms, [](ThreeNodes& it) { it.planet().node({1}).crash(); });
+    planet.at(2100ms, [](ThreeNodes& it) { it.planet().node({1}).start(); });
+    planet.act(5500ms, 1, [&](Running& node) -> Task<void> {
+        world::Disk& disk = node.world.disk();
+        EXPECT_TRUE(co_await disk.replace("reactor-2/round", old["reactor-2/round"]));
+        const auto opened = co_await node::open_folders(node.world, {{1}});
+        EXPECT_SAYS(opened ? "" : opened.error().detail, "reactor-2/ is an older copy");
+        EXPECT_TRUE(co_await disk.remove("reactor-2/round"));
+        EXPECT_TRUE(co_await node::open_folders(node.world, {{1}}));
     });
     planet.play();
 }
