@@ -175,6 +175,10 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
         if (!staged.counts.is_possible()) {
             return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
         }
+        if (LongReplies::is_long(outcome.answer) && !is_failure(outcome.answer)) {
+            outcome.answer = store_.long_replies().keep_logged(group_, outcome.request,
+                                                               std::move(outcome.answer));
+        }
         staged.done.push_back({.id = outcome.request,
                                .needs_from = outcome.needs_from,
                                .at = entry.header.hlc,
@@ -321,25 +325,6 @@ void StoreMachine::note_keys(const Staged& staged) {
     if (staged.takes_back) {
         store_.tier().forget(now_.state.slots);
         written_ = LastWrites(staged.seen.newest());
-    }
-}
-
-// Notes the keys of transactions, and wakes the requests that wait for them.
-void StoreMachine::note_steps(const Staged& staged) {
-    for (const Staged::Set& set : staged.sets) {
-        for (const storage::EncodedChange& change : set.changes) {
-            if (set.is_transacted) {
-                transacted_.add(change.key, set.at);
-                store_.key_waits().wake(group_, change.key);
-            }
-        }
-    }
-    for (const auto& [at, step] : staged.steps) {
-        if (const auto* const intent = std::get_if<Intent>(&step.what); intent && step.removes) {
-            for (const WrittenKeys::Key& key : intent->keys.all) {
-                store_.key_waits().wake(group_, key.name);
-            }
-        }
     }
 }
 

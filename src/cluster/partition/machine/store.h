@@ -19,6 +19,7 @@
 #include "base/id_map.h"
 #include "base/result.h"
 #include "lua/interpreter.h"
+#include "partition/machine/long_replies.h"
 #include "partition/machine/recent_events.h"
 #include "partition/txn/key_waits.h"
 #include "storage/key_load.h"
@@ -56,6 +57,7 @@ public:
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
     [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
+    [[nodiscard]] LongReplies& long_replies() { return long_replies_; }
 
     [[nodiscard]] std::map<storage::GroupId, GroupEvents>& events() { return events_; }
     [[nodiscard]] GroupEvents& events_of(storage::GroupId group) {
@@ -92,6 +94,7 @@ private:
     world::Signal flushed_;
     world::Signal applied_;
     KeyWaits key_waits_{world_.scheduler()};
+    LongReplies long_replies_;
 };
 
 }  // namespace distkv::partition

@@ -82,6 +82,25 @@ void StoreMachine::note_events(Staged& staged) {
     }
 }
 
+// Notes the keys of transactions, and wakes the requests that wait for them.
+void StoreMachine::note_steps(const Staged& staged) {
+    for (const Staged::Set& set : staged.sets) {
+        for (const storage::EncodedChange& change : set.changes) {
+            if (set.is_transacted) {
+                transacted_.add(change.key, set.at);
+                store_.key_waits().wake(group_, change.key);
+            }
+        }
+    }
+    for (const auto& [at, step] : staged.steps) {
+        if (const auto* const intent = std::get_if<Intent>(&step.what); intent && step.removes) {
+            for (const WrittenKeys::Key& key : intent->keys.all) {
+                store_.key_waits().wake(group_, key.name);
+            }
+        }
+    }
+}
+
 void Reads::forget_old_events() {
     const time::MonoTime now = world_.mono_now();
     for (auto& [group, events] : store_.events()) {

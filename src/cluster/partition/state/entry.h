@@ -22,7 +22,7 @@
 //         varint number below which the coordinator needs no answers
 //         bytes name of the client, varint its region
 //         bytes answer: a reply (model/request.h), or byte 0, byte code, bytes text: a failure;
-//             none: too long to be remembered
+//             none: only the leader has it (machine/long_replies.h)
 //         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
 //       then, if any request has one of these, of each: byte 1 skips the standbys + 2 is strong + 4

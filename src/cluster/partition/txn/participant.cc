@@ -311,7 +311,7 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
         Outcome& own = request->id == outcomes[0].request ? outcomes[0] : outcomes.emplace_back();
         own.request = request->id;
         own.needs_from = request->needs_from;
-        own.answer = writes_.long_replies().keep(home.id, home.leading.tenure, request->id, *reply);
+        own.answer = writes_.answer_to_log(home.id, home.leading, request->id, *reply);
     }
     PendingWrite pending = TRY(writes_.append_step(home.id, home.leading, decision.attempt,
                                                    decision.at, std::move(outcomes), decide.keys));

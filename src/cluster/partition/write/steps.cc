@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "model/feature_level.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
@@ -78,6 +79,36 @@ Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const Att
                         .at = {index, leading.tenure.term},
                         .life = leading.tenure.life,
                         .epoch = leading.tenure.epoch};
+}
+
+base::Bytes Writes::answer_to_log(GroupId id, const Leading& leading,
+                                  const model::ProposalId& request, const model::Reply& reply,
+                                  bool has_changes) {
+    base::Bytes answer = model::encode(reply);
+    if (LongReplies::is_long(answer) &&
+        (!has_changes || options_.feature_level() < model::kFeatureLevel2)) {
+        store_.long_replies().keep(id, leading.tenure, request, std::exchange(answer, {}));
+    }
+    return answer;
+}
+
+// Shortens an entry that is too large. Fails if it has no long reply.
+Result<Entry> Writes::without_long_replies(GroupId id, const Leading& leading, Entry entry) {
+    bool is_shorter = false;
+    if (auto* const changes = std::get_if<Changes>(&entry.what)) {
+        for (Outcome& one : changes->outcomes) {
+            if (LongReplies::is_long(one.answer)) {
+                store_.long_replies().keep(id, leading.tenure, one.request,
+                                           std::exchange(one.answer, {}));
+                is_shorter = true;
+            }
+        }
+    }
+    if (!is_shorter) {
+        return base::fail(base::Errc::kInvalid,
+                          "the request's changes do not fit in one log entry; split it");
+    }
+    return entry;
 }
 
 }  // namespace distkv::partition

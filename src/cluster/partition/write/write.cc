@@ -195,8 +195,7 @@ Result<Attempt> Writes::check_and_append(GroupId id, const Request& request) {
     }
     if (const auto logged = TRY(replica.machine.now().remembered.find(request.id))) {
         const std::optional<base::ByteView> answer =
-            logged->empty() ? long_replies_.find(id, leading->tenure, request.id)
-                            : base::ByteView(*logged);
+            store_.long_replies().find(id, leading->tenure, request.id, *logged);
         if (!answer) {
             // A sender that is in doubt stops at a refusal, and reports an unknown outcome.
             return base::fail(request.is_repeated ? Errc::kInvalid : Errc::kUnknown,
@@ -311,8 +310,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
     encoded_.nested([&] { encode(entry, encoded_); });
     const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          "the request's changes do not fit in one log entry; split it");
+        return append(id, leading, TRY(without_long_replies(id, leading, entry)), request);
     }
     WritesInFlight::Bundle& bundle = leading.writes.bundle_;
     if (bundle.bytes + body.size() <= kBundleBytesMax &&
@@ -440,7 +438,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     CHECK(reply.answers.size() == request.ops.size());
     Entry entry =
         entry_of(header_of(leading, state, reply.at), here.machine.now().state, request, first,
-                 long_replies_.keep(id, leading.tenure, request.id, reply), {}, plain_sets_.adds());
+                 answer_to_log(id, leading, request.id, reply), {}, plain_sets_.adds());
     if (state.journal_ms > 0) {
         auto& labels = std::get<Changes>(entry.what).outcomes[0].labels.emplace();
         for (const model::Op& op : request.ops) {
@@ -471,15 +469,15 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
         request.is_repeated || Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
-    if (!evaluation.workspace().has_changes() && !evaluation.rests_on_overlay() && !may_be_retry &&
-        !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
-        host_.lease_index(id)) {
+    const bool has_changes = evaluation.workspace().has_changes();
+    if (!has_changes && !evaluation.rests_on_overlay() && !may_be_retry && !is_strong &&
+        evaluation.gone_since() <= host_.find(id)->core.ceiling() && host_.lease_index(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
     expired_ += written.expired;
     const Entry entry = entry_of(std::move(header), record.state, request, first,
-                                 long_replies_.keep(id, leading.tenure, request.id, reply),
+                                 answer_to_log(id, leading, request.id, reply, has_changes),
                                  std::move(written), evaluation.adds());
     const std::uint64_t index = TRY(append(id, leading, entry, request.id));
     if (evaluation.state().limit.is_set()) {

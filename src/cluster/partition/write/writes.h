@@ -12,7 +12,6 @@
 
 #include "commands/workspace.h"
 #include "partition/regions/standby_gate.h"
-#include "partition/write/long_replies.h"
 #include "partition/write/plain_sets.h"
 
 namespace distkv::partition {
@@ -85,7 +84,10 @@ public:
     // Tries that until it has all rows, and waits until the entry is committed.
     world::Task<base::Result<void>> write_merged(base::GroupId id, MakeMerged make);
 
-    LongReplies& long_replies() { return long_replies_; }
+    // Returns the answer for the log: the encoded reply, or nothing (machine/long_replies.h).
+    base::Bytes answer_to_log(base::GroupId id, const Leading& leading,
+                              const model::ProposalId& request, const model::Reply& reply,
+                              bool has_changes = true);
 
 private:
     // await.cc
@@ -125,6 +127,7 @@ private:
                                  model::Reply reply);
 
     // steps.cc
+    base::Result<Entry> without_long_replies(base::GroupId id, const Leading& leading, Entry entry);
     [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
     [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
 
@@ -150,7 +153,6 @@ private:
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
     PlainSets plain_sets_;
-    LongReplies long_replies_;
     base::Encoder encoded_;            // The buffer of append().
     std::optional<WriteTimes> times_;  // Set only during try_timed_write().
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };

@@ -1,4 +1,5 @@
-// Retries of writes whose replies are too long for the log.
+// Retries of writes whose replies are too long for a partition's record.
+#include "model/slot.h"
 #include "scenario/nodes/talk_test.h"
 
 namespace distkv::scenario::test {
@@ -44,6 +45,50 @@ TEST(LongReplies, AWriteThatWaitsForSlowDisksGetsItsLongReply) {
             }
             EXPECT_SAYS(co_await talk.say(client, "GETDEL a"), "end\"");
         }
+    });
+}
+
+// Within a region Raft elects the next leader. With branches, another region becomes the home.
+TEST(LongReplies, APopThatIsRetriedAtTheNextLeaderGetsItsElement) {
+    for (const bool has_branches : {false, true}) {
+        ThreeNodes planet(1, 60s, has_branches ? three_continents() : Regions(), has_branches);
+        planet.keep_defaults();
+        planet.act(12s, 3, [&](node::Running& node) -> Task<void> {
+            const directory::State& state = node.directory.state();
+            const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+            std::string key;
+            do {
+                key += 'k';
+            } while (node.probes.leader_of(*state.branch_of(keyspace, model::slot_of(key))) !=
+                     kVirginia);
+            Talk talk(planet, node.world);
+            EXPECT_EQ(co_await talk.say(2, "RPUSH " + key + " " + std::string(300'000, 'x') + " y"),
+                      "2");
+            const base::ByteView words[] = {"lpop", key};
+            model::Request request{
+                .context = {.keyspace = keyspace,
+                            .budget = time::Budget::starting(node.world.mono_now(), 30s)},
+                .id = {9, 9, node.clock.stamp_now()->word},
+                .ops = {commands::call_of(words, commands::flag::kWrite, commands::kOneKey,
+                                          wire::RespVersion::k2)}};
+            const auto first = co_await node.coordinator.execute(request);
+            planet.at(0s, [](ThreeNodes& its) { its.planet().node(kVirginia).crash(); });
+            co_await node.world.sleep_for(1ms);
+            request.is_repeated = true;
+            const auto again = co_await node.coordinator.execute(request);
+            EXPECT_TRUE(first && again && again->answers == first->answers)
+                << (again ? "" : again.error().detail);
+            EXPECT_EQ(co_await talk.say(2, "LPOP " + key), R"("y")");
+        });
+        planet.play();
+    }
+}
+
+TEST(LongRepliesLong, OneThatDoesNotFitBesideItsChangesDoesNotFailTheWrite) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "SETRANGE a 9000000 end");
+        EXPECT_TRUE((co_await talk.ask(0, {"GETSET", "a", std::string(9'000'000, 'x')}))
+                        .ends_with("end\""));
     });
 }
 
