@@ -124,6 +124,14 @@ Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
     co_return *reply.clocks;
 }
 
+// Any question would do that has no effect, and that every release answers.
+Task<bool> DirectoryClient::is_answering(NodeId node, time::Budget budget) {
+    const auto answer =
+        co_await calls_.ask(world::control_address(node), peer::Service::kSurvivors, {},
+                            std::min(kCallTimeout, budget.left(world_.mono_now())));
+    co_return answer.has_value();
+}
+
 Task<Result<void>> DirectoryClient::catch_up() {
     const std::uint64_t life = copy_.life();
     const time::MonoTime began = world_.mono_now();

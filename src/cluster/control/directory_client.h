@@ -50,6 +50,8 @@ public:
 
     // Sends a probe to a node, and learns the seats that it knows. Returns its clock readings.
     world::Task<base::Result<ClockFacts>> probe(base::NodeId node, Probe probe);
+    // Whether the node answers a call now. Probes take seconds to show a death.
+    world::Task<bool> is_answering(base::NodeId node, time::Budget budget);
 
 private:
     world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);

@@ -82,6 +82,7 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
         if (i == kPlansMax) {
             break;
         }
+        CO_TRY(co_await admin::await_living_home(world_, directory_, probes_, budget));
         const directory::State& state = directory_.state();
         const auto other = state.keyspace_named(directory::kDefaultKeyspace);
         admin::NewKeyspace wanted{.name = name_of(chosen), .partitions = 1};

@@ -18,6 +18,7 @@ namespace {
 
 constexpr time::Duration kStandbysWithin = std::chrono::seconds(5);
 constexpr time::Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
+constexpr time::Duration kAskHomeAgainAfter = std::chrono::milliseconds(100);
 
 // A node that has just started has the others' answers up to two seconds before their probes.
 bool is_reachable(const control::Probes& probes, base::NodeId node) {
@@ -26,12 +27,18 @@ bool is_reachable(const control::Probes& probes, base::NodeId node) {
            probes.silence_of(node) < control::kFailoverSilence;
 }
 
-bool has_taker_up(const directory::State& directory, const control::Probes& probes,
-                  directory::RegionId region) {
-    return std::ranges::any_of(directory.contents().members, [&](const auto& at) {
-        return at.second.region == region && directory::takes_replicas(at.second) &&
-               is_reachable(probes, at.first) && !probes.runs_ahead(at.first);
-    });
+// Returns a node of the region that seems able to take a replica. It prefers this one.
+std::optional<base::NodeId> taker_in(const directory::State& directory,
+                                     const control::Probes& probes, directory::RegionId region) {
+    std::optional<base::NodeId> found;
+    for (const auto& [node, member] : directory.contents().members) {
+        if ((!found || node == probes.here()) && member.region == region &&
+            directory::takes_replicas(member) && is_reachable(probes, node) &&
+            !probes.runs_ahead(node)) {
+            found = node;
+        }
+    }
+    return found;
 }
 
 // Returns the regions that take data, the home first; none if there is only one. Unless the home is
@@ -48,7 +55,7 @@ std::vector<directory::RegionId> every_region(const directory::State& directory,
         const auto other = directory.keyspace_named(directory::kDefaultKeyspace);
         const auto usual = other ? actual_home(directory, *other) : directory::RegionId{};
         home = std::ranges::max(regions, {}, [&](directory::RegionId region) {
-            return std::pair(has_taker_up(directory, probes, region), region == usual);
+            return std::pair(taker_in(directory, probes, region).has_value(), region == usual);
         });
     }
     std::erase(regions, home);
@@ -63,7 +70,7 @@ bool may_get_standbys(const directory::State& directory, const control::Probes& 
         return directory.find(home)->standbys.confirmed.empty();
     };
     const auto is_up = [&](directory::RegionId region) {
-        return has_taker_up(directory, probes, region);
+        return taker_in(directory, probes, region).has_value();
     };
     return keyspace.protection.acknowledge != directory::Acknowledge::kAsync &&
            std::ranges::count_if(keyspace.regions, is_up) > 1 &&
@@ -87,6 +94,22 @@ base::Result<void> check_keyspace_name(std::string_view name) {
         }
     }
     return {};
+}
+
+world::Task<base::Result<void>> await_living_home(world::World& world,
+                                                  control::DirectoryClient& directory,
+                                                  const control::Probes& probes,
+                                                  time::Budget budget) {
+    for (; !budget.spent(world.mono_now()); co_await world.sleep_for(kAskHomeAgainAfter)) {
+        const auto regions = every_region(directory.state(), probes, {});
+        const auto node =
+            regions.empty() ? std::nullopt : taker_in(directory.state(), probes, regions.front());
+        if (!node || node == probes.here() || co_await directory.is_answering(*node, budget)) {
+            co_return base::Result<void>();
+        }
+    }
+    co_return fail(base::Errc::kRetry,
+                   "the region that would be the home does not answer; try again");
 }
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,

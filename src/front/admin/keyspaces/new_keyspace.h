@@ -25,6 +25,13 @@ struct NewKeyspace {
 // Refuses the names that the directory would take, but that a user must not give.
 base::Result<void> check_keyspace_name(std::string_view name);
 
+// A keyspace whose first home is dead has no copy that could take over. So call this before
+// planned() chooses a home. It waits until that region answers, or the probes show that it is dead.
+world::Task<base::Result<void>> await_living_home(world::World& world,
+                                                  control::DirectoryClient& directory,
+                                                  const control::Probes& probes,
+                                                  time::Budget budget);
+
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
                                                 const control::Probes& probes);

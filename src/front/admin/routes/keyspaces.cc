@@ -199,6 +199,8 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
     if (is_child) {
         CO_TRY(co_await check_prefix_is_free(parts, request, call));
     }
+    CO_TRY(
+        co_await await_living_home(parts.world, parts.directory, parts.probes, call.turn.budget));
     const Changed done = CO_TRY(co_await submit(parts, call, [&]() -> Result<Commands> {
         return Commands{TRY(command_for(parts, request))};
     }));

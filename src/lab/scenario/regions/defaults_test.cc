@@ -64,6 +64,27 @@ TEST(Defaults, EveryKeyspaceSurvivesItsHome) {
     }
 }
 
+// The usual home must not lead the directory, or the election would outlast the doubt about it.
+TEST(Defaults, AKeyspaceThatIsCreatedJustAfterADeathGetsALivingHome) {
+    for (const std::string name : {"db1", "shop"}) {
+        Untold planet(60s);
+        planet.act(10s, 3, [&](node::Running& node) -> Task<void> {
+            co_await planet.expect("200", 3, "PUT", "/v1/keyspaces/default/home",
+                                   R"({"home":"eu-west"})");
+            co_await node.world.sleep_for(4s);
+            EXPECT_EQ(planet.running(2)->directory.leads_in_term(), 0U);
+            planet.at(0s, [](ThreeNodes& its) { its.planet().node(kIreland).crash(); });
+            co_await node.world.sleep_for(1ms);
+            if (name == "shop") {
+                co_await planet.expect("200", 3, "POST", "/v1/keyspaces",
+                                       R"({"name":"shop","partitions":1})");
+            }
+            co_await planet.expect("201", 3, "PUT", "/v1/kv/" + name + "/a", "one");
+        });
+        planet.play();
+    }
+}
+
 // The others' last probes to the node were lost, and they send the next ones seconds later.
 // Returns how often it has planned meanwhile.
 int plans_while_unheard(time::Duration starts_at) {
