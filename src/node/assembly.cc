@@ -110,6 +110,11 @@ std::string why_closed(const Running& running) {
                              time::to_text(left));
 }
 
+std::optional<std::string> parked_library(Running& running) {
+    const auto& parked = running.service.libraries().parked();
+    return parked.empty() ? std::nullopt : std::optional(parked.begin()->first);
+}
+
 // Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
 std::string warning(const Running& running, const admin::TlsFacts& tls) {
     if (const std::string expiry = tls.warning(running.world.wall_now()); !expiry.empty()) {
@@ -271,7 +276,8 @@ private:
                                  watch,
                                  orphan_parts(running),
                                  options.tls,
-                                 [&running] { return why_closed(running); }};
+                                 [&running] { return why_closed(running); },
+                                 [&running] { return parked_library(running); }};
         std::ranges::move(admin::routes(parts), std::back_inserter(all));
         std::ranges::move(audit::routes(parts, notary_), std::back_inserter(all));
         std::ranges::move(join_routes({running.world, running.directory, running.service,

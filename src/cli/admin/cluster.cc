@@ -7,10 +7,7 @@
 #include <utility>
 
 #include "admin/api/audit.h"
-#include "admin/api/transactions.h"
-#include "admin/api/views.h"
 #include "base/format.h"
-#include "base/log.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/machine.h"
@@ -218,28 +215,8 @@ Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
 }
 
-// Only its partitions know how a view or a saga stands. An unhealthy cluster would keep this
-// waiting.
 Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
-    ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
-    if (status.healthy) {
-        const auto list = co_await client.ask(admin::kListViews);
-        for (const admin::ViewInfo& view : list.value_or(admin::ViewList()).views) {
-            if (view.progress.state == admin::ViewStage::kStopped && !view.rebuild) {
-                status.verdict += fmt::format(" But view '{}' has stopped: see `distkv view list`.",
-                                              view.definition.name);
-            }
-        }
-        const auto parked = co_await client.ask(admin::kListParkedSagas);
-        if (parked && !parked->sagas.empty()) {
-            const admin::ParkedSaga& first = parked->sagas.front();
-            status.verdict +=
-                fmt::format(" But {} in keyspace '{}' is parked: {}.{} See `distkv saga list`.",
-                            first.id ? "saga " + base::quoted(*first.id) : "a saga", first.keyspace,
-                            first.why, parked->sagas.size() > 1 ? " Others are parked too." : "");
-        }
-    }
-    co_return show(status, print_status, output);
+    co_return show(CO_TRY(co_await client.ask(admin::kClusterStatus)), print_status, output);
 }
 
 // Only the settings go to the standard output, so that it can be the file.

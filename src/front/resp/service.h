@@ -51,7 +51,7 @@ public:
     [[nodiscard]] ScriptCache& scripts() { return scripts_; }
     // Follows this node's copy of the settings. The result is valid until the caller waits.
     [[nodiscard]] const Libraries& libraries() {
-        libraries_.follow(cluster().settings(), interpreter_);
+        libraries_.follow(cluster().settings(), interpreter_, world());
         return libraries_;
     }
     [[nodiscard]] RespSessions& sessions() { return sessions_; }

@@ -47,6 +47,7 @@ public:
         }
         std::erase_if(sagas_.parked,
                       [&found](const auto& each) { return !found.contains(each.first); });
+        node_.probes.set_condition(control::Condition::kSagaIsParked, !sagas_.parked.empty());
     }
 
 private:

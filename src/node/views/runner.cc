@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "admin/keyspaces/new_keyspace.h"
@@ -31,6 +32,7 @@ namespace {
 // Marks move the cursors at least so often. A session that waits for a mark waits for that.
 constexpr time::Duration kViewMovesEvery = 250ms;
 constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
+constexpr time::Duration kParkedViewPauseMax = 64s;
 constexpr time::Duration kViewStepTimeout = 5s;
 constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
 constexpr time::Duration kViewSilenceMax = 20s;     // It outlasts a failover.
@@ -68,8 +70,8 @@ bool leads_view(const Running& node, KeyspaceId view) {
 
 class ViewRunner {
 public:
-    ViewRunner(Running& node, KeyspaceId id, service::View view)
-        : node_(node), id_(id), view_(std::move(view)) {}
+    ViewRunner(Running& node, KeyspaceId id, service::View view, std::set<KeyspaceId>& parked)
+        : node_(node), id_(id), view_(std::move(view)), parked_(parked) {}
 
     // All that it knows is read again after any error.
     Task<void> run() {
@@ -84,6 +86,7 @@ public:
             }
             co_await node_.world.sleep_for(may_last ? kViewTriesAgainAfter : kViewMovesEvery);
         }
+        set_parked(false);
     }
 
 private:
@@ -163,7 +166,7 @@ private:
             if (std::ranges::any_of(batch.items, &model::Change::is_flush, &Feed::Item::change)) {
                 co_return co_await replace("its source was emptied");
             }
-            CO_TRY(co_await apply(batch));
+            CO_TRY(co_await apply_unless_resting(batch));
             CO_TRY(co_await note_trouble({}));
             node_.view_marks[id_] = state_.mark();
             static_cast<void>(co_await watch_successor());
@@ -179,6 +182,31 @@ private:
             co_return co_await replace("it cannot read its source: " + read.error().detail);
         }
         co_return read;
+    }
+
+    // A function that fails may use up all the time of a script, and most likely fails again. So
+    // each failure doubles the pause. The runner still watches the source meanwhile.
+    Task<Result<void>> apply_unless_resting(const Batch& batch) {
+        if (node_.world.mono_now() < rests_until_) {
+            co_return applied_;
+        }
+        applied_ = co_await apply(batch);
+        if (applied_) {
+            pause_ = kViewTriesAgainAfter;
+        } else if (applied_.error().code == Errc::kInvalid) {
+            rests_until_ = node_.world.mono_now() + pause_;
+            pause_ = std::min(2 * pause_, kParkedViewPauseMax);
+        }
+        co_return applied_;
+    }
+
+    void set_parked(bool is_parked) {
+        if (is_parked) {
+            parked_.insert(id_);
+        } else {
+            parked_.erase(id_);
+        }
+        node_.probes.set_condition(control::Condition::kViewIsParked, !parked_.empty());
     }
 
     // The view cannot go on, so it needs a successor. Returns why, as an error. A successor that
@@ -328,6 +356,7 @@ private:
     }
 
     Task<Result<void>> note_trouble(std::string trouble) {
+        set_parked(!trouble.empty());
         if (state_.partitions.empty() || state_.partitions.front().cursor.trouble == trouble) {
             co_return Result<void>();
         }
@@ -398,6 +427,10 @@ private:
     Running& node_;
     KeyspaceId id_;
     service::View view_;
+    std::set<KeyspaceId>& parked_;  // The views of this reactor that cannot go on.
+    Result<void> applied_;          // The outcome of the last batch.
+    time::Duration pause_ = kViewTriesAgainAfter;
+    time::MonoTime rests_until_{};
     ViewState state_;  // As this runner has last read or written it.
     time::MonoTime successor_led_at_ = node_.world.mono_now();
     std::optional<time::MonoTime> old_silent_since_;  // Of the view that this one is to replace.
@@ -407,8 +440,9 @@ private:
 }  // namespace
 
 Task<void> run_views(Running& node) {
-    const auto run_one = [&node](KeyspaceId id, service::View view) -> Task<void> {
-        ViewRunner runner(node, id, std::move(view));
+    std::set<KeyspaceId> parked;
+    const auto run_one = [&](KeyspaceId id, service::View view) -> Task<void> {
+        ViewRunner runner(node, id, std::move(view), parked);
         co_await runner.run();
         node.view_marks.erase(id);
     };

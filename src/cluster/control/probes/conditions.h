@@ -24,6 +24,9 @@ enum class Condition : std::uint8_t {
     // older copy, only that voter may have the latest writes.
     kUnconfirmed = 12,
     kDiverged = 13,  // One of its replicas has committed entries that the group has lost.
+    // Probes carry these only from feature level 2 on: they would bar leading at release 1.0.
+    kSagaIsParked = 14,
+    kViewIsParked = 15,
 };
 
 class Conditions {
@@ -36,7 +39,8 @@ public:
         return (bits_ & ~bit(Condition::kHomeWaits) & ~bit(Condition::kOutdated) &
                 ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps) &
                 ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites) &
-                ~bit(Condition::kUnconfirmed) & ~bit(Condition::kDiverged)) != 0;
+                ~bit(Condition::kUnconfirmed) & ~bit(Condition::kDiverged) &
+                ~bit(Condition::kSagaIsParked) & ~bit(Condition::kViewIsParked)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

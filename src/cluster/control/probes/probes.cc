@@ -197,6 +197,9 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     }
     if (client.copy().feature_level() >= model::kFeatureLevel2) {
         probe.ahead = ahead_;
+    } else {
+        probe.conditions.set(Condition::kSagaIsParked, false);
+        probe.conditions.set(Condition::kViewIsParked, false);
     }
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));

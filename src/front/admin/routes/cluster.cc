@@ -41,6 +41,9 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     if (const std::string warning = parts.tls.warning(parts.world.wall_now()); !warning.empty()) {
         info.verdict += " A " + warning + ".";
     }
+    if (info.healthy) {  // An unhealthy cluster would keep this waiting.
+        info.verdict += co_await verdict_on_parked(parts, call);
+    }
     co_return info;
 }
 

@@ -21,6 +21,7 @@ Routes conflict_routes(const Parts& parts);
 Routes hot_routes(const Parts& parts);
 Routes residency_routes(const Parts& parts);
 Routes transaction_routes(const Parts& parts);
+Routes parked_routes(const Parts& parts);
 Routes audit_routes(const Parts& parts);
 Routes backup_routes(const Parts& parts);
 
@@ -42,6 +43,9 @@ http::HttpRoute change_route(const Operation<Request, Changed>& operation, const
 base::Result<void> check_ready(const Parts& parts, Call& call);
 // The part of that check which refuses a copy of the directory that a full disk keeps out of date.
 base::Result<void> check_current(const Parts& parts, Call& call);
+
+// Returns sentences for the verdict that name parked views, sagas and libraries; mostly none.
+world::Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
 
 std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
 

@@ -26,6 +26,8 @@ struct Parts {
     TlsFacts tls = {};
     // Says why this node turns clients away; empty if it does not.
     std::function<std::string()> why_closed;
+    // Names a stored library that this node cannot load.
+    std::function<std::optional<std::string>()> parked_library = [] { return std::nullopt; };
 
     [[nodiscard]] const directory::State& state() const { return directory.state(); }
 };

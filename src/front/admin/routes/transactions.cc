@@ -29,24 +29,10 @@ world::Task<base::Result<TransactionList>> list_transactions(const Parts& parts,
     co_return list;
 }
 
-world::Task<base::Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*request*/,
-                                                         Call& call) {
-    CO_TRY(check_ready(parts, call));
-    ParkedSagas list = co_await parts.watch.ask_for_parked(call.turn.budget);
-    for (ParkedSaga& one : list.sagas) {
-        const auto id = one.id ? one.id : wire::from_base64(one.id_base64.value_or(""));
-        if (!id || !call.turn.caller->may_see(access::kKeyspaceAdmin, one.keyspace, *id)) {
-            one.id = one.id_base64 = std::nullopt;
-        }
-    }
-    co_return list;
-}
-
 }  // namespace
 
 Routes transaction_routes(const Parts& parts) {
-    return {route(kListTransactions, parts, list_transactions),
-            route(kListParkedSagas, parts, list_parked_sagas)};
+    return {route(kListTransactions, parts, list_transactions)};
 }
 
 }  // namespace distkv::admin

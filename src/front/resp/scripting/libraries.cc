@@ -1,5 +1,6 @@
 #include "resp/scripting/libraries.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "resp/scripting/script_cache.h"
@@ -53,23 +54,34 @@ Result<Library> examine_library(ByteView code, lua::Interpreter& interpreter) {
     return library;
 }
 
-void Libraries::follow(const model::SharedSettings& settings, lua::Interpreter& interpreter) {
-    if (std::exchange(version_, settings.version) == settings.version) {
+void Libraries::follow(const model::SharedSettings& settings, lua::Interpreter& interpreter,
+                       world::World& world) {
+    constexpr time::Duration kPauseMax = std::chrono::minutes(10);
+    const auto is_due = [&](const auto& one) { return one.second.until <= world.mono_now(); };
+    if (std::exchange(version_, settings.version) == settings.version &&
+        std::ranges::none_of(parked_, is_due)) {
         return;
     }
     std::map<std::string, Library> before = std::exchange(libraries_, {});
+    std::map<std::string, Parked> were_parked = std::exchange(parked_, {});
     functions_.clear();
     for (const auto& [setting, code] : settings.texts) {
         if (!setting.starts_with(kLibrarySetting)) {
             continue;
         }
         const std::string name = setting.substr(kLibrarySetting.size());
+        Parked parked = were_parked[name].code == code ? std::move(were_parked[name]) : Parked();
+        if (!parked.code.empty() && world.mono_now() < parked.until) {
+            parked_[name] = std::move(parked);
+            continue;
+        }
         Result<Library> examined = std::move(before[name]);
         if (examined->code != code) {
             examined = examine_library(code, interpreter);
         }
         if (!examined) {
-            version_.reset();  // Retry later: it loaded once, so the node may have stalled.
+            parked_[name] = {code, std::min(2 * parked.pause, kPauseMax),
+                             world.mono_now() + parked.pause};
             continue;
         }
         const Library& library = libraries_[name] = *std::move(examined);

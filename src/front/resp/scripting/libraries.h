@@ -9,6 +9,7 @@
 
 #include "lua/interpreter.h"
 #include "model/shared_settings.h"
+#include "world/world.h"
 
 namespace distkv::resp {
 
@@ -29,9 +30,19 @@ base::Result<Library> examine_library(base::ByteView code, lua::Interpreter& int
 class Libraries {
 public:
     // Updates the libraries from the settings. Cheap if those have not changed.
-    void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter);
+    void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter,
+                world::World& world);
 
     [[nodiscard]] const std::map<std::string, Library>& all() const { return libraries_; }
+
+    // A stored library that does not load. A restore may have brought a hostile one, or the node
+    // may only have stalled. So it is tried again, and each failure doubles the pause.
+    struct Parked {
+        base::Bytes code;
+        time::Duration pause = std::chrono::seconds(1);
+        time::MonoTime until{};
+    };
+    [[nodiscard]] const std::map<std::string, Parked>& parked() const { return parked_; }
 
     struct Found {
         const Library* library;
@@ -44,6 +55,7 @@ public:
 private:
     std::optional<std::uint64_t> version_;
     std::map<std::string, Library> libraries_;
+    std::map<std::string, Parked> parked_;
     std::map<std::string, Found> functions_;  // By name in lower case.
 };
 

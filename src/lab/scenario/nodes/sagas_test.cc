@@ -183,6 +183,8 @@ TEST(SagasOnNodes, RunOnlyWithTheRightsThatTheirUserHasNow) {
         co_await talk.world.sleep_for(4s);
         EXPECT_EQ(co_await talk.say(0, "EXISTS a b c"), "0");
         EXPECT_SAYS(co_await parked_sagas(talk), (id + R"(","why":"its user)").c_str());
+        EXPECT_SAYS((co_await ask_http(talk.world, 1, {.target = "/v1/cluster"}, 5s)).body,
+                    "is parked: its user");
 
         co_await talk.say(0, "ACL SETUSER default resetkeys ~?");
         EXPECT_SAYS(co_await parked_sagas(talk), R"({"keyspace":"default","why")");

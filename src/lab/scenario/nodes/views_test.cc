@@ -122,6 +122,7 @@ TEST(Views, AFailingReducerStopsTheViewAtItsEventAndARebuildMendsIt) {
         co_await talk.world.sleep_for(10s);  // It tries again meanwhile.
         EXPECT_EQ(co_await views.sum_of("all"), R"("11")");
         EXPECT_SAYS(co_await views.status(), "stream 'a': REDUCER 'sum' fails at version 3");
+        EXPECT_SAYS(co_await views.call("GET", "/v1/cluster"), "view 'sums' has stopped");
 
         co_await talk.ask(1, {"FUNCTION", "LOAD", "REPLACE",
                               "#!lua name=sums\nredis.register_function('each', function() return "
@@ -138,6 +139,53 @@ TEST(Views, AFailingReducerStopsTheViewAtItsEventAndARebuildMendsIt) {
 }
 
 // Events come all the time, so the scan and the journal overlap. The new code counts 1024 for each.
+// A restore stores libraries without running them, as this does.
+Task<void> store_hostile_code(Talk& talk, ViewKeeper& views) {
+    const std::string functions = R"(#!lua name=hostile
+        local function deep() return 1 + deep() end
+        redis.register_function('deep', deep)
+        redis.register_function('endless', function() while true do end end)
+        redis.register_function('cyclic', function() local t = {} t[1] = t return t end)
+        redis.register_function('huge', function() return ('x'):rep(2^30) end))";
+    const directory::ChangeSettings store{
+        77,
+        {{"library:hostile", functions},
+         {"library:endless", "#!lua name=endless\nwhile true do end"},
+         {"library:junk", "\x1bLua\xff"}}};
+    co_await ThreeNodes::submit(*talk.planet.running(2), store);
+    co_await talk.say(1, "EAPPEND a 0 1 in 5");
+    for (const char* const name : {"deep", "cyclic", "huge"}) {
+        EXPECT_SAYS(co_await views.create(
+                        fmt::format(R"("name":"{0}","partitions":1,"function":"{0}")", name)),
+                    "true");
+    }
+    EXPECT_SAYS(co_await views.create(
+                    R"("name":"endless","partitions":1,"function":"deep","route":"endless")"),
+                "true");
+}
+
+TEST(ViewsLong, HostileStoredCodeIsParkedAndKeepsNoNodeFromStarting) {
+    ThreeNodes planet(1, 300s);
+    for (std::uint64_t node = 1; node <= kServers; ++node) {
+        planet.at(30s, [node](ThreeNodes& its) { its.planet().node({node}).crash(); });
+        planet.at(31s, [node](ThreeNodes& its) { its.planet().node({node}).start(); });
+    }
+    planet.act(50s, 2, [&](node::Running& node) -> Task<void> {
+        Talk talk(planet, node.world);
+        ViewKeeper views{talk};
+        EXPECT_EQ(co_await talk.say(0, "SET k v"), "OK");
+        const std::string status = co_await views.call("GET", "/v1/cluster");
+        for (const char* const part :
+             {"'deep' has stopped", "'cyclic' has stopped", "'huge' has stopped",
+              "'endless' has stopped", "it does not load"}) {
+            EXPECT_SAYS(status, part);
+        }
+        EXPECT_EQ(co_await talk.say(1, "FUNCTION DELETE endless, FUNCTION DELETE junk"), "OK");
+        EXPECT_FALSE((co_await views.call("GET", "/v1/cluster")).contains("library"));
+    });
+    with_views(std::move(planet), store_hostile_code);
+}
+
 TEST(Views, ARebuildUnderLoadCountsOnceAndNoReaderGoesBack) {
     with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
         co_await views.create_sums();
