@@ -255,8 +255,8 @@ def archived(stack, folder):
         kills += killed_once(f"{RANDOM.choice([archive, recall])} shop", node, took)
     expect("killed runs go on", done(f"{archive} shop", node)["archived"] == 20_000 and
            ask_all(client, [["XLEN", "s"]]) == [":0"])
-    expect("an export says what it lacks",
-           "lacks its archived" in run(PROGRAM, "export", "--keyspace", "shop", "--at", at(node)))
+    code, _, said = exported(node, "--keyspace shop")
+    expect("an export says what it lacks, and fails", code == 1 and "lacks its archived" in said)
     expect("repeats get their first answers", ask_all(client, appends) == versions)
     done(f"backup run {place} shop", node)
     done(f"restore {place} shop --as by_journal", node)
@@ -484,6 +484,11 @@ def child_elsewhere(stack, folder):
     expect("the restore names it, and has the rest",
            "child eu" in restored["error"] and client.ask(["GET", "item:tea"]) == "3")
     done(f"backup run {outside} --keyspace shop --no-children", node)
+    distkv(at(node), f"keyspace create people partitions=1 allow={only_region(node)}")
+    of_all = f"backup run {outside} --region mars --no-children"
+    expect("so does a run that lacks another pinned keyspace",
+           "people: it is pinned" in tried(of_all, node).get("error", ""))
+    done(f"{of_all} --skip-pinned", node)
     done(f"backup run {inside} --keyspace eu --region {only_region(node)}", node)
     done(f"restore {inside}", new)
     expect_same("the child comes from its own place", dump(node, "shop"), dump(new, "shop"))

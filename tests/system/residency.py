@@ -175,7 +175,7 @@ def main(stack, folder):
     expect("a backup must say where it is", "say with --region" in says(
         home.http, f"backup run {backups} --keyspace people"))
     expect("one outside leaves the keyspace out", "people is left out" in says(
-        home.http, f"backup run {backups} --region asia-pac"))
+        home.http, f"backup run {backups} --region asia-pac --skip-pinned"))
     expect("one inside takes it", "people is backed up" in says(
         home.http, f"backup run {folder / 'inside'} --keyspace people --region eu-west"))
     expect("the search finds it there", files_with(new, folder / "inside") != [])

@@ -36,6 +36,7 @@ struct BackupOptions {
     std::string region;
     bool is_full = false;
     bool is_alone = false;
+    bool skips_pinned = false;
     bool takes_over = false;
     std::optional<std::string> events_from;
     std::optional<std::string> as;
@@ -147,6 +148,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
                                     .is_full = options.is_full,
                                     .oldest = oldest,
                                     .takes_children = !options.is_alone,
+                                    .skips_pinned = options.skips_pinned,
                                     .takes_over = options.takes_over,
                                     .events_from = events ? &*events : nullptr};
     const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
@@ -307,6 +309,7 @@ void add_backup_verbs(AdminVerbs& verbs) {
                options)
         .option({"--region", "REGION"}, options.region, kRegionHelp)
         .flag("--no-children", options.is_alone, "Leave out the children of keyspaces")
+        .flag("--skip-pinned", options.skips_pinned, "Leave out keyspaces pinned to other regions")
         .flag("--take-over", options.takes_over,
               "This cluster replaces the one that used the place")
         .option({"--events-from", "PLACE"}, options.events_from,

@@ -228,7 +228,7 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
     if (done.omitted > 0) {
         output.err << text << std::endl;
         co_return base::fail(Errc::kInvalid,
-                             "the export lacks the keys or children that are named above");
+                             "the export lacks the keys, events or children that are named above");
     }
     co_return report(
         Json::Object{{"keys", done.keys}, {"changes", done.changes}, {"left_out", done.hidden}},

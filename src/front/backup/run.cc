@@ -466,7 +466,7 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         const bool is_needed =
             is_child && std::ranges::count(manifest.keyspaces, keyspace.policy.text("parent")) > 0;
         const Result<void> fits = archive.check_pin(allow);
-        if (!fits && !archive.region.empty() && !is_needed) {
+        if (!fits && options.skips_pinned && !is_needed) {
             teller.note(
                 fmt::format("Keyspace {} is left out: {}.", keyspace.name, fits.error().detail));
             continue;

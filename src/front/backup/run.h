@@ -17,7 +17,8 @@ struct RunOptions {
     // A base from before this gets a successor, so that it can be pruned one day.
     time::WallTime oldest = {};
     bool takes_children = true;
-    bool takes_over = false;  // The last backups in the place may be of another cluster.
+    bool skips_pinned = false;  // A run for all leaves out those that are pinned elsewhere.
+    bool takes_over = false;    // The last backups in the place may be of another cluster.
     const Archive* events_from = nullptr;  // Has the archived events that the place lacks.
 };
 

@@ -152,6 +152,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
                 job_.report.say(fmt::format(
                     "Stream {} lacks its archived events; `distkv stream recall` brings them back.",
                     base::quoted(change.key)));
+                ++counts_.omitted;
             }
             CO_TRY(add(change));
             continue;

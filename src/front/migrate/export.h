@@ -23,7 +23,7 @@ struct Exported {
     std::uint64_t keys = 0;
     std::uint64_t changes = 0;
     std::uint64_t hidden = 0;   // Locks, sequences and their kin are left out.
-    std::uint64_t omitted = 0;  // Keys and children that Redis does not get. The report names each.
+    std::uint64_t omitted = 0;  // Keys, events and children that Redis lacks. Each is reported.
 };
 
 world::Task<base::Result<Exported>> export_keyspace(const Export& job);
