@@ -25,6 +25,9 @@ constexpr std::uint64_t kSharedPagesBytes = 4 * model::kScanBytesMax;
 // A partition after the first is asked for twice its share of the page, and this many keys more.
 // So a keyspace that fits into the page nearly always comes whole, and a large one wastes little.
 constexpr std::uint64_t kKeysBeyondShare = 16;
+// In a client's scan, partition i has about i times its own keys before it. It reads them in
+// advance only if they are at most twice what would fill the page that way, and this many more.
+constexpr std::uint64_t kKeysBeyondGuess = 2;
 
 std::uint64_t bytes_for_each(std::size_t partitions) {
     return std::min<std::uint64_t>(kSharedPagesBytes / partitions, model::kScanBytesMax);
@@ -61,7 +64,10 @@ Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
         model::Scan scan = first;
         scan.from = starts[i];
         if (i > 0) {
-            scan.keys_min = std::min(keys_min, (2 * keys_min / starts.size()) + kKeysBeyondShare);
+            scan.is_in_advance = scan.is_by_position && !scan.hidden;
+            scan.keys_min = std::min(
+                keys_min, scan.is_in_advance ? (2 * keys_min / i) + kKeysBeyondGuess
+                                             : (2 * keys_min / starts.size()) + kKeysBeyondShare);
             scan.bytes_max = bytes_for_each(starts.size());
         }
         pages[i] = co_await scan_partition(std::move(scan));
@@ -81,6 +87,13 @@ Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
             co_await answered.wait();
         }
         ScanPage page = CO_TRY(*std::move(pages[i]));
+        if (page.next == starts[i]) {  // The guess was wrong: the keys are spread unevenly.
+            model::Scan rest = first;
+            rest.from = starts[i];
+            rest.keys_min -= all.keys.size();
+            rest.bytes_max = bytes_for_each(starts.size());
+            page = CO_TRY(co_await scan_partition(std::move(rest)));
+        }
         std::ranges::move(page.keys, std::back_inserter(all.keys));
         all.at = std::max(all.at, page.at);
         all.next = page.next;

@@ -50,9 +50,14 @@ std::uint64_t scan_hash(base::ByteView key) {
 }
 
 void fields(auto& f, Like<Scan> auto& scan) {
-    const auto version = f.version(scan.is_for_copy ? 2 : scan.is_by_position ? 3 : 1, 3);
+    const auto version = f.version(scan.is_for_copy      ? 2
+                                   : scan.is_in_advance  ? 4
+                                   : scan.is_by_position ? 3
+                                                         : 1,
+                                   4);
     f.derive(scan.is_for_copy, version == 2);
-    f.derive(scan.is_by_position, version == 3);
+    f.derive(scan.is_by_position, version >= 3);
+    f.derive(scan.is_in_advance, version == 4);
     f.field(scan.context.keyspace, "keyspace");
     f.field(scan.policy_version, "policy version");
     f.field(scan.from.word, "place");

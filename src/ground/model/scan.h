@@ -8,7 +8,8 @@
 // A client's cursor has no room for that hash (cursor_of()). So its scan goes *by position*: a
 // key's position is 16 bits of its hash, and a page of a large slot has a range of positions.
 //
-// The version of a question is 1, or 2 for a copy, or 3 by position, which needs feature level 2.
+// The version of a question is 1, or 2 for a copy, or 3 by position, or 4 by position and in
+// advance. The last two need feature level 2.
 //
 //     question: byte version; varint keyspace, policy version, place, keys wanted at least; byte
 //               level; varint greatest age; 8 bytes seen, snapshot; varint bytes at most, epoch;
@@ -79,6 +80,9 @@ struct Scan {
     std::optional<Hidden> hidden = {};  // If set, it finds the keys of that kind, and no others.
     bool is_for_copy = false;     // It finds hidden keys too, and values count towards `bytes_max`.
     bool is_by_position = false;  // Never for a copy, whose cursors are stored.
+    // Earlier partitions may fill the page. So one with more than `keys_min` keys reads none, and
+    // answers `from` as the next place. Only for a scan by position.
+    bool is_in_advance = false;
     bool operator==(const Scan&) const = default;
 };
 

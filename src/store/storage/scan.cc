@@ -34,7 +34,8 @@ Result<Place> read_core(VersionWalk& walk, Place place, ByteView key, crdt::KeyS
 }  // namespace
 
 Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
-                                   const PageLimit& limit, const Snapshot* at) {
+                                   const PageLimit& limit, const Snapshot* at,
+                                   const std::function<bool(const model::KeyName&)>& skips) {
     Page<ScannedKey> page;
     auto walk = TRY(VersionWalk::over(engine, range, at, nullptr));
     Place place = TRY(walk.seek(range.from));
@@ -49,7 +50,9 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
         const VersionKey name = TRY(walk.key());
         crdt::KeyState state;
         state.whole = false;
-        place = TRY(read_core(walk, place, prefix, state));
+        if (!skips || !skips(name.name)) {
+            place = TRY(read_core(walk, place, prefix, state));
+        }
         if (place == Place::kWouldBlock) {
             break;  // The next page reads this key again.
         }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -40,8 +41,10 @@ struct PageLimit {
 };
 
 // Returns the keys visible at `now`, and those that have expired. `range` lies inside one space.
-base::Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
-                                         const PageLimit& limit, const Snapshot* at);
+// A key for which `skips` returns true is left out, and its value is not decoded.
+base::Result<Page<ScannedKey>> scan_keys(
+    Engine& engine, const Range& range, time::Hlc now, const PageLimit& limit, const Snapshot* at,
+    const std::function<bool(const model::KeyName&)>& skips = {});
 
 // Every version of every cell of the key that is still there, cell by cell, newest first.
 base::Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name,

@@ -85,6 +85,10 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
+        if (scan.is_in_advance && walk.page.keys_there > scan.keys_min) {
+            walk.page.next = scan.from;
+            return Attempt{Scanned{}};
+        }
         walk.as_of = leading != nullptr ? replicas_.expiry_time(*leading)
                                         : time::Hlc::at(clock_.stamping_wall());
         walk.space = record.state.space();

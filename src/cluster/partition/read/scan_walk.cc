@@ -42,8 +42,11 @@ base::Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId unt
                                        model::hidden_key(*scan_.hidden, {})};
             rows.from = std::max(rows.from, storage::key_prefix(first));
         }
-        auto found = TRY(storage::scan_keys(
-            engine, rows, as_of, scan_.hidden ? kLookBetweenSeeks : next_look(), nullptr));
+        auto found = TRY(storage::scan_keys(engine, rows, as_of,
+                                            scan_.hidden ? kLookBetweenSeeks : next_look(), nullptr,
+                                            [this](const model::KeyName& name) {
+                                                return is_of_another_page(name.slot, name.key);
+                                            }));
         bool full = false;
         for (auto key = found.items.begin(); key != found.items.end() && !full; ++key) {
             full = !take(std::move(*key));
@@ -100,10 +103,18 @@ bool ScanWalk::take(storage::ScannedKey key) {
     return true;
 }
 
+bool ScanWalk::is_of_another_page(model::SlotId slot, base::ByteView key) const {
+    if (!scan_.is_by_position || slot != slot_) {
+        return false;
+    }
+    const std::uint64_t position = model::scan_hash(key) % model::kScanPositions;
+    return ScanPlace::at(slot, position) < scan_.from || position >= until_position_;
+}
+
 // A slot that does not fit begins a page of its own, which keeps the lowest positions.
 bool ScanWalk::add_by_position(model::ScannedKey key) {
     const std::uint64_t position = model::scan_hash(key.key) % model::kScanPositions;
-    if (ScanPlace::at(slot_, position) < scan_.from || position >= until_position_) {
+    if (is_of_another_page(slot_, key.key)) {
         return true;
     }
     bytes_ += key.key.size();

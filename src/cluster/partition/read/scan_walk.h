@@ -36,6 +36,7 @@ public:
 
 private:
     storage::PageLimit next_look();
+    [[nodiscard]] bool is_of_another_page(model::SlotId slot, base::ByteView key) const;
     bool add_by_position(model::ScannedKey key);
     void close_slot();
 

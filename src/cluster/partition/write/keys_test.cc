@@ -187,6 +187,21 @@ TEST(Keys, APageReadsOnlyItsOwn) {
         damage.put(storage::summary_key({space, {model::kSlots - 1}, "z"}), "\xff");
         EXPECT_TRUE(leader.store.engine().apply(damage).has_value());
         EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 10U);
+
+        // Nor does a page read the keys that an earlier page of its slot has had.
+        model::Scan scan{.context = {.keyspace = {1}},
+                         .policy_version = 1,
+                         .from = ScanPlace::at({model::kSlots - 1},
+                                               (model::scan_hash("z") % model::kScanPositions) + 1),
+                         .keys_min = 10,
+                         .is_by_position = true};
+        EXPECT_TRUE(co_await leader.partitions.reads.scan(kGroup, scan));
+
+        scan.from = {};
+        scan.is_in_advance = true;
+        EXPECT_EQ(model::decode_scan(encode(scan)).value().is_in_advance, true);
+        const auto none = (co_await leader.partitions.reads.scan(kGroup, scan)).value();
+        EXPECT_TRUE(none.keys.empty() && none.next == scan.from);
     });
 }
 

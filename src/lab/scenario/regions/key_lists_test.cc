@@ -99,6 +99,11 @@ Task<void> list_few_keys(Lister& lister) {
     EXPECT_LT(lister.took, 6 * kWayToTokyo);
     EXPECT_EQ((co_await lister.ask({"RANDOMKEY"})).text, "");
     EXPECT_LT(lister.took, 3 * kWayToTokyo);
+    co_await lister.fill("{a}", 7);  // Too many for a late partition to read them in advance.
+    const RespValue page = co_await lister.ask({"SCAN", "0"});
+    EXPECT_EQ(page.items.at(0).text, "0");
+    EXPECT_EQ(page.items.at(1).items.size(), 7U);
+    co_await lister.ask({"FLUSHDB"});
 }
 
 // Each key comes once. One slot has more bytes than a partition's share of a page.
