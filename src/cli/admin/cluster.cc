@@ -259,8 +259,8 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
     const auto status = co_await client.ask(admin::kClusterStatus, {});
     if (status && std::ranges::count(status->nodes, machine.region, &NodeInfo::region) == 1) {
         output.err << fmt::format(
-            "{} will have two nodes. A majority of two needs both, so the death of either "
-            "takes\nthe region out. Add a third node there.\n",
+            "{} will have two nodes, and a majority of two needs both. So keyspaces with a "
+            "standby\nstay on the first, and others stop if either dies. Add a third node there.\n",
             machine.region);
     }
     co_return Result<void>();

@@ -62,6 +62,9 @@ std::uint64_t State::replicas_wanted(const Branch& branch) const {
     if (branch.region == RegionId{}) {
         return factor;
     }
+    if (stays_single(*this, branch)) {
+        return 1;
+    }
     const auto there = std::ranges::count_if(contents_.members, [&branch](const auto& at) {
         return at.second.region == branch.region && takes_replicas(at.second);
     });

@@ -4,7 +4,9 @@
 #include <map>
 #include <set>
 
+#include "directory/branch.h"
 #include "directory/weight.h"
+#include "model/feature_level.h"
 
 namespace distkv::directory {
 namespace {
@@ -66,6 +68,25 @@ std::optional<SetRegions> next_spread(const State& state, KeyspaceId id) {
                       .expected_version = keyspace.policy_version,
                       .regions = std::move(regions),
                       .spreads = true};
+}
+
+// The directory checks commands by this, so all its replicas must know the rule.
+bool avoids_pairs(const State& state, const Policy& policy, std::size_t regions, RegionId region) {
+    const auto takes_there = [region](const auto& at) {
+        return at.second.region == region && takes_replicas(at.second);
+    };
+    return state.cluster().feature_level >= model::kFeatureLevel2 && regions > 1 &&
+           policy.replication_factor > 2 && policy.protection.acknowledge != Acknowledge::kAsync &&
+           std::ranges::count_if(state.contents().members, takes_there) == 2;
+}
+
+bool stays_single(const State& state, const Branch& branch) {
+    const Keyspace& keyspace = *state.find(branch.keyspace);
+    const auto stays = [&](const auto& at) {
+        return at.second.is_wanted() && takes_replicas(*state.find(at.second.node));
+    };
+    return wanted_voters(branch) == 1 && std::ranges::any_of(branch.replicas, stays) &&
+           avoids_pairs(state, keyspace.policy(), keyspace.regions.size(), branch.region);
 }
 
 }  // namespace distkv::directory

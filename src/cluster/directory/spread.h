@@ -25,4 +25,11 @@ constexpr model::Level default_level(std::size_t regions) {
 // room for their branches; nullopt if it stays as it is.
 std::optional<SetRegions> next_spread(const State& state, KeyspaceId id);
 
+// A majority of two needs both replicas, so the second would only double the deaths that fail a
+// region over. Returns whether a keyspace in that many regions stays on one of this region's two
+// nodes until there is a third. An async one does not: its only other copy may lack writes.
+bool avoids_pairs(const State& state, const Policy& policy, std::size_t regions, RegionId region);
+// Whether the branch keeps its single replica for that reason. One that has two keeps both.
+bool stays_single(const State& state, const Branch& branch);
+
 }  // namespace distkv::directory

@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "directory/branch.h"
 #include "directory/global.h"
+#include "directory/spread.h"
 #include "directory/weight.h"
+#include "placement/planner.h"
 
 namespace distkv::control {
 
@@ -125,6 +127,23 @@ std::optional<directory::PreferLeader> ClusterView::prefer(
         return std::nullopt;
     }
     return directory::PreferLeader{.group = group, .replica = replica};
+}
+
+std::vector<placement::Move> ClusterView::moves() const {
+    std::vector<placement::Move> all = placement::plan(cluster_);
+    std::erase_if(all, [this](const placement::Move& move) {
+        return directory::stays_single(state_, *state_.find(group_of(move.partition)));
+    });
+    return all;
+}
+
+void keep_one_member(placement::Cluster& region, const Probes& probes) {
+    const auto oldest = std::ranges::find_if(region.members, [&](const placement::Member& one) {
+        return one.state == placement::MemberState::kActive && probes.is_up(one.id);
+    });
+    if (oldest != region.members.end()) {
+        region.members = {*oldest};
+    }
 }
 
 }  // namespace distkv::control

@@ -42,6 +42,9 @@ public:
     [[nodiscard]] std::optional<directory::PreferLeader> prefer(
         base::GroupId group, const placement::Transfer& transfer) const;
 
+    // Returns the plan for the replicas, but for the moves that would make groups of two.
+    [[nodiscard]] std::vector<placement::Move> moves() const;
+
 private:
     void add_members();
     void add_keyspaces(const Probes& probes);
@@ -50,5 +53,8 @@ private:
     directory::RegionId region_;
     placement::Cluster cluster_;
 };
+
+// Leaves one member for a new keyspace that directory::avoids_pairs(): the oldest that is up.
+void keep_one_member(placement::Cluster& region, const Probes& probes);
 
 }  // namespace distkv::control

@@ -237,6 +237,9 @@ Task<Result<void>> Planner::open_branches() {
             if (there.members.empty()) {
                 continue;
             }
+            if (avoids_pairs(client_.state(), keyspace.policy(), keyspace.regions.size(), region)) {
+                keep_one_member(there, probes_);
+            }
             placement::Keyspace empty{
                 .id = id, .replicas_wanted = keyspace.replication_factor, .partitions = {}};
             for (std::uint64_t i = 0; i < keyspace.partitions; ++i) {
@@ -261,7 +264,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     std::map<NodeId, std::size_t> busy = moves_by_node(client_.state());
     std::set<base::GroupId> touched;
     std::vector<directory::Place> places;
-    std::vector<placement::Move> moves = placement::plan(view.cluster());
+    std::vector<placement::Move> moves = view.moves();
     std::ranges::move(moves_off_surplus(client_.state(), view), std::back_inserter(moves));
     for (const placement::Move& move : moves) {
         // A partition's moves must keep their order, so consider only its first one.

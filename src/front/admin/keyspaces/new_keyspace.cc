@@ -153,6 +153,9 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
                     "the stamps of the home region are ahead of the time; name another region "
                     "first, or see `distkv cluster status`");
     }
+    if (!wanted.is_async && avoids_pairs(directory, create.policy, create.regions.size(), home)) {
+        control::keep_one_member(there, probes);
+    }
     for (placement::Partition& each : placement::placed(there, std::move(empty)).partitions) {
         create.placement.push_back(std::move(each.replicas));
     }

@@ -20,6 +20,7 @@ struct NewKeyspace {
     std::vector<directory::RegionId> regions;  // Its home first. Empty: all, also future ones.
     directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.
     bool is_global = false;                    // It does not spread to future regions.
+    bool is_async = false;                     // The caller will make it so.
 };
 
 // Refuses the names that the directory would take, but that a user must not give.

@@ -200,6 +200,7 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     }
     TRY(place_inside_pin(parts, request, draft));
     wanted.is_global = draft.is_global;
+    wanted.is_async = draft.policy.protection.acknowledge == directory::Acknowledge::kAsync;
     TRY(check_keyspace_name(wanted.name));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);

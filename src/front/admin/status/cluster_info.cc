@@ -100,7 +100,7 @@ void add_moves(const directory::State& directory, const control::ClusterView& vi
         return !directory::must_span(directory, branch) &&
                !directory::has_outliers(directory, branch);
     };
-    for (const placement::Move& move : placement::plan(view.cluster())) {
+    for (const placement::Move& move : view.moves()) {
         if (plan.replicas.size() < kMovesMax && may_move(move.partition)) {
             plan.replicas.push_back({move.partition.keyspace, move.partition.partition.value,
                                      move.from, move.to, placement::reason_of(move)});

@@ -85,6 +85,34 @@ TEST(Defaults, AKeyspaceThatIsCreatedJustAfterADeathGetsALivingHome) {
     }
 }
 
+TEST(Defaults, TheDeathOfARegionsSecondNodeFailsNothingOver) {
+    Regions regions = three_continents();
+    regions.push_back(regions.front());
+    ThreeNodes planet(1, 60s, regions, true);
+    planet.keep_defaults();
+    planet.act(15s, 1, [&](node::Running& node) -> Task<void> {
+        const directory::State& state = node.directory.state();
+        co_await ThreeNodes::submit(
+            node, admin::planned({.name = "shop", .partitions = 2}, node.clock, state, node.probes)
+                      .value());
+        co_await node.world.sleep_for(3s);
+        EXPECT_EQ(planet.verdict_at(1).text, "Healthy: 4 nodes up.");
+        planet.at(0s, [](ThreeNodes& its) { its.planet().node({4}).crash(); });
+        co_await node.world.sleep_for(8s);
+        for (const auto& [group, branch] : state.contents().branches) {
+            EXPECT_EQ(branch.is_home(), branch.region == state.find(kVirginia)->region);
+        }
+
+        // The second node can still replace the first.
+        planet.at(0s, [](ThreeNodes& its) { its.planet().node({4}).start(); });
+        co_await ThreeNodes::submit(node, directory::Drain{kVirginia});
+        while (!state.branches_on(kVirginia).empty()) {
+            co_await node.world.sleep_for(1s);
+        }
+    });
+    planet.play();
+}
+
 // The others' last probes to the node were lost, and they send the next ones seconds later.
 // Returns how often it has planned meanwhile.
 int plans_while_unheard(time::Duration starts_at) {
