@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs each command and route in each kind of keyspace, and in each way of sending it.
 
-    tests/system/pairs.py [COMMAND...]
+    tests/system/pairs.py [COMMAND...] [settings]
 
 A feature that works by itself can still fail where it meets another. So the answer must be the same
 everywhere, and so must the keys afterwards. Or else the pair is refused, changes nothing, and has a row in
@@ -60,6 +60,7 @@ SHOW_KEY = """local key, type = KEYS[1], redis.call('type', KEYS[1]).ok
 LEFT_OUT = {"shutdown", "pauseRegion", "resumeRegion", "runFailover"}
 CARRIED = {"token": "token", "txn": "id", "context": "context"}  # From the answer of a route to later ones.
 CLIENTS = 24
+LASTING = ["home", "regions", "allow", "mode"]  # These move data, so they come last, and are not taken back.
 
 # The tags a to d are in four partitions. A command on several keys runs with one tag, and with several.
 Case = collections.namedtuple("Case", "name options commands keys tags")
@@ -151,8 +152,26 @@ def whole_scan(client, words, page):
     return [key for key in keys if key != "*"] + rest
 
 
-def run_command(node, case, kind, way, conflicts_left=3):
-    number = next(NUMBERS)
+def make_conflict(stack, nodes, kind, key):
+    """Two regions race for a field of the hash, until "lost" loses. Returns the id of that conflict."""
+    path = f"/v1/conflicts?keyspace={kind.keyspace}&key={urllib.parse.quote(key)}"
+    clients, known = [connect(stack, node, kind) for node in nodes[:2]], set()
+    for attempt in map(str, range(100)):
+        for client, value in zip(clients, ("lost", "won")):
+            client.send(["HSET", key, "a", value, value, attempt])
+        for client in clients:
+            client.read()
+        wait("both regions have both writes", lambda: all(
+            client.ask(["HMGET", key, "lost", "won"])[1:] == [attempt] * 2 for client in clients))
+        for row in ask_http(nodes[0], "GET", path)["conflicts"]:
+            if row["id"] not in known and row["loser"]["value"]["text"] == "lost":
+                return row["id"]
+            known.add(row["id"])
+    return must(False, f"no writes of {key} have conflicted")
+
+
+def run_command(nodes, case, kind, way, conflicts_left=3):
+    node, number = nodes[0], next(NUMBERS)
     named = {key: f"{kind.prefix}{{{tag}}}{number}{key[1:]}" for key, tag in zip(case.keys, case.tags)}
     keys = list(named.values())
     named["$INDEX"] = f"{kind.keyspace}-index"
@@ -168,6 +187,8 @@ def run_command(node, case, kind, way, conflicts_left=3):
             said = leaves(client.ask([named.get(word, word) for word in words]))[-1].removeprefix(":")
             named.setdefault(f"${words[0]}", said)
             named.update({"$_": said, "$#": hashlib.sha256(said.encode("latin-1")).hexdigest()})
+        if "$CONFLICT" in case.commands[-1] and "mode=active" in "".join(kind.verbs[-1:]):
+            named["$CONFLICT"] = make_conflict(stack, nodes, kind, keys[0])
         words = [named.get(word, word) for word in case.commands[-1]]
         before = [client.ask(show) for show in shows]
         if way == "http":
@@ -184,7 +205,7 @@ def run_command(node, case, kind, way, conflicts_left=3):
     if refusal := refusal_in(answer):
         # A missing key shares its version with others, so another client's deletion can be a conflict.
         if way == "begin" and refusal.startswith("CONFLICT") and after == before and conflicts_left:
-            return run_command(node, case, kind, way, conflicts_left - 1)
+            return run_command(nodes, case, kind, way, conflicts_left - 1)
         return Result(refusal if after == before else f"it was refused, but has changed {before}", None, None)
     return Result(None, comparable(answer, case.options), comparable(after))
 
@@ -228,6 +249,35 @@ def run_routes(node, routes, kind):
     return results
 
 
+def settings_of(node):
+    """Returns the name of each route that changes a setting, with the setting and its example."""
+    puts = [methods["put"] for methods in ask_http(node, "GET", "/openapi.json")["paths"].values()
+            if methods.get("put", {}).get("operationId", "").startswith("setKeyspace")]
+    found = [(put["operationId"], *put["requestBody"]["content"]["application/json"]["example"].popitem())
+             for put in puts]
+    return sorted(found, key=lambda row: LASTING.index(row[1]) if row[1] in LASTING else -1)
+
+
+def run_setting(node, setting, example, kind):
+    """A change must show, and it must be possible to take it back. Neither may harm a key."""
+    path = f"/v1/keyspaces/{kind.keyspace}"
+    key = "/v1/kv/" + urllib.parse.quote(f"{kind.keyspace}/{kind.prefix}{{a}}{next(NUMBERS)}")
+
+    def change(value):
+        return refusal_in(ask_http(node, "PUT", f"{path}/{setting}?forced=true", {setting: value}))
+
+    def shown():
+        return ask_http(node, "GET", path)[setting]
+    must(not refusal_in(said := ask_http(node, "PUT", key, b"kept")), said)
+    before = shown()
+    if refusal := change(example):
+        return Result(refusal if shown() == before else "it was refused, but has changed", None, None)
+    wait(f"{kind.keyspace} has its {setting}", lambda: setting != "home" or shown() == example)
+    after = shown()
+    refusal = None if setting in LASTING else change(before)
+    return Result(refusal, comparable(after), comparable(ask_http(node, "GET", key)))
+
+
 class Judge:
     """Compares the results of one case, and looks up each refusal."""
 
@@ -263,11 +313,13 @@ class Judge:
 
 def main(only):
     with contextlib.ExitStack() as stack:
-        nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
+        nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1,
+                              more="[clock]\nerror_ms = 1\n")
         node, judge = nodes[0], Judge()
         for verb in (verb for kind in KINDS.values() for verb in kind.verbs):
             distkv(f"127.0.0.1:{node.http}", f"keyspace {verb}")
-        for name in {kind.keyspace for kind in KINDS.values() if WITH_PAST in "".join(kind.verbs)}:
+        indexed = {kind.keyspace for kind in KINDS.values() if WITH_PAST in "".join(kind.verbs)}
+        for name in indexed:
             index = {"name": f"{name}-index", "from": name, "partitions": 1, "match": "indexed:*"}
             must(not refusal_in(said := ask_http(node, "POST", "/v1/views", index)), said)
         settle(nodes)
@@ -277,13 +329,20 @@ def main(only):
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(CLIENTS))
         for each, is_serial in (map, True), (pool.map, False):
             for case in (case for case in cases if ("serial:" in case.options) == is_serial):
-                results = each(lambda pair: run_command(node, case, KINDS[pair[0]], pair[1]), pairs)
+                results = each(lambda pair: run_command(nodes, case, KINDS[pair[0]], pair[1]), pairs)
                 judge.add(case.name + "/spread" * (case.tags == "abcd"), dict(zip(pairs, results)))
             Redis(node.resp).ask(LIBRARY)
         routes = routes_of(node)
         by_kind = pool.map(lambda kind: run_routes(node, routes, kind), KINDS.values())
         for (name, *_), *results in zip(routes, *by_kind):
             judge.add(name, {(kind, "route"): result for kind, result in zip(KINDS, results)})
+        for name in indexed:  # An index would get the pin of its source, and has other regions.
+            ask_http(node, "DELETE", f"/v1/views/{name}-index")
+        own = {name: kind for name, kind in KINDS.items() if name != "child-by-parent"}
+        for name, setting, example in settings_of(node):
+            if not only or "settings" in only:
+                results = pool.map(lambda kind: run_setting(node, setting, example, kind), own.values())
+                judge.add(name, {(kind, "route"): result for kind, result in zip(own, results)})
         must(all(each.process.poll() is None for each in nodes), "a node has ended")
     for fault, where in judge.faults.items():
         print(" | ".join(" ".join(dict.fromkeys(column)) for column in zip(*where)), "|", fault)
