@@ -1,5 +1,7 @@
 #include "commands/gate.h"
 
+#include <algorithm>
+
 #include "base/format.h"
 #include "commands/not_built.h"
 #include "commands/words.h"
@@ -18,6 +20,32 @@ bool is_for_subscribers(ByteView name) {
     return name.ends_with("subscribe") || name == "ping" || name == "quit" || name == "reset";
 }
 
+// A script runs in a partition, whose table lacks the commands that a node answers itself, or has
+// them with the words that the node adds. A test compares this list with the node's table.
+// clang-format off: one line each would be a page.
+constexpr ByteView kOnlyForNodes[] = {
+    "acl", "asking", "asof", "auth", "begin", "bgsave", "client", "cluster", "command", "commit",
+    "config", "conflicts|list", "conflicts|report", "consistency", "discard", "estate", "eval",
+    "eval_ro", "evalsha", "evalsha_ro", "exec", "explain", "fcall", "fcall_ro", "feed", "fence",
+    "flushall", "flushdb", "function", "hello", "id", "idempotency|list", "idempotent", "index",
+    "lastsave", "latency", "locks|list", "memory|stats", "monitor", "multi", "psubscribe", "pubsub",
+    "punsubscribe", "quit", "randomkey", "readonly", "readwrite", "region", "reservation|list",
+    "reset", "role", "rollback", "saga", "save", "script", "select", "sequence", "sequences|list",
+    "session", "shutdown", "slowlog", "ssubscribe", "subscribe", "sunsubscribe", "trace",
+    "unsubscribe", "unwatch", "view", "wait", "waitaof", "watch", "with",
+};
+// clang-format on
+static_assert(std::ranges::is_sorted(kOnlyForNodes));
+
+bool is_only_for_nodes(ByteView name) {
+    return name.ends_with("|help") || std::ranges::binary_search(kOnlyForNodes, name) ||
+           std::ranges::binary_search(kOnlyForNodes, name.substr(0, name.find('|')));
+}
+
+std::unexpected<base::Error> not_for_scripts(ByteView name) {
+    return refuse("ERR This Redis command is not allowed from script: " + in_quotes(name));
+}
+
 }  // namespace
 
 std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
@@ -31,7 +59,8 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
                                   in_quotes(is_subcommand ? ByteView(name) : words[0])));
     }
     if (is_script(caller)) {
-        return refuse("ERR Unknown Redis command called from script");
+        return is_only_for_nodes(name) ? not_for_scripts(name)
+                                       : refuse("ERR Unknown Redis command called from script");
     }
     if (is_subcommand) {
         return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),
@@ -47,6 +76,9 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
 }
 
 std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {
+    if (is_script(caller) && is_only_for_nodes(name)) {
+        return not_for_scripts(name);
+    }
     return is_script(caller) ? refuse("ERR Wrong number of args calling Redis command from script")
                              : wrong_arity(name);
 }

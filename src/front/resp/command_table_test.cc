@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "commands/gate.h"
 #include "resp/error_text.h"
 
 namespace distkv::resp {
@@ -57,6 +58,20 @@ TEST(CommandTable, PlansTouchTheKeysThatItNames) {
             << command.name;
         EXPECT_EQ(plan.writes() || command.name == "getex", (command.flags & flag::kWrite) != 0)
             << command.name;
+    }
+}
+
+TEST(CommandTable, AScriptMayUseACommandOrHearsThatItMayNot) {
+    for (const Command& command : all_commands()) {
+        if (!command_table().subcommands_of(command).empty()) {
+            continue;
+        }
+        const std::size_t bar = command.name.find('|');
+        std::vector<base::ByteView> words{command.name.substr(0, bar),
+                                          command.name.substr(bar + 1)};
+        words.resize(std::abs(command.arity), "0");
+        const auto row = commands::admit(commands::table(), words, commands::Caller::kScript);
+        EXPECT_TRUE(row || row.error().detail.contains("not allowed from script")) << command.name;
     }
 }
 
