@@ -77,12 +77,14 @@ export function orphansView(params) {
       each || 'all')));
   return card('orphans', ['Writes that a failover has lost', tabs],
       loaded(live(`/v1/orphans?limit=${rowsMax}${state}`, {everyS: 3}), (answer) =>
-        (answer.orphans.length === 0
+        [answer.orphans.length === 0
           ? empty(answer.resolved > 0 ? 'All orphans are resolved.' : 'No orphans are listed.',
                   'A region that dies may hold writes that its successor never received. It ' +
                   'lists them when it returns, and you apply or discard them here. The ' +
                   'view Keyspaces tells how much each keyspace could lose.')
           : [resolver(answer.orphans), list(answer.orphans),
              hint(`${number(answer.open)} open, ${number(answer.resolved)} resolved.`,
-                  answer.orphans.length === rowsMax && ` ${rowsMax} of them are shown.`)])));
+                  answer.orphans.length === rowsMax && ` ${rowsMax} of them are shown.`)],
+         answer.left_out?.length > 0 &&
+             hint(`Only a node inside their pin lists those of ${answer.left_out.join(', ')}.`)]));
 }

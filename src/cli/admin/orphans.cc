@@ -31,7 +31,11 @@ std::string beginning_of(const std::optional<std::string>& whole, bool is_binary
 }
 
 void print_orphans(const admin::OrphanList& list, const Output& output) {
-    if (list.open + list.resolved == 0) {
+    for (const std::string& keyspace : list.left_out) {
+        output.out << fmt::format("The orphans of '{}' are left out: ask a node inside its pin.\n",
+                                  shown(keyspace));
+    }
+    if (list.open + list.resolved == 0 && list.left_out.empty()) {
         output.out << "No orphans are listed. A lost region lists its own when it returns.\n";
         return;
     }

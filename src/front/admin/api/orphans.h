@@ -77,7 +77,14 @@ struct OrphanList {
     std::uint64_t open = 0;
     std::uint64_t resolved = 0;
     std::vector<OrphanInfo> orphans;
-    Fields fields() { return {{"open", open}, {"resolved", resolved}, {"orphans", orphans}}; }
+    std::vector<std::string> left_out = {};
+    Fields fields() {
+        return {{"open", open},
+                {"resolved", resolved},
+                {"orphans", orphans},
+                maybe({"left_out", left_out,
+                       "Keyspaces with orphans that only a node inside their pin lists."})};
+    }
 };
 inline constexpr Operation<ListOrphans, OrphanList> kListOrphans{
     {"listOrphans", "GET", "/v1/orphans", Permission::kKeyspaceAdmin,

@@ -107,6 +107,13 @@ Task<Result<std::vector<orphans::List>>> lists_of(const Parts& parts,
 Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& request, Call& call) {
     const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
     OrphanList shown;
+    for (const auto& [id, list] : parts.state().contents().keyspaces) {
+        const auto listed = request.keyspace ? std::nullopt : orphans::listed_by(list);
+        const directory::Keyspace* const its = listed ? parts.state().find(*listed) : nullptr;
+        if (its != nullptr && std::ranges::count(lists, id, &orphans::List::own_keyspace) == 0) {
+            shown.left_out.push_back(its->name);
+        }
+    }
     for (const orphans::List& list : lists) {
         std::vector<orphans::Listed> all = CO_TRY(co_await list.read());
         join_transactions(all);

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
+#include "node/orphan_parts.h"
+#include "orphans/list.h"
 #include "scenario/regions/globe_test.h"
 #include "workloads/support/customs.h"
 
@@ -140,6 +142,24 @@ TEST(PlantedBugsLong, OfPinsAreFound) {
     EXPECT_NE(narrow_the_pin(), std::nullopt);
 }
 #endif
+
+TEST(Pins, AListOfOrphansNamesTheKeyspacesThatItLeavesOut) {
+    Globe globe(1);
+    globe.tell(
+        1,
+        [](Globetrotter& here) -> Task<void> {
+            EXPECT_EQ(co_await here.create(kPinned), "OK");
+            const auto home = here.state().branch_of(*here.state().keyspace_named("eu"), {});
+            const orphans::Parts parts = node::orphan_parts(here.node);
+            EXPECT_TRUE(co_await orphans::List::find_or_make(parts, *home, true));
+            EXPECT_SAYS(co_await here.get("/v1/orphans"), R"("left_out":[])");
+            const auto outside =
+                co_await ask_http(here.node.world, 3, {.target = "/v1/orphans"}, 5s);
+            EXPECT_SAYS(outside.body, R"("left_out":["eu"])");
+        },
+        12s);
+    globe.play();
+}
 
 TEST(Pins, AViewHasThePinOfItsSource) {
     Globe globe(1);
