@@ -180,6 +180,9 @@ TEST(ViewsLong, HostileStoredCodeIsParkedAndKeepsNoNodeFromStarting) {
               "'endless' has stopped", "it does not load"}) {
             EXPECT_SAYS(status, part);
         }
+        const time::MonoTime due = node.service.libraries().parked().at("endless").until;
+        EXPECT_SAYS(co_await talk.say(1, "FCALL none 0"), "not found");
+        EXPECT_EQ(node.service.libraries().parked().at("endless").until, due) << "it ran again";
         EXPECT_EQ(co_await talk.say(1, "FUNCTION DELETE endless, FUNCTION DELETE junk"), "OK");
         EXPECT_FALSE((co_await views.call("GET", "/v1/cluster")).contains("library"));
     });
