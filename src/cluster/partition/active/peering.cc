@@ -115,16 +115,20 @@ bool PeerNews::is_fenced(const GroupState& state) const {
     });
 }
 
+// A branch may have the only copy of what dropped regions have written, so those writes count too.
+// Even an empty partition needs a peer that is whole, because only such a one can give a copy.
 bool PeerNews::has_delivered(const GroupState& state, const VersionVector& seen) const {
-    return has_heard_all(state) && std::ranges::all_of(state.peers, [&](const Origin& peer) {
-               const Heard& heard = heard_.at(peer);
-               const PeerStatus& last =
-                   heard.waiting.empty() ? heard.counted : heard.waiting.back().first;
-               return std::ranges::all_of(seen.entries(), [&](const VersionVector::Entry& one) {
-                   return one.origin.region != state.origin.region ||
-                          one.stamp <= last.seen.of(one.origin);
-               });
-           });
+    const auto last_of = [this](const Origin& peer) -> const PeerStatus& {
+        const Heard& heard = heard_.at(peer);
+        return heard.waiting.empty() ? heard.counted : heard.waiting.back().first;
+    };
+    VersionVector owed = shared_part(seen);
+    for (const Origin& peer : state.peers) {
+        owed.forget(peer);
+    }
+    const auto has_all = [&owed](const PeerStatus& status) { return status.seen.covers(owed); };
+    return has_heard_all(state) && std::ranges::all_of(state.peers, has_all, last_of) &&
+           std::ranges::any_of(state.peers, &PeerStatus::is_whole, last_of);
 }
 
 std::optional<time::Hlc> PeerNews::sealed_with(const GroupState& state,

@@ -89,7 +89,7 @@ public:
     [[nodiscard]] bool has_heard_all(const GroupState& state) const;
     // Whether all peers take writes from the same regions, and have passed on those of others.
     [[nodiscard]] bool is_fenced(const GroupState& state) const;
-    // Whether all peers have the writes of this region.
+    // Whether the peers can do without this branch.
     [[nodiscard]] bool has_delivered(const GroupState& state,
                                      const model::VersionVector& seen) const;
     // Returns what the peers have promised, if all are sealed and have exactly these writes.

@@ -54,5 +54,18 @@ TEST(PeerNews, NothingSettlesBeforeANewRegionHasItsCopy) {
     EXPECT_TRUE(news.settled(state, seen).empty());
 }
 
+TEST(PeerNews, ABranchIsNeededUntilAWholePeerHasTheWritesOfDroppedRegionsToo) {
+    const GroupState state{.origin = kPeerA, .peers = {kPeerC}};
+    const model::VersionVector seen = of_a_and_b(5, 4);
+    PeerNews news;
+    EXPECT_FALSE(news.has_delivered({.origin = kPeerA}, seen)) << "it has no peer yet";
+    news.add(kPeerC, {}, std::nullopt);
+    EXPECT_FALSE(news.has_delivered(state, {})) << "the peer has no copy";
+    news.add(kPeerC, {.seen = of_a_and_b(5, 3), .is_whole = true}, std::nullopt);
+    EXPECT_FALSE(news.has_delivered(state, seen));
+    news.add(kPeerC, {.seen = seen, .is_whole = true}, std::nullopt);
+    EXPECT_TRUE(news.has_delivered(state, seen));
+}
+
 }  // namespace
 }  // namespace distkv::partition

@@ -251,6 +251,32 @@ Result<void> check_keeps_standbys(const State& state, const directory::SetRegion
     return {};
 }
 
+// A new branch of an active partition gets its copy only from a peer. Without a peer that has one,
+// the partition would never serve again, so the operator cannot consent to this either.
+Result<void> check_keeps_a_copy(const State& state, const directory::SetRegions& command,
+                                const RegionReports& answered) {
+    const auto leaves = [&](base::GroupId group) {
+        return std::ranges::count(command.regions, state.find(group)->region) == 0;
+    };
+    const auto is_whole = [&](base::GroupId group) {
+        return std::ranges::any_of(answered, [group](const auto& at) {
+            return at.second.branches.contains(group) && at.second.branches.at(group).is_whole;
+        });
+    };
+    for (const base::GroupId first : state.branches_in(command.keyspace)) {
+        std::vector<base::GroupId> kept = state.peers_of(first);
+        kept.push_back(first);
+        if (state.find(first)->is_active && std::erase_if(kept, leaves) > 0 &&
+            std::ranges::none_of(kept, is_whole)) {
+            return fail(Errc::kInvalid,
+                        fmt::format("no remaining region answers that it has a whole copy of '{}'; "
+                                    "keep one that has, or wait until a new one has its copy",
+                                    state.find(command.keyspace)->name));
+        }
+    }
+    return {};
+}
+
 // A saga could take no more steps, nor undo those that it has taken.
 Task<Result<void>> check_no_sagas(const Parts& parts, KeyspaceId id, time::Budget budget) {
     for (std::optional next = model::ScanPlace(); next;) {
@@ -284,6 +310,7 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         directory::Command command = TRY(command_for(parts, request));
         if (auto* const regions = std::get_if<directory::SetRegions>(&command)) {
             TRY(check_keeps_standbys(parts.state(), *regions, answered));
+            TRY(check_keeps_a_copy(parts.state(), *regions, answered));
             regions->kept_until = kept_by_survivors(parts.state(), *regions, answered);
         }
         if (std::string lost = protection_lost_by(parts.state(), command);

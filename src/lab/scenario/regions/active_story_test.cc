@@ -29,11 +29,11 @@ public:
 
 private:
     Task<void> administer(std::string method, std::string path, std::string body,
-                          std::string wanted = "") {
+                          std::string wanted = "", int hundreds = 2) {
         admin::HttpQuestion question{
             .method = method, .target = path, .body = body, .is_json = !body.empty()};
         const auto answer = co_await ask_http(visitor_.node.world, 1, std::move(question), 30s);
-        EXPECT_EQ(answer.status / 100, 2) << answer.body;
+        EXPECT_EQ(answer.status / 100, hundreds) << answer.body;
         EXPECT_TRUE(answer.body.contains(wanted)) << wanted << " in " << answer.body;
     }
 
@@ -114,6 +114,8 @@ private:
         } else if (words[0] == "PUT" || words[0] == "POST" || words[0] == "DELETE") {
             co_await administer(words[0], words[1], words.size() > 2 ? words[2] : "",
                                 words.size() > 3 ? joined(words, 3) : "");
+        } else if (words[0] == "refused") {
+            co_await administer("PUT", words[1], words[2], joined(words, 3), 4);
         } else if (words[0] == "away" || words[0] == "back" || words[0] == "crash" ||
                    words[0] == "start") {
             act_on_each(words[0], words[1]);

@@ -15,6 +15,7 @@
 //     away 34, back 34         these nodes lose or regain their links to all others
 //     crash 34, start 3        all at one moment
 //     PUT /v1/a {} done        also POST and DELETE, with a body and what the answer must contain
+//     refused /v1/a {} why     a PUT that must fail with those words
 //     until sealed, changed    node 1 has heard that of one partition; that all have the new mode
 //     remains 3 1, losses 0    so many replicas of dropped branches; losses that sessions hear of
 #pragma once

@@ -41,6 +41,26 @@ TEST(Dropped, ADrainedRegionLosesNothing) {
         get /v1/orphans "open":0)");
 }
 
+// Virginia has no writes of its own to hand over, but it has the only copy of Ireland's.
+TEST(DroppedLong, TheOnlyRegionWithACopyStays) {
+    tell_active(R"(
+        wait 2
+        2: INCR n
+        wait 1
+        regions us-east
+        crash 3
+        regions us-east,asia-pac,eu-west
+        pause us-east
+        wait 8
+        get /v1/lag "paused"
+        refused /v1/keyspaces/carts/regions?forced=true {"regions":["eu-west"]} has a whole copy
+        start 3
+        wait 20
+        get /v1/lag "drained"
+        PUT /v1/keyspaces/carts/regions?forced=true {"regions":["eu-west"]}
+        2: GET n => 1)");
+}
+
 // The region cannot get its copy while another one is away.
 TEST(Dropped, ClientsOfARegionThatCopiesAreServedByAnother) {
     tell_active(R"(
