@@ -34,9 +34,15 @@ bool only_votes(const Contents& contents, RegionId region) {
     return has_nodes;
 }
 
-// Sessions that have seen more of that region are told (model/losses.h).
-void note_drop(const Cluster& cluster, Keyspace& keyspace, Drop drop) {
-    if (!keyspace.has_active() || drop.kept_until == time::kHlcMax) {
+// Sessions that have seen more of that region are told (model/losses.h). A region whose branches
+// still wait to become active has no writes of its own, but release 1.0 notes a drop for it too.
+void note_drop(const State& state, KeyspaceId id, Keyspace& keyspace, Drop drop) {
+    const Cluster& cluster = state.cluster();
+    const auto is_active = [&state](GroupId home) { return state.find(home)->is_active; };
+    const bool may_have_written = cluster.feature_level >= model::kFeatureLevel2
+                                      ? std::ranges::any_of(state.branches_in(id), is_active)
+                                      : keyspace.has_active();
+    if (!may_have_written || drop.kept_until == time::kHlcMax) {
         return;
     }
     if (keyspace.drops.size() == kDropsMax) {
@@ -283,7 +289,7 @@ base::Result<Answer> State::run(const SetRegions& command) {
             RegionId& standby = keyspace.protection.standby;
             standby = standby == region ? RegionId{} : standby;
             const auto kept = command.kept_until.find(region);
-            note_drop(cluster(), keyspace,
+            note_drop(*this, command.keyspace, keyspace,
                       {region, kept == command.kept_until.end() ? time::Hlc{} : kept->second,
                        revision() + 1});
             for (const GroupId group : branches_in(command.keyspace, region)) {
@@ -353,7 +359,7 @@ base::Result<Answer> State::run(const OpenBranches& command) {
     TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));
     if (!old.empty()) {
-        note_drop(cluster(), keyspace,
+        note_drop(*this, command.keyspace, keyspace,
                   {.region = command.region, .kept_until = {}, .revision = revision() + 1});
     }
     for (std::size_t i = 0; i < homes.size(); ++i) {

@@ -154,8 +154,7 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     own.leaves = treasury.leaves;
     if (treasury.is_fenced) {
         books.inherit();
-        books.succeed(keys.branch().may_be_dropped);
-        books.adopt(stamp);
+        books.adopt(stamp, keys.branch().may_be_dropped);
     }
     books.tend(stamp, treasury.delivered);
     if (own != before && !key.is_gone()) {

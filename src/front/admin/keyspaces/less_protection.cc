@@ -84,11 +84,7 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
             "region; `distkv region drop` drains it first",
             keyspace.name, left);
     }
-    const bool was_active =
-        std::ranges::any_of(state.branches_in(command.keyspace),
-                            [&](base::GroupId home) { return state.find(home)->mode_changes > 0; });
     return "'" + keyspace.name + "' would lose its copy in " + left +
-           (was_active ? ", with any escrow rights from its active time" : "") +
            (command.regions.size() == 1 ? ", and would not survive the loss of its home" : "");
 }
 

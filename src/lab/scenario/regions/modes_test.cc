@@ -67,6 +67,30 @@ TEST(Modes, AnEscrowCounterKeepsItsUnitsThroughAGlobalTime) {
         3: BCOUNTER DECRBY stock 90 => 0)");
 }
 
+// A region sells nothing while the keyspace is primary, so none of its rights need stay frozen.
+TEST(ModesLong, ARegionThatLeavesAPrimaryKeyspaceLeavesAllItsEscrowRights) {
+    for (const std::string leaves :
+         {"regions us-east,eu-west\n set mode active", "set mode active\n regions us-east,eu-west",
+          "regions us-east\n set mode active"}) {
+        tell_active(R"(
+            1: BCOUNTER INCRBY stock 90
+            wait 3
+            3: BCOUNTER DECRBY stock 10
+            set mode primary
+            until changed
+            crash 3
+            )" + leaves +
+                    R"(
+            until changed
+            wait 12
+            2: BCOUNTER DECRBY stock 70 => 10
+            start 3
+            regions us-east,eu-west,asia-pac
+            wait 10
+            *: BCOUNTER GET stock => 10)");
+    }
+}
+
 TEST(Modes, FlushdbOfAPrimaryKeyspaceLeavesOnlyItsEscrowCounters) {
     tell_active(R"(
         3: BCOUNTER INCRBY a 9, SADD {a}big MANY, SET b 1

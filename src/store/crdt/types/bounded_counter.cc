@@ -126,14 +126,23 @@ bool Books::grant_frozen(std::int64_t amount) {
     return true;
 }
 
-// If this region is dropped before its peers have heard of the adoption, the next one adopts the
-// same rights. So the slice does not grow until all peers have heard.
-void Books::adopt(time::Hlc stamp) {
+// No rights may be taken twice. If this region is dropped before its peers have heard of the
+// adoption, the next one adopts the same rights. So the slice does not grow until all peers have
+// heard. An heir takes its part first, and nothing is adopted if a dropped heir may have done so
+// unheard.
+void Books::adopt(time::Hlc stamp, const std::function<bool(const Origin&)>& may_be_dropped) {
+    if (!peers.empty() && peers.front() < self) {
+        return;
+    }
+    const auto has_retired = [&](const Origin& origin, const EscrowRow& row) {
+        return origin.is_active() && !is_member(origin) && !may_be_dropped(origin) &&
+               std::ranges::none_of(row.witnesses, may_be_dropped) &&
+               (!has_heir(*this, row) || rights(origin) <= row.next_slice - row.used());
+    };
     EscrowRow& own = rows[self];
     for (const auto& [origin, row] : rows) {
-        if (is_for_adoption(origin, row) && rights(origin) > 0 &&
-            (peers.empty() || self < peers.front())) {
-            own.taken[origin] += rights(origin);
+        if ((is_for_adoption(origin, row) || has_retired(origin, row)) && rights(origin) > 0) {
+            own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + rights(origin));
             own.raised_at = stamp;
             own.has_new_witnesses = true;
         }
@@ -194,23 +203,6 @@ void Books::inherit() {
         const std::int64_t frozen = MUTANT(crdt_reclaims_slice) ? 0 : row.next_slice - row.used();
         if (const std::int64_t beyond = rights(origin) - frozen; beyond > 0) {
             own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + beyond);
-        }
-    }
-}
-
-// No rights may be taken twice. A region has one origin at a time, so there is one successor. It
-// waits until an heir has taken its part, and takes nothing if a dropped heir may have done so
-// unheard.
-void Books::succeed(const std::function<bool(const Origin&)>& may_be_dropped) {
-    EscrowRow& own = rows[self];
-    for (const auto& [origin, row] : rows) {
-        if (origin == self || !origin.is_active() || origin.region != self.region ||
-            may_be_dropped(origin) || std::ranges::any_of(row.witnesses, may_be_dropped)) {
-            continue;
-        }
-        const std::int64_t left = rights(origin);
-        if (left > 0 && (!has_heir(*this, row) || left <= row.next_slice - row.used())) {
-            own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + left);
         }
     }
 }

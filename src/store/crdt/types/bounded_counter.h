@@ -11,7 +11,8 @@
 // frozen.
 //
 // A restore into a primary keyspace writes a row of no region. Once the keyspace is active, its
-// least origin *adopts* those rights.
+// least origin *adopts* those rights. It also adopts all rights of an origin that has left while
+// the keyspace had another mode. That row is complete, since all regions had the same writes then.
 //
 // Rows must be merged in causal order.
 #pragma once
@@ -74,10 +75,8 @@ struct Books {
     void tend(time::Hlc stamp, const std::map<model::Origin, time::Hlc>& delivered);
     // Call it only if no more writes of dropped regions can arrive.
     void inherit();
-    // Likewise. Takes all rights of this region's earlier origins that have left while the keyspace
-    // had another mode. Their rows are complete, since all regions had the same writes then.
-    void succeed(const std::function<bool(const model::Origin&)>& may_be_dropped);
-    void adopt(time::Hlc stamp);  // Under the same condition.
+    // Likewise.
+    void adopt(time::Hlc stamp, const std::function<bool(const model::Origin&)>& may_be_dropped);
 };
 
 }  // namespace distkv::crdt
