@@ -166,24 +166,27 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
     }
 }
 
+// Stamps stay ahead for longer than a client would wait, so these refusals are final for the
+// coordinator. The client may still try again later.
 Result<void> Attempt::take(Owner& owner) {
     partition::Fetched& fetched = owner.reply.fetched;
     // If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
     const time::Hlc now =
         std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
     if (fetched.floor > now.ahead_by(time::SkewLimits{}.refusal)) {
-        return base::fail(Errc::kRetry,
-                          fmt::format("the partition of slot {} has stamps up to {}, but the clock "
-                                      "of node {} shows {}; wait until then",
+        return base::fail(Errc::kInvalid,
+                          fmt::format("TRYAGAIN the partition of slot {} has stamps up to {}, but "
+                                      "the clock of node {} shows {}; wait until then",
                                       owner.call.slot, to_string(fetched.floor.physical()),
                                       parts_.world.node(), to_string(now.physical())));
     }
     // The commit stamp would carry this node's lead into a partition that does not have it.
     if (parts_.clock.is_ahead() && fetched.floor.ahead_by(clock::kAheadFrom) < now) {
-        return base::fail(Errc::kRetry,
-                          fmt::format("the stamps of node {} are ahead until {}, so it drives no "
-                                      "transaction with other nodes; see `distkv cluster status`",
-                                      parts_.world.node(), to_string(now.physical())));
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("TRYAGAIN the stamps of node {} are ahead until {}, so it drives no "
+                        "transaction with other nodes; see `distkv cluster status`",
+                        parts_.world.node(), to_string(now.physical())));
     }
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.
         start_.seen.join(fetched.seen);

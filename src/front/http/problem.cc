@@ -111,6 +111,7 @@ HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
 Problem kind_of_refusal(ByteView detail) {
     return detail.starts_with("PINNED ")     ? Problem::kWrongNode
            : detail.starts_with("OUTDATED ") ? Problem::kNotReady
+           : detail.starts_with("TRYAGAIN ") ? Problem::kNothingHappened
                                              : Problem::kMalformed;
 }
 

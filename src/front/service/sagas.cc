@@ -62,12 +62,14 @@ Result<base::Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
 }
 
 // A kInvalid is the step's own error, or a limit that it has passed. If instead it blames the
-// session, the clock or the deadline, the second move is refused for the same reason.
+// session, the clock or the deadline, the second move is refused for the same reason. A step
+// that is told to try again has not failed.
 Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga,
                                      base::Bytes rights) {
     Result<SagaAnswer> answer =
         co_await send(context, commands::saga_move::advance(id, saga, rights));
-    if (!answer && answer.error().code == Errc::kInvalid) {
+    if (!answer && answer.error().code == Errc::kInvalid &&
+        !answer.error().detail.starts_with("TRYAGAIN ")) {
         answer = co_await send(context, commands::saga_move::fail(id, saga, answer.error().detail));
     } else if (answer && MUTANT(saga_repeats_a_step)) {
         answer = co_await send(context, commands::saga_move::fail(id, saga, ""));

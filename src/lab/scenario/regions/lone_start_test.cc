@@ -232,11 +232,13 @@ TEST(RunsAheadLong, ItDrivesNoTransactionWithOtherNodes) {
         co_await here.start_alone(1s, 1h);
         here.planet.mend(kIreland, {4});
         co_await here.heal();
-        // A node tries until the deadline. From another region its last try is often still under
-        // way then, and the client hears UNKNOWN instead of the reason.
+        const time::MonoTime began = here.visitor.node.world.mono_now();
         for (const std::string keys : {"INCR a,INCR b", "INCR b,INCR a"}) {
-            EXPECT_SAYS(co_await here.say(4, "SELECT split,MULTI," + keys + ",EXEC"), "stamps");
+            const std::string said = co_await here.say(3, "SELECT split,MULTI," + keys + ",EXEC");
+            EXPECT_SAYS(said, "TRYAGAIN");
+            EXPECT_SAYS(said, "stamps");
         }
+        EXPECT_LT(here.visitor.node.world.mono_now() - began, 3s);
         EXPECT_FALSE(here.has_stamps_ahead(4));
     });
 }
