@@ -178,19 +178,37 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 // never falls behind the time that earlier leaders promised not to look beyond. While it is ahead
 // of the wall clock, it runs a tenth slower than the monotonic clock. So a wall clock that was
 // briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
-// adds does not accumulate.
+// adds does not accumulate. A lead that only a wrong clock explains is lost sooner, at half speed:
+// writes are stamped by this time, and stay ahead for as long as it does (decision 61).
 time::Hlc LocalReplicas::expiry_time(Leading& leading) {
     const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
     const time::MonoTime now = world_.mono_now();
-    const time::Duration elapsed = now - leading.clock.base_at_;
-    const time::Duration lost =
-        MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
-    const time::Hlc slowed = leading.clock.base_.ahead_by(elapsed - lost);
-    if (wall >= slowed) {
-        leading.clock.base_ = wall;
-        leading.clock.base_at_ = now;
+    LeaderClock& own = leading.clock;
+    // Stamps count microseconds, so shorter steps would be lost to rounding.
+    using Steps = std::chrono::duration<std::int64_t, std::ratio<1, 100'000>>;
+    const time::Duration elapsed = std::chrono::duration_cast<Steps>(now - own.base_at_);
+    own.base_ =
+        MUTANT(partition_time_stays_ahead)
+            ? own.base_.ahead_by(elapsed)
+            : std::clamp(wall.ahead_by(clock::kAheadFrom / 2), own.base_.ahead_by(elapsed / 2),
+                         own.base_.ahead_by(elapsed - elapsed / 10));
+    own.base_at_ += elapsed;
+    if (wall >= own.base_) {
+        own.base_ = wall;
+        own.base_at_ = now;
     }
-    return std::max({wall, slowed, leading.promises.expired_until()});
+    return std::max(own.base_, leading.promises.expired_until());
+}
+
+time::Hlc LocalReplicas::ahead_until(GroupId id) const {
+    const Leading* const leading = leading_.find(id);
+    if (leading == nullptr) {
+        return {};
+    }
+    const LeaderClock& own = leading->clock;
+    const time::Hlc reached = own.base_.ahead_by((world_.mono_now() - own.base_at_) / 2);
+    const time::Duration lead = reached.physical() - clock_.stamping_wall();
+    return lead > clock::kAheadFrom ? reached.ahead_by(lead) : time::Hlc{};
 }
 
 // Returns how long before it is needed a ceiling is requested. A global group takes a round trip to

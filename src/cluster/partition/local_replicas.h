@@ -93,6 +93,8 @@ public:
     base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
 
     [[nodiscard]] time::Hlc expiry_time(Leading& leading);
+    // If a wrong clock has left that time ahead, returns when the wall will have caught up; else 0.
+    [[nodiscard]] time::Hlc ahead_until(base::GroupId id) const;
     [[nodiscard]] time::Hlc ceiling_for(base::GroupId id, time::Hlc moment);
     [[nodiscard]] bool ceiling_covers(base::GroupId id, const LocalReplica& here, Leading& leading,
                                       time::Hlc since);

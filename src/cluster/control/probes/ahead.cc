@@ -25,7 +25,7 @@ StampsAhead Probes::find_ahead() const {
         const partition::Record& record = here->machine.now();
         const time::Hlc reached =
             std::max({record.seen.newest(), record.state.after, here->group.core.stamp_floor(),
-                      here->group.core.ceiling()});
+                      here->group.core.ceiling(), partitions_.replicas.ahead_until(group)});
         if (reached > limit) {
             found.join({.group = group, .of_group = reached});
         }

@@ -44,8 +44,6 @@ std::string stamps_ahead(const ClusterStatus& status) {
                     until == time::Hlc{} ? "a moment that the status on that node names"
                                          : time::to_string(until.physical()));
     if (branch != nullptr) {
-        // A write is stamped by the partition's own time, which loses a tenth (decision 14).
-        text += " Each write there postpones that, to at most ten times the lead.";
         text += cure_of(status.directory, *branch);
     }
     if (!nodes.empty()) {

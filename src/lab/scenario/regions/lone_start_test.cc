@@ -168,15 +168,22 @@ TEST(RunsAheadLong, StatusSaysUntilWhenAndWaitingCuresIt) {
         co_await here.run_ahead(80s);
         EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS n"), "0");
         EXPECT_SAYS(here.planet.verdict_at(3).text, "stamped over a minute ahead");
-        const std::string until = time::to_string(here.planet.running(2)->clock.last().physical());
+        const node::Running& node = here.visitor.node;
+        const time::WallTime until = node.probes.stamps_ahead_on({2}).of_group.physical();
+        EXPECT_LT(until, node.world.wall_now() + 2 * 80s);
         EXPECT_SAYS(here.planet.verdict_at(3).text,
-                    ("ahead of the time, until " + until.substr(0, 16)).c_str());
-        co_await here.wait(25s);
-        EXPECT_EQ(co_await here.say(1, "SELECT carts,GET n"), "1");
-        EXPECT_FALSE(here.planet.verdict_at(3).healthy);
-        EXPECT_SAYS(here.planet.verdict_at(3).text, "postpones");
-        const time::Hlc named = here.visitor.node.probes.stamps_ahead_on({2}).of_group;
-        co_await here.wait(named.physical() - here.visitor.node.world.wall_now());
+                    ("ahead of the time, until " + time::to_string(until).substr(0, 16)).c_str());
+        // Writes do not postpone that moment, and keys go on expiring.
+        int count = 1;
+        for (; node.world.wall_now() + 15s < until; co_await here.wait(5s)) {
+            EXPECT_FALSE(here.planet.verdict_at(3).healthy);
+            EXPECT_EQ(co_await here.say(2, "SELECT carts,INCR n,SET {n}lock 1 NX EX 2"), "OK");
+            ++count;
+        }
+        co_await here.wait(until - node.world.wall_now());
+        EXPECT_EQ(co_await here.say(2, "SELECT carts,INCR n"), std::to_string(++count));
+        co_await here.wait(2s);
+        EXPECT_EQ(co_await here.say(1, "SELECT carts,GET n"), std::to_string(count));
         EXPECT_SAYS(here.planet.verdict_at(3).text, "Healthy");
     });
 }
