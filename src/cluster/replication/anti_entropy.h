@@ -30,6 +30,7 @@ public:
     };
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] bool has_alarm() const { return !differing_.empty(); }
+    [[nodiscard]] bool has_alarm(base::GroupId first) const { return differing_.contains(first); }
 
 private:
     struct Round;

@@ -20,12 +20,17 @@ inline constexpr model::KeyspaceId kDefaultKeyspace{1};
 struct Facts {
     // clocks: a node has compared its clock only with wrong ones.
     bool clocks_misled = false;
+    // clocks: the last moment at which a node lagged after a lone start (decision 61), and the most
+    // that one was behind the true time or its wall.
+    time::Duration lagged_until{};
+    time::Duration lag_max{};
     // failovers: those of the default keyspace, oldest first.
     std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers;
     // failovers: when the first one of any keyspace began that has admitted a loss.
     time::Duration first_loss_at = time::Duration::max();
     // replacement: the node on which one replica is corrupted; 0: none.
     base::NodeId corrupted;
+    base::GroupId corrupted_group;  // 0 until that has happened.
     // replacement, or region_loss in a run with disasters: the spares may join after this time.
     time::Duration spares_join_at = time::Duration::max();
     // old_disks: no other disaster strikes before this time.

@@ -181,6 +181,37 @@ TEST(ClusterClocksLong, ALoneStartStampsNothingAhead) {
     EXPECT_EQ(violations_of_a_lone_start(), std::vector<std::string>());
 }
 
+// Nodes 3 and 5 are the majority of Virginia. They start with wrong clocks, and hear no other node.
+TEST(ClusterClocksLong, ActiveRegionsConvergeOnceTheTimeOfWrongStampsHasCome) {
+    ClusterRun run{.seed = 7, .nodes = 6, .calm = true, .regions = first_regions(2)};
+    run.branches = run.active = true;
+    run.plan = [](Planet& planet) {
+        for (const NodeId node : {kThree, NodeId{5}}) {
+            restart(planet, node, 12s, node == kThree ? 1h : 2h);
+            for (const std::uint64_t other : {1, 2, 4, 6}) {
+                at(planet, 12s, [=, &planet] { planet.fabric().cut({other}, node); });
+                at(planet, 22s, [=, &planet] { planet.fabric().mend({other}, node); });
+            }
+        }
+    };
+    const ClusterReport report = run_cluster(run);
+    EXPECT_EQ(report.violations, std::vector<std::string>());
+    EXPECT_EQ(report.unfinished, std::vector<std::string>());
+    EXPECT_TRUE(report.figures.contains("waits for stamps skipped"));
+}
+
+TEST(ClusterClocksLong, KeysOfTheOnlyVoterStayNoLongerThanItLags) {
+    ClusterRun run{
+        .seed = 1, .nodes = 2, .calm = true, .regions = first_regions(2), .length = 240s};
+    run.branches = true;
+    run.plan = [](Planet& planet) {
+        cut(planet, kOne, 15s, 119s);
+        at(planet, 25s, [&planet] { planet.node(kOne).kill(); });
+        at(planet, 90s, [&planet] { planet.node(kOne).start(); });
+    };
+    EXPECT_EQ(run_cluster(run).violations, std::vector<std::string>());
+}
+
 #if DISTKV_MUTANTS
 TEST(PlantedBugs, ALoneStartThatTrustsItsWallIsNoticed) {
     const base::PlantedBug bug("clock_lone_start_is_believed");

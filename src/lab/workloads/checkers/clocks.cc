@@ -8,6 +8,9 @@
 //   - Each has measured the other's clock, and the bounds contain the true offset.
 //   - Neither calls a clock wrong that is right.
 //   - No answer seemed faster than light if both clocks were always right.
+//
+// If wrong clocks have taken an active partition ahead, the wait for its stamps is skipped by
+// setting all clocks forward (decision 64).
 #include <algorithm>
 
 #include "base/limits.h"
@@ -35,6 +38,7 @@ public:
     explicit Clocks(Testbed& bed) : Workload(bed) {
         bed.on.event.emplace_back([this](node::Running& running) {
             note_comparison(running);
+            note_lag(running);
             check_monotonic(running);
             check_lone_start(running);
         });
@@ -73,8 +77,44 @@ private:
         if (run_.branches && (running.clock.asks() || running.clock.lags())) {
             asking_.insert(node);
         } else if (asking_.erase(node) > 0 && !running.probes.clocks().off().empty() &&
-                   std::ranges::none_of(bed_.layout.good_clocks, has_heard)) {
-            bed_.facts.clocks_misled = true;
+                   std::ranges::none_of(bed_.layout.good_clocks, has_heard) &&
+                   !std::exchange(bed_.facts.clocks_misled, true)) {
+            bed_.after(bed_.time_until(bed_.planet.heals_at().time_since_epoch()),
+                       [this] { skip_to_the_stamps(); });
+        }
+    }
+
+    // Regions merge such writes only when their time has come, which may take an hour. This runs
+    // until the end, because a late fault may set a clock back, or make another partition active.
+    void skip_to_the_stamps() {
+        const sim::TrueTime now = bed_.planet.stage().now();
+        for (const auto& [address, running] : bed_.reactors) {
+            for (const auto& [group, machine] : running->store.machines()) {
+                const time::Duration ahead =
+                    machine->now().seen.newest().physical() - sim::true_wall(now);
+                if (machine->now().state.is_active() && ahead > skipped_ + kAheadMax) {
+                    skipped_ = ahead + kAheadMax;
+                    ++bed_.counter("waits for stamps skipped");
+                }
+            }
+        }
+        for (NodeId node{1}; skipped_ > 0s && node.value <= bed_.layout.servers; ++node.value) {
+            if (const time::Duration off = skipped_ - clock_error(node);
+                std::chrono::abs(off) > kRightWithin) {
+                bed_.planet.node(node).clock().jump(off);
+            }
+        }
+        bed_.after(100ms, [this] { skip_to_the_stamps(); });
+    }
+
+    void note_lag(const node::Running& running) {
+        if (running.clock.lags()) {
+            const time::ClockReading reading{running.world.mono_now(), running.world.wall_now()};
+            const time::Duration lag =
+                std::max(reading.wall, sim::true_wall(bed_.planet.stage().now())) -
+                running.clock.time_at(reading);
+            bed_.facts.lag_max = std::max(bed_.facts.lag_max, lag);
+            bed_.facts.lagged_until = bed_.now();
         }
     }
 
@@ -163,6 +203,7 @@ private:
         return bed_.planet.node(node).clock().error(bed_.planet.stage().now());
     }
 
+    time::Duration skipped_{};                    // All clocks were set forward by this much.
     std::set<NodeId> asking_;                     // Nodes that have not compared their clocks yet.
     std::map<NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
     std::uint64_t& faster_than_light_ = bed_.counter("faster than light");

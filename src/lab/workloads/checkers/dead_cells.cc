@@ -86,7 +86,7 @@ public:
     }
 
     void check() override {
-        if (must_converge(bed_) && !found_.empty()) {
+        if (!found_.empty()) {
             bed_.violate(fmt::format("{}; {} such findings", found_.front(), found_.size()));
         }
     }

@@ -5,7 +5,6 @@
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "time/duration_text.h"
-#include "workloads/support/merged_keyspace.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -123,14 +122,14 @@ private:
         }
         // An active branch is only as current as its news of the other regions.
         if (branch.is_home() ||
-            (state.find(branch.keyspace)->has_active() && !bed_.dead().empty())) {
+            (state.find(branch.keyspace)->has_active() && !bed_.is_all_healed())) {
             return;
         }
         std::optional<time::Duration> age;
         for (const auto& [node, running] : bed_.reactors) {
             age = age ? age : running->partitions.replicas.age_of(group);
         }
-        if ((!age || *age > kAgeMax) && !waits_for_stamps(bed_)) {
+        if (!age || *age > kAgeMax) {
             bed_.miss(fmt::format("group {} in {} has not caught up: its lag is {}", group, region,
                                   age ? time::to_text(*age) : "unknown"));
         }

@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::uint64_t kLimiters = 2;
 constexpr std::uint64_t kRecentKeys = 4;  // Clients use these few, so that their writes meet.
+constexpr std::int64_t kPttlOfMissing = -2;
+constexpr time::Duration kWindowWithSkew = 3s;
 constexpr const char* kCountInWindow =
     "if redis.call('incr', KEYS[1]) == 1 then redis.call('pexpire', KEYS[1], 1500) end";
 constexpr const char* kExpireOldJobs =
@@ -70,46 +72,53 @@ private:
         const auto reply = (co_await ask(client, choices[choice])).back();
         if (reply && choice == 0) {
             for (const wire::RespValue& member : reply->items.at(1).items) {
-                promised_[{"SISMEMBER", session, member.text}] = 1;
+                promised_.insert({"SISMEMBER", session, member.text});
             }
         } else if (reply && choice == 1) {
-            promised_[{"EXISTS", jobs}] = 1;
+            promised_.insert({"EXISTS", jobs});
         } else if (choice == 3) {
-            promised_[{"EXISTS", choices[choice][0].back()}] = 0;
+            promised_.insert({"PTTL", choices[choice][0].back()});
         }
     }
 
     Task<void> judge(World& world) {
         co_await world.sleep_for(bed_.time_until(run_.length - 5s));
         RespClient client(world);
-        if (promised_.empty() || !co_await enter(client, world.rng().next())) {
+        std::uint64_t server = world.rng().below(bed_.layout.servers);
+        server += server + 1 == bed_.layout.leaver.value ? 1 : 0;
+        if (promised_.empty() || !co_await enter(client, server)) {
             co_return;
         }
-        std::vector<Words> reads;
-        for (const auto& [read, answer] : promised_) {
-            reads.push_back(read);
-        }
+        const std::vector<Words> reads(promised_.begin(), promised_.end());
         const Replies replies = co_await ask(client, reads);
         for (std::size_t i = 0; i < reads.size() && replies[i]; ++i) {
             count("promises about deadlines judged");
-            if (const std::int64_t wanted = promised_.at(reads[i]); replies[i]->integer != wanted) {
-                broken_.insert(reads[i][1] + (wanted == 0 ? " has lost its deadline"
-                                                          : " has lost data to an expiry"));
+            promised_.erase(reads[i]);
+            const std::int64_t answer = replies[i]->integer;
+            if (reads[i][0] != "PTTL" && answer != 1) {
+                violate(reads[i][1] + " has lost data to an expiry");
+            } else if (reads[i][0] == "PTTL" && answer != kPttlOfMissing &&
+                       (answer < 0 || bed_.now() + answer * 1ms > latest_deadline())) {
+                violate(reads[i][1] + " has lost its deadline");
             }
         }
     }
 
+    // A node that lags counts new lifetimes from its wall clock, which may be ahead (decision 64).
+    [[nodiscard]] time::Duration latest_deadline() const {
+        return bed_.facts.lagged_until + bed_.facts.lag_max + kWindowWithSkew;
+    }
+
     void check_at_end(bool /*all_healed*/) override {
-        if (must_converge(bed_) && !broken_.empty()) {
-            violate(*broken_.begin());
+        if (!promised_.empty()) {
+            violate(promised_.begin()->at(1) + " cannot be read after the healing");
         }
     }
 
     std::uint64_t numbers_ = 0;
     std::vector<std::string> tags_;
     time::Duration next_keys_at_{};
-    std::map<Words, std::int64_t> promised_;  // What each read must answer at the end.
-    std::set<std::string> broken_;
+    std::set<Words> promised_;  // The reads that are to be judged at the end.
 };
 
 }  // namespace

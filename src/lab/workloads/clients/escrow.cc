@@ -63,7 +63,7 @@ private:
     }
 
     void check_at_end(bool /*all_healed*/) override {
-        if (!must_converge(bed_) || (rests_.empty() && stock_max_ == 0)) {
+        if (rests_.empty() && stock_max_ == 0) {
             return;
         }
         const directory::State& state = *bed_.newest_directory();

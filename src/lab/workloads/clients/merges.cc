@@ -8,8 +8,8 @@
 // mode (faults/modes.cc). In half of the rest an operator drains one region after the other, drops
 // it, and adds it again.
 //
-// The servers compare their regions all the time. They must find no difference, unless a replica
-// was corrupted (faults/replacement.cc).
+// The servers compare their regions all the time. They must find no difference, except in a
+// partition that a corrupted replica has led (faults/replacement.cc), and none at the end.
 #include <set>
 
 #include "admin/keyspaces/new_keyspace.h"
@@ -74,7 +74,8 @@ class Merges final : public MergingApplication {
 public:
     explicit Merges(Testbed& bed) : MergingApplication(bed) {
         base::Rng rng = bed.rng.fork("merges");
-        bed.on.stop.emplace_back([this](const node::Running& running) { judge_rounds(running); });
+        bed.on.stop.emplace_back([this](const node::Running& running) { count_rounds(running); });
+        bed.on.replica.emplace_back(std::bind_front(&Merges::judge_alarm, this));
         const time::Duration heals = bed.planet.heals_at().time_since_epoch();
         for (time::Duration at = 20s; at + 5s < std::min(heals, bed.quiet_from() - 10s);) {
             const time::Duration length =
@@ -193,11 +194,20 @@ private:
         return directory::PauseRegion{*id, set.regions[rng.below(set.regions.size())], true};
     }
 
-    void judge_rounds(const node::Running& running) {
-        const auto& rounds = running.replicator.anti_entropy().counts();
-        count("regions found equal", rounds.equal);
-        if (rounds.unequal > 0 && bed_.counter("replicas corrupted") == 0) {
-            violate("regions differ in a comparison by the servers");
+    void count_rounds(const node::Running& running) {
+        count("regions found equal", running.replicator.anti_entropy().counts().equal);
+    }
+
+    // Only leaders give checksums and copies, so a corrupted follower explains no difference.
+    void judge_alarm(node::Running& running, base::GroupId group, const partition::Record& record) {
+        const std::pair partition(record.state.keyspace, record.state.slots.from);
+        if (group == bed_.facts.corrupted_group && running.world.node() == bed_.facts.corrupted &&
+            running.host.find(group) != nullptr && running.host.find(group)->is_leader()) {
+            may_differ_ = partition;
+        }
+        if (running.replicator.anti_entropy().has_alarm(group) && record.state.is_decided() &&
+            may_differ_ != partition) {
+            violate(fmt::format("regions differ in a comparison by group {}", group));
         }
     }
 
@@ -356,6 +366,9 @@ private:
         }
         for (auto page = replies[0]; page;) {
             for (const RespValue& row : page->items.at(1).items) {
+                if (row.items.at(7).text == "differs" && row.items.at(3).text != "rot") {
+                    violate("regions differ in a comparison of " + row.items.at(3).text);
+                }
                 losers_.insert(row.items.at(9).text);
             }
             if (page->items[0].text == "0") {
@@ -406,7 +419,7 @@ private:
     }
 
     void check_at_end(bool /*all_healed*/) override {
-        if (!must_converge(bed_) || known_.empty()) {
+        if (known_.empty()) {
             return;
         }
         if (read_in_.size() < run_.regions.size()) {
@@ -430,12 +443,16 @@ private:
         }
         count("losers of conflicts", losers_.size());
         for (const auto& [node, running] : bed_.reactors) {
-            judge_rounds(*running);
+            count_rounds(*running);
+            if (running->replicator.anti_entropy().has_alarm()) {
+                violate("regions differ in the last comparison by the servers");
+            }
             count("backlogs merged", running->partitions.merger.counts().backlogs);
         }
     }
 
     const bool keeps_siblings_ = run_.seed % 3 == 0;
+    std::optional<std::pair<model::KeyspaceId, model::SlotId>> may_differ_;
     std::set<base::GroupId> drained_;
     time::Duration next_step_at_ = 10s;
     std::uint64_t values_ = 0;

@@ -16,7 +16,14 @@ constexpr std::uint64_t kUsersPerMachine = 4;
 
 class Users final : public Workload {
 public:
-    using Workload::Workload;
+    explicit Users(Testbed& bed) : Workload(bed) {
+        bed.on.home_leader.emplace_back(
+            [this](node::Running& running, base::GroupId, const partition::Record&) {
+                if (running.clock.lags()) {
+                    lag_ = {.until = bed_.now().count(), .by = bed_.facts.lag_max.count()};
+                }
+            });
+    }
 
     void start_on_client(world::Scope& tasks, World& world) override {
         for (std::uint64_t i = 0; i < (run_.transactions ? 1 : kUsersPerMachine); ++i) {
@@ -34,7 +41,7 @@ public:
         const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
         const bool knew_the_time = !erred || (run_.nodes > 1 && !bed_.facts.clocks_misled);
         const auto verdict =
-            users_.history().check(knew_the_time ? std::optional(skew) : std::nullopt);
+            users_.history().check(knew_the_time ? std::optional(skew) : std::nullopt, lag_);
         bed_.violate(verdict.violations);
         checked_ = verdict.checked;
         undecided_ = verdict.undecided;
@@ -56,6 +63,7 @@ private:
         after_healing_ += bed_.planet.stage().now() > bed_.planet.heals_at() ? 1 : 0;
     }
 
+    KvHistory::Lag lag_{};
     std::uint64_t& acknowledged_ = bed_.counter("acknowledged");
     std::uint64_t& after_healing_ = bed_.counter("after the healing");
     std::uint64_t& checked_ = bed_.counter("operations checked");

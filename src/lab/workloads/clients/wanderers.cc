@@ -5,7 +5,6 @@
 
 #include "directory/global.h"
 #include "workloads/support/depositing.h"
-#include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
 
@@ -38,8 +37,7 @@ public:
     void check_settled(const node::Running& leader) override {
         const directory::State& state = leader.directory.state();
         const auto id = state.keyspace_named(kWanderers);
-        if (id && bed_.dead().empty() && !waits_for_stamps(bed_) &&
-            directory::changing_partitions(state, *id) > 0) {
+        if (id && bed_.dead().empty() && directory::changing_partitions(state, *id) > 0) {
             bed_.miss("not all wanderers have the mode of their keyspace");
         }
     }

@@ -24,7 +24,7 @@ public:
         if (!id) {
             return;
         }
-        if (state.find(*id)->changing > 0 && must_converge(bed_)) {
+        if (state.find(*id)->changing > 0) {
             bed_.miss("not all partitions have the mode of their keyspace");
         }
         for (const base::GroupId home : state.branches_in(*id)) {

@@ -153,6 +153,7 @@ private:
                     batch, {.name = name, .effects = {effect}, .summary = {}, .superseded = {}});
                 if (running.store.engine().apply(batch)) {
                     ++corrupted_;
+                    bed_.facts.corrupted_group = group;
                     break;
                 }
             }

@@ -18,14 +18,14 @@ std::size_t KvHistory::begin(const history::Op& op) {
     return ops_.size() - 1;
 }
 
-KvHistory::Verdict KvHistory::check(std::optional<std::int64_t> skew) const {
+KvHistory::Verdict KvHistory::check(std::optional<std::int64_t> skew, Lag lag) const {
     Verdict verdict;
     check_registers(verdict);
     check_glances(verdict);
     check_looks(verdict);
     check_increments(verdict);
     if (skew) {
-        check_lifetimes(*skew, verdict);
+        check_lifetimes(*skew, lag, verdict);
     }
     if (pairs_torn > 0) {
         verdict.violations.push_back("a read saw only half of an atomic write of two keys, " +
@@ -136,13 +136,14 @@ void KvHistory::check_increments(Verdict& verdict) const {
     }
 }
 
-void KvHistory::check_lifetimes(std::int64_t skew, Verdict& verdict) const {
+void KvHistory::check_lifetimes(std::int64_t skew, Lag lag, Verdict& verdict) const {
     for (const auto& [key, life] : lifetimes) {
         const auto seen = lifetime_reads.find(key);
         if (!life.returned || seen == lifetime_reads.end()) {
             continue;
         }
         const std::string name = "key " + std::to_string(key);
+        const std::int64_t late_max = skew + (life.called <= lag.until ? lag.by : 0);
         std::int64_t seen_gone = INT64_MAX;  // When a reply first showed the key missing.
         for (const LifetimeRead& read : seen->second) {
             if (!read.there && read.called > *life.returned) {
@@ -157,7 +158,7 @@ void KvHistory::check_lifetimes(std::int64_t skew, Verdict& verdict) const {
                     fmt::format("{} expired early, by {} ms", name,
                                 (life.called - read.returned) / kMilli + life.ms));
             }
-            if (read.there && read.called > *life.returned + life.ms * kMilli + skew) {
+            if (read.there && read.called > *life.returned + life.ms * kMilli + late_max) {
                 verdict.violations.push_back(
                     fmt::format("{} expired late, by {} ms", name,
                                 (read.called - *life.returned) / kMilli - life.ms));

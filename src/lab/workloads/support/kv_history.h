@@ -81,16 +81,22 @@ public:
         std::uint64_t checked = 0;
         std::uint64_t undecided = 0;
     };
+    // A leader's time has lagged after a lone start. Keys that were set until then may stay that
+    // much longer (decision 64).
+    struct Lag {
+        std::int64_t until;
+        std::int64_t by;
+    };
     // `skew` is the largest distance between two clocks. If it is nullopt, no node knew the time,
     // and lifetimes are not checked.
-    [[nodiscard]] Verdict check(std::optional<std::int64_t> skew) const;
+    [[nodiscard]] Verdict check(std::optional<std::int64_t> skew, Lag lag = {}) const;
 
 private:
     void check_registers(Verdict& verdict) const;
     void check_glances(Verdict& verdict) const;
     void check_looks(Verdict& verdict) const;
     void check_increments(Verdict& verdict) const;
-    void check_lifetimes(std::int64_t skew, Verdict& verdict) const;
+    void check_lifetimes(std::int64_t skew, Lag lag, Verdict& verdict) const;
 
     struct Placed {
         history::Op op;

@@ -4,19 +4,6 @@
 
 namespace distkv::workloads {
 
-bool waits_for_stamps(const Testbed& bed) {
-    const time::Hlc now = time::Hlc::at(sim::true_wall(bed.planet.stage().now()));
-    for (const auto& [node, running] : bed.reactors) {
-        for (const auto& [group, machine] : running->store.machines()) {
-            if (bed.facts.clocks_misled && machine->now().state.is_active() &&
-                machine->now().seen.newest() > now) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
                                                  partition::GroupState state) {
     using Place = storage::VersionWalk::Place;

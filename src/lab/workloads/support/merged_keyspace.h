@@ -16,14 +16,6 @@ inline time::Duration merges_end_at(const ClusterRun& run) {
     return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
 }
 
-// Nodes that all have wrong clocks, and hear only each other, may stamp so far ahead that other
-// regions still wait with their writes (decision 61). Status must then say so (checkers/health.cc).
-bool waits_for_stamps(const Testbed& bed);
-
-inline bool must_converge(const Testbed& bed) {
-    return bed.is_all_healed() && !waits_for_stamps(bed);
-}
-
 // Returns all cells and summaries of a replica, by key.
 using KeyStates = std::map<base::Bytes, crdt::KeyState>;
 world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
