@@ -115,12 +115,20 @@ struct KeyspaceOf {
     model::KeyspaceId operator()(const auto& one) const { return one.keyspace; }
 };
 
-// Waits until `again`. After a redirect that names no other leader, the home may have left the
-// group `former` before the directory here knows it. Asking there again would waste a round trip,
-// so the caller allows that long. The wait ends as soon as the route changes.
-Task<void> await_retry(world::World& world, time::MonoTime again, std::optional<GroupId> former,
-                       auto route) {
-    if (!former) {
+// A home that refuses while it is wanted elsewhere is probably handing over. The news of that takes
+// up to two round trips, and an attempt that is under way then only delays the one that succeeds.
+// The limit is for a home that stays after all.
+time::Duration hand_over_time(time::Duration round_trip) {
+    return std::min<time::Duration>(2 * round_trip, std::chrono::milliseconds(750));
+}
+
+// After a redirect that names no other leader, the home may have left the group `former` before
+// the directory here knows it. Asking there again would waste a round trip, so the caller allows
+// that long. If `former` is set, the pause ends as soon as the route changes.
+Task<void> await_retry(world::World& world, time::Duration pause, time::Budget budget,
+                       GroupId former, auto route) {
+    const time::MonoTime again = std::min(world.mono_now() + pause, budget.deadline());
+    if (former == GroupId{}) {
         co_await world.sleep_until(again);
         co_return;
     }
@@ -238,6 +246,11 @@ struct Coordinator::Errand {
                 "another node, or free some space"};
     }
 
+    [[nodiscard]] bool is_to_move(GroupId home) const {
+        const directory::State& state = owner.parts_.directory();
+        return state.find(home) != nullptr && state.home_wanted(home).has_value();
+    }
+
     // A follower may come first. Its refusal decides nothing.
     NodeId pick(const consistency::Need& need, GroupId group) {
         const bool is_first = !is_at_follower && failures == 0 && (is_nearby || need.needs_home());
@@ -321,10 +334,10 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     bool may_have_happened = request != nullptr && request->is_repeated;
     base::Error last{Errc::kRetry, "the timeout passed before the first attempt"};
     TimeUsed used(parts_.world.mono_now());
+    const auto route = [&] { return errand.route_home(keyspace, slot); };
     while (!budget.spent(parts_.world.mono_now()) && !is_final(last.code)) {
         // Route again each time: the directory may have changed.
-        const Route home =
-            CO_TRY(keeping_doubt(errand.route_home(keyspace, slot), may_have_happened));
+        const Route home = CO_TRY(keeping_doubt(route(), may_have_happened));
         errand.check_home(home.group);
         const Route where = errand.is_nearby ? CO_TRY(route_nearby(*context, slot)) : home;
         note_route(asked, where.policy_version, context != nullptr ? where.epoch_for(*context) : 0);
@@ -371,9 +384,10 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         }
         const bool moved = is_redirect && likely_leader(where.group) == node;
         const auto pause = std::max(backoff.next(retries_), moved ? took : time::Duration{});
-        const time::MonoTime again = std::min(parts_.world.mono_now() + pause, budget.deadline());
-        co_await await_retry(parts_.world, again, moved ? std::optional(where.group) : std::nullopt,
-                             [&] { return errand.route_home(keyspace, slot); });
+        co_await await_retry(parts_.world, pause, budget, moved ? where.group : GroupId{}, route);
+        if ((moved || last.code == Errc::kRetry) && errand.is_to_move(where.group)) {
+            co_await await_retry(parts_.world, hand_over_time(took), budget, where.group, route);
+        }
     }
     last.detail += budget.spent(parts_.world.mono_now()) ? used.text() : "";
     counts_.unknown += may_have_happened ? 1 : 0;

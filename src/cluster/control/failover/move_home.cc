@@ -29,7 +29,10 @@ namespace {
 
 constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not become the home.
 constexpr time::Duration kHandOver = 2s;   // The longest that a handover blocks writes.
-constexpr time::Duration kOthers = 500ms;  // The wait for the other branches, to spare them a copy.
+constexpr time::Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
+// Any other branch needs no copy if the last parcel reaches it before the news of the move does.
+// Both travel equally far, so this head start need not grow with the distance.
+constexpr time::Duration kOthers = 150ms;
 constexpr time::Duration kLook = 5ms;
 constexpr time::Duration kMoveAgainAfter = 10s;
 
@@ -40,6 +43,19 @@ bool cannot_stand_by(const directory::State& state, const directory::Branch& bra
                return at.second.role == directory::Role::kVoter && member != nullptr &&
                       !member->is_removed() && member->region != branch.region;
            });
+}
+
+// Returns the branches that should stand by once the home has moved, except the old home.
+std::vector<GroupId> next_standbys(const directory::State& state, GroupId home, GroupId to) {
+    std::vector<GroupId> all = state.others_of(home);
+    std::ranges::replace(all, to, home);
+    sort_as_standbys(state, to, all);
+    const auto acknowledge = state.find(state.find(home)->keyspace)->protection.acknowledge;
+    if (acknowledge != directory::Acknowledge::kSync) {
+        all.resize(acknowledge == directory::Acknowledge::kAsync ? 0 : 1);
+    }
+    std::erase(all, home);
+    return all;
 }
 
 }  // namespace
@@ -260,10 +276,13 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
         if (waited > kHandOver || client_.state().find(to) == nullptr) {
             to = group;
         }
-        const std::set<GroupId> others = client_.state().followers_of(group);
-        if (to == group ||
-            (has_all(to) && (waited > kOthers || std::ranges::all_of(others, has_all))) ||
-            MUTANT(control_moves_a_home_too_early)) {
+        if (to == group || MUTANT(control_moves_a_home_too_early)) {
+            break;
+        }
+        const std::vector<GroupId> awaited = waited > kOthers
+                                                 ? next_standbys(client_.state(), group, to)
+                                                 : client_.state().others_of(group);
+        if (has_all(to) && (waited > kNextStandbys || std::ranges::all_of(awaited, has_all))) {
             break;
         }
     }

@@ -76,16 +76,26 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
     }
 }
 
+// The seed draws the length of the routes.
+void expect_short_handover(std::uint64_t seed) {
+    Protected planet(seed, Acknowledge::kSemiSync, 6s);
+    planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
+    planet.run();
+    constexpr std::int64_t kOneWriteMs = 212 + 80;
+    EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs) << "seed " << seed;
+    const directory::State& state = planet.running(3)->directory.state();
+    EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
+}
+
+// These two seeds have the longest routes.
 TEST(Failover, APlannedOnePausesWritesForASecond) {
-    // The seed draws the length of the routes. Seed 11 misses the bound (docs/operate/failover.md).
-    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-        Protected planet(seed, Acknowledge::kSemiSync, 6s);
-        planet.set_regions_at(kStruckAt, 3, {"eu-west", "us-east", "asia-pac"});
-        planet.run();
-        constexpr std::int64_t kOneWriteMs = 212 + 80;
-        EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs) << "seed " << seed;
-        const directory::State& state = planet.running(3)->directory.state();
-        EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
+    expect_short_handover(11);
+    expect_short_handover(35);
+}
+
+TEST(FailoverLong, APlannedOnePausesWritesForASecondOnAnyRoutes) {
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+        expect_short_handover(seed);
     }
 }
 
