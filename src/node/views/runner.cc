@@ -163,7 +163,7 @@ private:
                 read = std::unexpected(model::lost_in_failover({}));
                 break;
             }
-            if (std::ranges::any_of(batch.items, &model::Change::is_flush, &Feed::Item::change)) {
+            if (needs_rebuild(view_, batch.items)) {
                 co_return co_await replace("its source was emptied");
             }
             CO_TRY(co_await apply_unless_resting(batch));

@@ -5,6 +5,7 @@
 
 #include "base/digits.h"
 #include "base/format.h"
+#include "commands/copies/pieces.h"
 #include "commands/copies/shown.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
@@ -95,6 +96,15 @@ world::Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& 
         }
     }
     co_return steps;
+}
+
+// FLUSHDB may go key by key. An index follows those removals. A view would keep the old events, and
+// skip the new ones that have the same versions.
+bool needs_rebuild(const View& view, std::span<const service::Feed::Item> items) {
+    return std::ranges::any_of(items, [&view](const service::Feed::Item& item) {
+        return item.change.is_flush() ||
+               (!view.is_index() && item.change.event.contains(commands::kStreamResetEvent));
+    });
 }
 
 }  // namespace distkv::node

@@ -16,4 +16,8 @@ world::Task<base::Result<ViewSteps>> steps_for(world::World& world, lua::Interpr
                                                const service::View& view,
                                                const service::Feed::Item& item);
 
+// Whether FLUSHDB has made changes that no steps can express.
+[[nodiscard]] bool needs_rebuild(const service::View& view,
+                                 std::span<const service::Feed::Item> items);
+
 }  // namespace distkv::node

@@ -270,6 +270,9 @@ Result<void> run_write_piece(Invocation& call) {
     }
     const ByteView event = has_more_than_a_value(change) ? kRestoreStateEvent : "restore";
     keys.notify('g', type == Type::kNone ? "del" : event, change.key);
+    if (found == Type::kStream && type == Type::kNone) {
+        keys.notify('g', kStreamResetEvent, change.key);
+    }
     return {};
 }
 

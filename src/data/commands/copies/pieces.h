@@ -22,6 +22,8 @@ namespace distkv::commands {
 inline constexpr base::ByteView kFrozenUnits = "frozen";
 // The event of a step that writes such elements. The journal does not have them.
 inline constexpr base::ByteView kRestoreStateEvent = "restore-state";
+// The event of a step that removes a stream. Unlike after DEL, its versions begin again.
+inline constexpr base::ByteView kStreamResetEvent = "reset";
 
 struct Piece {
     std::optional<model::Change> change;  // nullopt if the key is gone. The first piece is whole.

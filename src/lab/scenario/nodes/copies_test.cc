@@ -219,6 +219,28 @@ TEST(Copies, SiblingsAndEscrowCountersComeThroughAPrimaryTime) {
     });
 }
 
+TEST(ViewsLong, ASourceThatIsEmptiedKeyByKeyIsBuiltAgain) {
+    with_an_active_source("", [](Talk& talk, Copier& copier) -> Task<void> {
+        co_await talk.say(0, "BCOUNTER INCRBY a 1, BCOUNTER INCRBY b 1");  // One in each partition.
+        co_await copier.set("from", "mode", "primary");
+        co_await copier.set("from", "journal", "1h");
+        co_await talk.ask(0, {"FUNCTION", "LOAD",
+                              "#!lua name=sums\nredis.register_function('sum', "
+                              "function(sum, event) return (sum or 0) + event.data end)"});
+        co_await talk.say(0, "EAPPEND a 0 1 in 5");
+        admin::HttpQuestion create{.method = "POST",
+                                   .target = "/v1/views",
+                                   .body = R"({"from":"from","name":"sums","function":"sum"})",
+                                   .is_json = true};
+        co_await ask_http(talk.world, 1, std::move(create), 30s);
+        co_await talk.world.sleep_for(5s);
+        EXPECT_EQ(co_await talk.say(1, "SELECT sums, GET a"), R"("5")");
+        co_await talk.say(0, "FLUSHDB, EAPPEND a 0 1 in 2");
+        co_await talk.world.sleep_for(10s);
+        EXPECT_EQ(co_await talk.say(1, "GET a"), R"("2")");
+    });
+}
+
 // The batch is sent again in another region, before that has heard of the first attempt.
 TEST(Fills, OneRegionGrantsTheUnitsOfAnEscrowCounter) {
     with_an_active_source(kActiveCopy, [](Talk& talk, Copier& copier) -> Task<void> {
