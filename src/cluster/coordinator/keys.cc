@@ -249,17 +249,25 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, 
 
 Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     time::Hlc last;
+    // A cursor that stayed would tell a later restore that its keys are there already. It goes
+    // first, so no region sees an empty partition that still has it.
+    const auto clear_by_keys = [&](model::SlotRange slots) -> Task<Result<void>> {
+        model::Request request{.context = context, .ops = {commands::remove_fill_cursor(slots)}};
+        consistency::make_strong(request.context);
+        static_cast<void>(CO_TRY(co_await execute(std::move(request))));
+        co_return co_await remove_all(context, slots.from, last);
+    };
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
         if (CO_TRY(route(context.keyspace, slots.from)).is_active()) {
             if (context.passes_closed) {
                 co_return consistency::needs_primary("a fill that begins again");
             }
-            co_return co_await remove_all(context, slots.from, last);
+            co_return co_await clear_by_keys(slots);
         }
         model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};
         const Result<model::Reply> reply = co_await execute(std::move(request));
         if (!reply && reply.error().detail == kMayHaveCounters) {
-            co_return co_await remove_all(context, slots.from, last);
+            co_return co_await clear_by_keys(slots);
         }
         last = std::max(last, CO_TRY(reply).at);
         co_return Result<void>();

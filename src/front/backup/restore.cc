@@ -182,7 +182,7 @@ private:
         if (is_ours && access_ == "closed") {
             co_return State::kBegun;
         }
-        // The cursors of an active keyspace cannot be removed.
+        // Only FLUSHDB removes the cursors of an active keyspace.
         if (CO_TRY(co_await copies_.is_empty()) && (cursor.run == 0 || mode() != "active")) {
             if (value_in(*settings, "mode") != mode() && !begins_as_primary()) {
                 co_return refuse(fmt::format(

@@ -326,6 +326,16 @@ model::Op remove_whole(ByteView key) {
         model::Call{.words = write_piece({.key = Bytes(key), .is_whole = true}), .writes = true}};
 }
 
+// A partition's name is the least number that lies in it, as in service::named_partitions().
+model::Op remove_fill_cursor(model::SlotRange slots) {
+    for (std::uint64_t number = 0;; ++number) {
+        const Bytes name = std::to_string(number);
+        if (const auto slot = model::slot_of(name); slot >= slots.from && slot < slots.until) {
+            return remove_whole(model::hidden_key(model::Hidden::kCursor, name));
+        }
+    }
+}
+
 Result<void> rehearse(const Change& change, bool is_active) {
     const crdt::KeyState missing;
     WholeKeys source([&missing](ByteView) { return &missing; });

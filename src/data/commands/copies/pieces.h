@@ -42,6 +42,8 @@ base::Result<Piece> piece_in(const model::OpReply& reply, base::ByteView key);
 std::vector<base::Bytes> write_piece(const model::Change& change);
 // Removes any key, also a hidden one or an event stream.
 model::Op remove_whole(base::ByteView key);
+// Removes the cursor that fills have left in the partition with these slots.
+model::Op remove_fill_cursor(model::SlotRange slots);
 // Runs that step in an empty keyspace in memory. Fails with the error that a fill would get there.
 base::Result<void> rehearse(const model::Change& change, bool is_active);
 

@@ -293,6 +293,22 @@ TEST(Copies, ABackupHasWritesThatAreStampedAhead) {
         });
 }
 
+TEST(FillsLong, AnActiveKeyspaceCanBeFilledAgainAfterFlushdb) {
+    with_an_active_source(kActiveCopy, [](Talk& talk, Copier& copier) -> Task<void> {
+        Fill batch{1, 0, 0};
+        for (const char* const key : {"a", "b", "c", "d"}) {  // One in each partition.
+            batch.steps.push_back({++batch.until, {"SET", key, "1"}});
+        }
+        for (int round = 0; round < 2; ++round) {
+            EXPECT_EQ(co_await copier.fill(batch), "OK");
+            co_await copier.set_access("readwrite");
+            EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "4");
+            EXPECT_EQ(co_await talk.say(1, "FLUSHDB"), "OK");
+            co_await copier.set_access("closed");
+        }
+    });
+}
+
 TEST(CopiesLong, TheLargestValueComesThrough) {
     with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
         const std::string value(base::limits::kValueBytesMax, 'v');
