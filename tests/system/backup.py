@@ -398,6 +398,18 @@ def omitted(stack, folder):
     expect("an escrow counter outlasts primary keyspaces",
            connect(new, "twin").ask(["BCOUNTER", "DECRBY", "seats", "9"]) == ":0")
 
+    for mode in ("primary", "active"):
+        if mode == "primary":
+            set_mode(new, "twin", mode)
+        else:
+            done(f"backup run {folder} --keyspace twin --take-over", new)
+        ask_all(connect(new, "twin"), [["FLUSHDB"]])
+        done(f"restore {folder} --keyspace twin", new)
+        distkv(at(new), "keyspace set twin journal=0s")
+        set_mode(new, "twin", "active")
+        expect(f"a restore undoes FLUSHDB in mode {mode}, and keeps the sales", ask_all(
+            connect(new, "twin"), [["GET", "plain"], ["BCOUNTER", "GET", "seats"]]) == ["1", ":0"])
+
 
 def second_place(stack, folder):
     node, = start_nodes(stack, 1)

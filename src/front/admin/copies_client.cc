@@ -1,7 +1,10 @@
 #include "admin/copies_client.h"
 
+#include <algorithm>
+
 #include "base/fields.h"
 #include "base/format.h"
+#include "model/hidden.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"
 
@@ -87,7 +90,17 @@ Task<Result<commands::FillCursor>> CopiesClient::fill_cursor() const {
 }
 
 Task<Result<bool>> CopiesClient::is_empty() const {
-    for (service::CopyPage page{.cursor = "snapshot"}; page.changes.empty();) {
+    return has_only([](const model::Change&) { return false; });
+}
+
+Task<Result<bool>> CopiesClient::is_flushed() const {
+    return has_only([](const model::Change& change) {
+        return model::hidden_kind(change.key) == model::Hidden::kCounter;
+    });
+}
+
+Task<Result<bool>> CopiesClient::has_only(bool (*fits)(const model::Change&)) const {
+    for (service::CopyPage page{.cursor = "snapshot"}; std::ranges::all_of(page.changes, fits);) {
         if (page.scanned_slots == model::kSlots) {
             co_return true;
         }

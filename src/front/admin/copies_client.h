@@ -30,10 +30,13 @@ public:
     world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
     // Hidden keys count too, such as locks and sequences.
     world::Task<base::Result<bool>> is_empty() const;
+    // The same, but escrow counters do not count, since no client can remove them.
+    world::Task<base::Result<bool>> is_flushed() const;
     // Removes all keys and cursors. The keyspace must be primary and closed.
     world::Task<base::Result<void>> empty() const;
 
 private:
+    world::Task<base::Result<bool>> has_only(bool (*fits)(const model::Change&)) const;
     world::Task<base::Result<base::Bytes>> call(HttpQuestion question) const;
 
     world::World& world_;

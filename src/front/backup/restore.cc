@@ -106,8 +106,8 @@ public:
         }
         if (plan_.has_counters) {
             note(
-                "has escrow counters, which forget all sales after the backup. Take those off by "
-                "BCOUNTER DECRBY, or their units are sold again.");
+                "has escrow counters. Restored ones forget all sales after the backup. Take those "
+                "off by BCOUNTER DECRBY, or their units are sold again. Existing ones are kept.");
         }
         co_return Restored{name_, plan_.moment};
     }
@@ -182,8 +182,9 @@ private:
         if (is_ours && access_ == "closed") {
             co_return State::kBegun;
         }
-        // Only FLUSHDB removes the cursors of an active keyspace.
-        if (CO_TRY(co_await copies_.is_empty()) && (cursor.run == 0 || mode() != "active")) {
+        // A restore removes old cursors only from a primary keyspace without escrow counters.
+        auto is_vacant = cursor.run == 0 ? copies_.is_flushed() : copies_.is_empty();
+        if (CO_TRY(co_await std::move(is_vacant)) && (cursor.run == 0 || mode() != "active")) {
             if (value_in(*settings, "mode") != mode() && !begins_as_primary()) {
                 co_return refuse(fmt::format(
                     "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
@@ -230,11 +231,12 @@ private:
     Task<Result<void>> close() {
         const std::string before = access_;
         CO_TRY(co_await calls_.set(name_, "access=closed"));
-        if (!CO_TRY(co_await copies_.is_empty())) {
+        if (!CO_TRY(co_await copies_.is_flushed())) {
             CO_TRY(co_await calls_.set(name_, "access=" + before));
             co_return refuse("was written meanwhile, and stays as it was");
         }
-        co_return mode() == "active" ? Result<void>() : co_await copies_.empty();
+        const bool has_counters = !CO_TRY(co_await copies_.is_empty());
+        co_return mode() == "active" || has_counters ? Result<void>() : co_await copies_.empty();
     }
 
     // This cluster may lack the regions, or the room for so many partitions. It never does without

@@ -251,6 +251,9 @@ Result<void> run_write_piece(Invocation& call) {
     }
     Workspace& keys = call.keys;
     const Type found = look_at(TRY(keys.open(change.key))->core, keys.now()).type;
+    if (found == Type::kBoundedCounter && type == found) {
+        return {};  // It has outlasted a FLUSHDB, and knows the sales that the copy lacks.
+    }
     if (found != Type::kNone && (found != type || (change.is_whole && has_elements(type)))) {
         static_cast<void>(TRY(keys.act(change.key, model::Remove{})));
     }
