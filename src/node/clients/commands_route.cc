@@ -25,9 +25,12 @@ using world::Task;
 
 namespace {
 
+// An error would save little memory beside such a reply, which may confirm a change.
+constexpr std::size_t kKeptReplyBytes = 512;
 // For all replies of a request together. The largest value fits.
-constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{.reply_bytes_max =
-                                                               base::limits::kRespBulkBytesMax};
+constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{
+    .reply_bytes_max = base::limits::kRespBulkBytesMax,
+    .depth_max = base::limits::kRespReplyDepthMax - 1};
 // A command whose budget runs out knows whether it had an effect. It gets this long to say so.
 constexpr time::Duration kLastReplyWithin = std::chrono::milliseconds(100);
 
@@ -59,11 +62,35 @@ Result<const resp::Command*> row_in_a_request(const std::vector<Bytes>& command)
                                   commands::upper_case(command.front()), instead));
 }
 
+const resp::Command* row_of_words(const std::vector<Bytes>& command) {
+    return resp::command_table().row_for(std::vector<ByteView>(command.begin(), command.end()));
+}
+
+struct RepliesSize {
+    std::size_t values = 0;
+    std::size_t text_bytes = 0;
+
+    void add(const wire::RespValue& reply) {
+        ++values;
+        text_bytes += reply.text.size();
+        for (const wire::RespValue& item : reply.items) {
+            add(item);
+        }
+    }
+    [[nodiscard]] std::size_t memory() const {
+        return text_bytes + (values * sizeof(wire::RespValue));
+    }
+};
+
 // Plays a client that sends all commands at once, and leaves when it has all replies.
 class BatchStream final : public world::Stream {
 public:
-    BatchStream(world::World& world, const CommandBatch& batch, ByteView peer)
-        : peer_(peer), answered_(world.scheduler()), decoder_(kBatchReplyLimits) {
+    BatchStream(world::World& world, const CommandBatch& batch, const HttpTurn& turn)
+        : batch_(batch),
+          login_(turn.caller->login()),
+          peer_(turn.peer),
+          answered_(world.scheduler()),
+          decoder_(kBatchReplyLimits) {
         commands_ = batch.is_atomic ? "MULTI\r\n" : "";
         for (const std::vector<Bytes>& each : batch.commands) {
             wire::append_resp_request(commands_, std::vector<ByteView>(each.begin(), each.end()));
@@ -72,8 +99,6 @@ public:
             wire::append_resp_request(commands_,
                                       std::vector<ByteView>(batch.exec.begin(), batch.exec.end()));
         }
-        // The replies are read as one array, so that the limits hold for their sum.
-        decoder_.feed(fmt::format("*{}\r\n", batch.commands.size() + (batch.is_atomic ? 2 : 0)));
     }
 
     // An earlier end of the stream would tell a blocking command that its client is gone.
@@ -86,11 +111,11 @@ public:
         co_return piece;
     }
     Task<Result<void>> write(Bytes bytes) override {
-        decoder_.feed(bytes);
-        replies_ = decoder_.next();
-        is_over_ = !replies_ || replies_->has_value();
+        is_too_long_ = is_too_long_ || !take(bytes);
+        is_over_ = is_too_long_ || is_whole();
         answered_.wake_all();
-        co_return replies_ ? Result<void>() : base::fail(Errc::kUnknown, replies_.error().detail);
+        co_return is_too_long_ ? base::fail(Errc::kUnknown, "the replies are too long")
+                               : Result<void>();
     }
     Task<Result<void>> finish() override {
         is_over_ = true;
@@ -98,17 +123,63 @@ public:
     }
     [[nodiscard]] std::string peer() const override { return peer_; }
 
-    // Fails if they exceed the limits; nullopt if some are missing.
-    [[nodiscard]] const Result<std::optional<wire::RespValue>>& replies() const { return replies_; }
+    [[nodiscard]] bool is_too_long() const { return is_too_long_; }
+    [[nodiscard]] bool is_whole() const {
+        return replies_.size() == batch_.commands.size() + (batch_.is_atomic ? 2 : 0);
+    }
+    [[nodiscard]] const std::vector<wire::RespValue>& replies() const { return replies_; }
 
 private:
+    // Returns false if the replies exceed kBatchReplyLimits.
+    bool take(ByteView bytes) {
+        decoder_.feed(bytes);
+        received_ += bytes.size();
+        while (received_ <= kBatchReplyLimits.reply_bytes_max &&
+               kept_.values <= kBatchReplyLimits.items_max) {
+            auto reply = decoder_.next();
+            if (!reply || !*reply || is_whole()) {
+                return reply.has_value();
+            }
+            keep(**std::move(reply));
+        }
+        return false;
+    }
+
+    // The session judges each reply alone, but here they all wait for the last one. Once they have
+    // passed a limit of the user, errors replace further long ones. EXEC does that by itself.
+    void keep(wire::RespValue reply) {
+        RepliesSize its;
+        its.add(reply);
+        if (!refusal_.empty() && its.memory() > kKeptReplyBytes && !batch_.is_atomic) {
+            const resp::Command* const row = row_of_words(batch_.commands[replies_.size()]);
+            if (row != nullptr && resp::may_lose_reply(*row)) {
+                reply = {.kind = wire::RespValue::Kind::kError, .text = refusal_};
+            }
+        }
+        kept_.add(replies_.emplace_back(std::move(reply)));
+        if (!refusal_.empty() || is_whole()) {
+            return;
+        }
+        if (const auto held = login_.hold(std::max(login_.held(), kept_.memory())); !held) {
+            refusal_ = "TRYAGAIN " + held.error().detail;
+        } else if (kept_.text_bytes > login_.reply_bytes_max()) {
+            refusal_ = model::reply_too_large(login_.reply_bytes_max());
+        }
+    }
+
+    const CommandBatch& batch_;
+    service::Login& login_;
     std::string peer_;
     Bytes commands_;
     std::size_t sent_ = 0;
     bool is_over_ = false;
     world::Signal answered_;
     wire::RespReplyDecoder decoder_;
-    Result<std::optional<wire::RespValue>> replies_;
+    std::size_t received_ = 0;
+    bool is_too_long_ = false;
+    std::vector<wire::RespValue> replies_;
+    RepliesSize kept_;
+    std::string refusal_;  // Empty while the kept replies are within the user's limits.
 };
 
 // What a request asks for, apart from its context.
@@ -123,8 +194,7 @@ struct BatchRequest {
 
 template <auto Flag>
 bool has_command_flag(const std::vector<Bytes>& command) {
-    const std::vector<ByteView> words(command.begin(), command.end());
-    const resp::Command* const row = resp::command_table().row_for(words);
+    const resp::Command* const row = row_of_words(command);
     return row != nullptr && (row->flags & Flag) != 0;
 }
 
@@ -207,17 +277,16 @@ Task<void> run_session(resp::RespService& service, resp::RespSession& session,
 
 HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch,
                       const BatchAnswer& answer) {
-    const auto& replies = stream.replies();
-    if (!replies) {
+    if (stream.is_too_long()) {
         return http::http_problem(
             http::Problem::kReplyTooLong,
             fmt::format("at most {} bytes, {} values and {} levels",
                         kBatchReplyLimits.reply_bytes_max, kBatchReplyLimits.items_max,
-                        kBatchReplyLimits.depth_max - 1));
+                        kBatchReplyLimits.depth_max));
     }
-    return *replies ? answer(batch, (*replies)->items)
-                    : http::http_problem(http::Problem::kUnknownOutcome,
-                                         "the request timed out, or was cut short");
+    return stream.is_whole() ? answer(batch, stream.replies())
+                             : http::http_problem(http::Problem::kUnknownOutcome,
+                                                  "the request timed out, or was cut short");
 }
 
 // The session has checked each reply alone. As there, what a write returns is never dropped.
@@ -270,7 +339,7 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
                              .blocks_until = turn.budget.deadline() - left / 10,
                              .certificate = request->wants_certificate ? &certificate : nullptr,
                              .explanation = turn.explanation};
-    BatchStream stream(service.world(), request->batch, turn.peer);
+    BatchStream stream(service.world(), request->batch, turn);
     resp::RespSession session(service, stream);
     resp::Connection& client = session.client();
     set_up_client(client, *request, context);

@@ -273,5 +273,23 @@ TEST(CommandsRoute, TheRepliesOfARequestAreBoundedTogether) {
     });
 }
 
+TEST(CommandsRoute, AWriteDoesNotLiftTheLimitsOfOtherReplies) {
+    play_commands([](CommandStage& stage) -> Task<void> {
+        std::string many = R"({"commands":[["SETRANGE","a",19999,"x"])";
+        for (int i = 0; i < 12; ++i) {
+            many += R"(,["GET","a"],["COMMAND","DOCS"])";
+        }
+        many += R"(,["GETDEL","a"]]})";
+        auto& limits = stage.service.users().limits;
+        for (auto* const limit : {&limits.reply_bytes, &limits.bytes_in_flight}) {
+            const auto before = std::exchange(*limit, 70'000);
+            const std::string said = co_await stage.post(many);
+            EXPECT_LT(said.size(), 600'000U);
+            EXPECT_TRUE(said.contains("70000 bytes") && said.ends_with(R"(x"}]})"));
+            *limit = before;
+        }
+    });
+}
+
 }  // namespace
 }  // namespace distkv::node
