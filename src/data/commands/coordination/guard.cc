@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/coordination/locks.h"
+#include "commands/coordination/records.h"
 #include "commands/families.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
@@ -109,7 +110,7 @@ Result<std::optional<FirstUse>> first_use_of(Workspace& keys, ByteView key) {
     if (!value) {
         return std::optional<FirstUse>();
     }
-    return std::optional(TRY(base::from_bytes<FirstUse>(*value, {}, kFirstUseFields)));
+    return std::optional(TRY(decode_hidden_record<FirstUse>(*value, kFirstUseFields)));
 }
 
 Result<void> keep_use(Workspace& keys, ByteView key, const FirstUse& use,

@@ -101,6 +101,19 @@ TEST(ForgedSagas, RunNoStepAndCanBeAbandoned) {
     }
 }
 
+TEST(ForgedRecords, GiveAFinalError) {
+    const model::Op audit{"s", model::Call{.words = {"reservation", "audit", "s"}}};
+    for (const model::Op& op : {audit, guarded({.key = "s"}, {sound_step()}).value()}) {
+        ForgedKeys forged;
+        forged.put(Hidden::kStock, "junk");
+        forged.put(Hidden::kIdempotency, "junk");
+        const base::Result<model::OpReply> reply = forged.keys.run(op);
+        const base::Error error = reply ? std::get<base::Error>(reply->answer) : reply.error();
+        EXPECT_EQ(error.code, base::Errc::kInvalid);
+        EXPECT_TRUE(error.detail.contains("damaged")) << error.detail;
+    }
+}
+
 TEST(NestedCommands, HaveALimitOfDepth) {
     model::Op op = sound_step();
     for (int depth = 0; depth < 20; ++depth) {

@@ -1,6 +1,7 @@
 #include "commands/coordination/stock.h"
 
 #include "base/limits.h"
+#include "commands/coordination/records.h"
 #include "commands/streams/fields.h"
 #include "model/hidden.h"
 
@@ -49,7 +50,7 @@ constexpr auto kFailureFields = [](auto& f, auto& failure) {
 };
 
 Result<Deadline> deadline_in(const Item& member) {
-    return base::from_bytes<Deadline>(member.element, {}, kDeadlineFields);
+    return decode_hidden_record<Deadline>(member.element, kDeadlineFields);
 }
 
 Result<std::uint64_t> count_ended(Collection& deadlines, std::uint64_t until_ms) {
@@ -69,7 +70,7 @@ Result<Stock> Stock::open(Workspace& keys, ByteView name) {
     const model::OpReply stored = TRY(keys.act(hidden_key(Hidden::kStock, name), model::Get{}));
     if (const auto& bytes = std::get<model::MaybeBytes>(stored.answer)) {
         stock.exists_ = true;
-        stock.totals_ = TRY(base::from_bytes<Totals>(*bytes));
+        stock.totals_ = TRY(decode_hidden_record<Totals>(*bytes));
     }
     TRY(stock.free_expired());
     return stock;
@@ -90,7 +91,7 @@ Result<void> Stock::free_expired() {
 }
 
 Result<Reservation> Stock::decode(ByteView stored) const {
-    Reservation reservation = TRY(base::from_bytes<Reservation>(stored));
+    Reservation reservation = TRY(decode_hidden_record<Reservation>(stored));
     if (reservation.state == Reservation::State::kHeld && reservation.ends_ms <= totals_.as_of_ms) {
         reservation.state = Reservation::State::kExpired;
     }
@@ -124,7 +125,7 @@ Result<std::vector<FailedAttempt>> Stock::latest_failures(std::uint64_t count) {
     for (const StreamEntry& entry : TRY(stream.read(TRY(stream.entries()).last(count)))) {
         const std::vector<ByteView> words = TRY(fields_and_values_in(*entry.stored));
         const ByteView failure = words.empty() ? "" : words.back();
-        failures.push_back(TRY(base::from_bytes<FailedAttempt>(failure, {}, kFailureFields)));
+        failures.push_back(TRY(decode_hidden_record<FailedAttempt>(failure, kFailureFields)));
     }
     std::ranges::reverse(failures);
     return failures;

@@ -1,0 +1,21 @@
+// Reads the records in hidden keys. A copy may have brought any bytes, and then all replicas have
+// the same. So the error is final: after kCorrupt, a coordinator would retry until its timeout.
+#pragma once
+
+#include "base/fields.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+template <class Record, class Each = base::ByFields>
+base::Result<Record> decode_hidden_record(base::ByteView bytes, Each each = {}) {
+    base::Result<Record> record = base::from_bytes<Record>(bytes, {}, each);
+    if (!record) {
+        return refuse(
+            "ERR the record of this name is damaged, or was written by a newer version; "
+            "use another name, or restore an unchanged backup");
+    }
+    return record;
+}
+
+}  // namespace distkv::commands
