@@ -178,6 +178,7 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.core = *std::move(core);
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
+    key.opened_expires_ms = key.header.expires_ms.value_or(UINT64_MAX);
     key.had_elements = !key.stored.written.empty();
     key.is_active = is_active() && model::travels(name);
     return &key;
@@ -291,6 +292,9 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     }
     note(key, merge_core(key, std::move(effects)));
     key.written = dot_.hlc;
+    if (lag_ms_ > 0 && key.is_gone()) {
+        key.opened_expires_ms = UINT64_MAX;
+    }
     return before ? sweep_deleted(key, *before) : Result<void>();
 }
 
@@ -396,10 +400,25 @@ Result<storage::KeyChange> Workspace::finish_parts(OpenKey& key) {
     return change;
 }
 
+// If the key has expired by the true time, an element that is added to it vanishes when the lag
+// ends, and a new lifetime revives it in all regions.
+Result<void> Workspace::check_surely_lives(const OpenKey& key) {
+    if (key.opened_expires_ms <= now_ms() || key.opened_expires_ms > now_ms() + lag_ms_ ||
+        model::is_hidden(key.name.key)) {
+        return {};
+    }
+    return spoil({Errc::kInvalid,
+                  "TRYAGAIN the key may have expired, and this node cannot check its clock until "
+                  "it hears another; wait, or replace the key by SET or DEL"});
+}
+
 Result<Written> Workspace::finish() {
     TRY(check_unspoiled());
     for (auto& [name, key] : keys_) {
         TRY(spend(1));
+        if (lag_ms_ > 0 && key.changed) {
+            TRY(check_surely_lives(key));
+        }
         crdt::Summary& summary = key.core.summary;
         if (!key.changed || summary.written.empty()) {
             continue;

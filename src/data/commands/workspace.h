@@ -55,6 +55,7 @@ struct OpenKey {
     bool changed = false;
     bool was_missing = false;  // At its last notification. Kept only for the class `n`.
     time::Hlc written;         // When a client last changed it.
+    std::uint64_t opened_expires_ms = UINT64_MAX;  // Of the value that the request builds on.
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
 
     // Whether it holds no value, not even an expired one.
@@ -91,7 +92,8 @@ public:
     // For a request that runs in steps, and so has higher limits.
     void set_large() { spent_by_scripts_.is_large = true; }
     void set_now(time::Hlc now) { now_ = now; }
-    // `now` may be this far behind the true time, so new lifetimes last that much longer.
+    // `now` may be this far behind the true time, so new lifetimes last that much longer. A key
+    // that may have expired by then can only be replaced or deleted.
     void set_lag(time::Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
@@ -199,6 +201,7 @@ private:
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);
     base::Result<void> count_written(std::size_t bytes);
+    base::Result<void> check_surely_lives(const OpenKey& key);
     base::Result<storage::KeyChange> finish_parts(OpenKey& key);
     void note(OpenKey& key, storage::KeyChange change);
     void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;

@@ -126,7 +126,13 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
     TRY(spend(1));
     OpenKey& key = *TRY(open(name));
     if (const auto* const what = std::get_if<model::Reap>(&action)) {
+        key.opened_expires_ms = UINT64_MAX;
         return reap(key, *what);
+    }
+    if (const auto* const set = std::get_if<model::Set>(&action);
+        set != nullptr && set->when == model::Set::When::kAlways &&
+        set->lifetime.kind != model::Lifetime::Kind::kKeeps) {
+        key.opened_expires_ms = UINT64_MAX;
     }
     const auto* const increment = std::get_if<model::Increment>(&action);
     if (key.is_active && !branch().merge.empty()) {

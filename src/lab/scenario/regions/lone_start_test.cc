@@ -108,6 +108,22 @@ void tell_lone_start(time::ClockSource source, const std::function<Task<void>(Lo
     });
 }
 
+TEST(StartsAloneLong, NoWriteBuildsOnAKeyThatMayHaveExpired) {
+    tell_lone_start(time::ClockSource::kDeclared, [](LoneStart& here) -> Task<void> {
+        co_await here.say(
+            2, "SELECT carts,RPUSH q old,EXPIRE q 25,SET s v EX 25,SET t v EX 25,SET n 1 EX 600");
+        co_await here.start_alone(40s, 0s);
+        EXPECT_SAYS(co_await here.say(2, "SELECT carts,RPUSH q lost"), "may have expired");
+        EXPECT_SAYS(co_await here.say(2, "SELECT carts,EXPIRE s 600"), "may have expired");
+        EXPECT_EQ(co_await here.say(2, "SELECT carts,SET t new EX 600,DEL q,RPUSH q new,INCR n"),
+                  "2");
+        co_await here.heal();
+        EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS s"), "0");
+        EXPECT_EQ(co_await here.say(1, "SELECT carts,GET t"), "new");
+        EXPECT_EQ(co_await here.say(1, "SELECT carts,LRANGE q 0 -1"), R"(["new"])");
+    });
+}
+
 TEST(StartsAlone, StampsAndExpiryGoOnFromTheLastCeiling) {
     tell_lone_start(time::ClockSource::kDeclared, [](LoneStart& here) -> Task<void> {
         EXPECT_EQ(co_await here.say(2, "SELECT carts,SET k kept EX 600"), "OK");
