@@ -29,6 +29,7 @@ namespace {
 
 constexpr time::Duration kOperatorPatience = 40s;  // Longer than a node tries a request.
 constexpr time::Duration kExpiriesDifferBy = 2s;   // Between two leaders whose clocks are right.
+constexpr std::ptrdiff_t kReadsAtOnce = 100;       // Each may take a round trip to the home.
 
 // What a client can see of a key K of each type.
 constexpr std::pair<std::string_view, std::string_view> kReadsByType[] = {
@@ -230,7 +231,9 @@ private:
         Answers answers;
         std::vector<Words> next{split("SCAN 0 COUNT 300"), split("BCOUNTER GET stock")};
         while (!next.empty()) {
-            const std::vector<Words> reads = std::exchange(next, {});
+            const auto first = next.end() - std::min(std::ssize(next), kReadsAtOnce);
+            const std::vector<Words> reads(first, next.end());
+            next.erase(first, next.end());
             const Replies replies = co_await client.ask_all(reads, kOperatorPatience);
             for (std::size_t i = 0; i < reads.size(); ++i) {
                 const bool is_scan = reads[i][0] == "SCAN";
@@ -238,7 +241,12 @@ private:
                     answers[reads[i]] = split(replies[i].error().detail).at(0);
                     continue;
                 }
-                const RespValue reply = CO_TRY(replies[i]);
+                if (!replies[i]) {
+                    co_return base::fail(Errc::kRetry,
+                                         fmt::format("{} {} in {}: {}", reads[i][0], reads[i][1],
+                                                     keyspace, replies[i].error().detail));
+                }
+                const RespValue& reply = *replies[i];
                 std::ranges::move(reads_after(reads[i], reply), std::back_inserter(next));
                 if (!is_scan) {
                     answers[reads[i]] = kept_part_of(reads[i], reply);

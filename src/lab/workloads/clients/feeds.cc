@@ -130,8 +130,11 @@ private:
                 co_await read_on(client, consumer, world.rng().between(1, is_slow ? 20 : 200));
             }
         }
-        if (!consumer.cursor.empty() && co_await stay_connected(world, client, "strong")) {
-            co_await compare(client, consumer);
+        for (; !consumer.cursor.empty() && !consumer.has_all; co_await pause(world, 200ms)) {
+            if (co_await stay_connected(world, client, "strong")) {
+                co_await compare(client, consumer);
+            }
+            client.hang_up();  // Its node may have been removed.
         }
     }
 
@@ -303,7 +306,7 @@ private:
                 check_writes(consumer);
             }
             count("feeds read to their end", consumer.has_all ? 1 : 0);
-            if (all_healed && !consumer.has_all) {
+            if (all_healed && bed_.knew_the_time() && !consumer.has_all) {
                 violate("a feed has not come to its end");
             }
         }

@@ -39,9 +39,8 @@ public:
         // leader may start ahead of its own clock. A single node cannot detect a wrong clock.
         const bool erred = bed_.planet.stage().walls_erred();
         const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
-        const bool knew_the_time = !erred || (run_.nodes > 1 && !bed_.facts.clocks_misled);
         const auto verdict =
-            users_.history().check(knew_the_time ? std::optional(skew) : std::nullopt, lag_);
+            users_.history().check(bed_.knew_the_time() ? std::optional(skew) : std::nullopt, lag_);
         bed_.violate(verdict.violations);
         checked_ = verdict.checked;
         undecided_ = verdict.undecided;
