@@ -32,11 +32,6 @@ constexpr std::size_t kBatchStepsMax = 8192;
 constexpr std::uint64_t kStepsAtOnce = 256;  // Then the batch that is being sent has a turn.
 constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after the last step.
 
-// Whether a setting of names and commas has that name.
-bool lists(std::string_view names, std::string_view name) {
-    return fmt::format(",{},", names).contains(fmt::format(",{},", name));
-}
-
 // The restore of one keyspace. Clients cannot use it from run() until open().
 class KeyspaceRestore {
 public:
@@ -252,8 +247,9 @@ private:
         }
         settings.emplace_back("access=closed");
         // A user who may not list the regions gets the home of the backup.
-        if (const auto all = co_await calls_.ask(admin::kListRegions, {})) {
-            avoid_dead_home(*all, settings);
+        if (const auto all = co_await calls_.ask(admin::kListRegions, {});
+            all && avoid_dead_home(*all, settings)) {
+            note("gets another home, because that of the backup is down.");
         }
         Result<void> made = co_await create_with(settings);
         if (!made && made.error().code == Errc::kInvalid &&
@@ -277,29 +273,6 @@ private:
         CO_TRY(made);
         CO_TRY(co_await calls_.settings_of(name_));  // The node knows it then.
         co_return Result<void>();
-    }
-
-    // A restore often follows the loss of a region. A keyspace whose first home is there would
-    // never serve, because no other region has a copy that could take over.
-    void avoid_dead_home(const admin::RegionList& all, Settings& settings) const {
-        const std::string regions = value_in(settings, "regions");
-        const std::string home =
-            regions.empty() ? value_in(settings, "home") : regions.substr(0, regions.find(','));
-        const auto old = std::ranges::find(all.regions, home, &admin::RegionInfo::name);
-        const auto next = std::ranges::find_if(all.regions, [&](const admin::RegionInfo& region) {
-            return region.healthy && (regions.empty() || lists(regions, region.name));
-        });
-        if (old == all.regions.end() || old->healthy || next == all.regions.end()) {
-            return;
-        }
-        note(fmt::format("gets another home than {}, which is down.", home));
-        settings = without(std::move(settings), {"home"});
-        if (!regions.empty()) {
-            std::string others = "," + regions + ",";
-            others.erase(others.find("," + next->name + ","), next->name.size() + 1);
-            others.pop_back();
-            replace_setting(settings, "regions", next->name + others);
-        }
     }
 
     Task<Result<void>> create_with(Settings settings) {

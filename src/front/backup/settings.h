@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "admin/api/regions.h"
 #include "admin/calls.h"
+#include "base/format.h"
 
 namespace distkv::backup {
 
@@ -26,6 +28,35 @@ inline void replace_setting(admin::Settings& settings, const std::string& name,
                             const std::string& value) {
     settings = without(std::move(settings), {name});
     settings.push_back(name + '=' + value);
+}
+
+// Whether a setting of names and commas has that name.
+inline bool lists(std::string_view names, std::string_view name) {
+    return fmt::format(",{},", names).contains(fmt::format(",{},", name));
+}
+
+// A restore often follows the loss of a region. A keyspace whose first home is there would
+// never serve, because no other region has a copy that could take over.
+// Returns whether it has chosen another home.
+inline bool avoid_dead_home(const admin::RegionList& all, admin::Settings& settings) {
+    const std::string regions = admin::value_in(settings, "regions");
+    const std::string home =
+        regions.empty() ? admin::value_in(settings, "home") : regions.substr(0, regions.find(','));
+    const auto old = std::ranges::find(all.regions, home, &admin::RegionInfo::name);
+    const auto next = std::ranges::find_if(all.regions, [&](const admin::RegionInfo& region) {
+        return region.healthy && (regions.empty() || lists(regions, region.name));
+    });
+    if (old == all.regions.end() || old->healthy || next == all.regions.end()) {
+        return false;
+    }
+    settings = without(std::move(settings), {"home"});
+    if (!regions.empty()) {
+        std::string others = "," + regions + ",";
+        others.erase(others.find("," + next->name + ","), next->name.size() + 1);
+        others.pop_back();
+        replace_setting(settings, "regions", next->name + others);
+    }
+    return true;
 }
 
 }  // namespace distkv::backup

@@ -204,9 +204,13 @@ Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
     const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
     const Record theirs = CO_TRY(decode_record(saved ? *saved : base::Bytes()));
     // In another reign the group may have given writes up by its own log.
-    co_return theirs.mark.at.index > now_.mark.at.index&& theirs.state.is_global&& theirs.reigns ==
-        now_.reigns&& now_.tenures.fork(now_.seen.newest(), theirs.tenures, theirs.seen.newest())
-            .has_value();
+    const bool is_comparable = theirs.mark.at.index > now_.mark.at.index &&
+                               theirs.state.is_global && theirs.reigns == now_.reigns;
+    if (!is_comparable) {
+        co_return false;
+    }
+    co_return now_.tenures.fork(now_.seen.newest(), theirs.tenures, theirs.seen.newest())
+        .has_value();
 }
 
 void StoreMachine::reset() {
