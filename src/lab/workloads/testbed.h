@@ -30,7 +30,7 @@ struct Facts {
     time::Duration first_loss_at = time::Duration::max();
     // replacement: the node on which one replica is corrupted; 0: none.
     base::NodeId corrupted;
-    base::GroupId corrupted_group;  // 0 until that has happened.
+    std::set<base::GroupId> corrupted_groups;  // At most one for each of its reactors.
     // replacement, or region_loss in a run with disasters: the spares may join after this time.
     time::Duration spares_join_at = time::Duration::max();
     // old_disks: no other disaster strikes before this time.

@@ -201,12 +201,13 @@ private:
     // Only leaders give checksums and copies, so a corrupted follower explains no difference.
     void judge_alarm(node::Running& running, base::GroupId group, const partition::Record& record) {
         const std::pair partition(record.state.keyspace, record.state.slots.from);
-        if (group == bed_.facts.corrupted_group && running.world.node() == bed_.facts.corrupted &&
-            running.host.find(group) != nullptr && running.host.find(group)->is_leader()) {
-            may_differ_ = partition;
+        if (bed_.facts.corrupted_groups.contains(group) &&
+            running.world.node() == bed_.facts.corrupted && running.host.find(group) != nullptr &&
+            running.host.find(group)->is_leader()) {
+            may_differ_.insert(partition);
         }
         if (running.replicator.anti_entropy().has_alarm(group) && record.state.is_decided() &&
-            may_differ_ != partition) {
+            !may_differ_.contains(partition)) {
             violate(fmt::format("regions differ in a comparison by group {}", group));
         }
     }
@@ -452,7 +453,7 @@ private:
     }
 
     const bool keeps_siblings_ = run_.seed % 3 == 0;
-    std::optional<std::pair<model::KeyspaceId, model::SlotId>> may_differ_;
+    std::set<std::pair<model::KeyspaceId, model::SlotId>> may_differ_;
     std::set<base::GroupId> drained_;
     time::Duration next_step_at_ = 10s;
     std::uint64_t values_ = 0;

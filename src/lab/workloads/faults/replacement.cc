@@ -153,7 +153,7 @@ private:
                     batch, {.name = name, .effects = {effect}, .summary = {}, .superseded = {}});
                 if (running.store.engine().apply(batch)) {
                     ++corrupted_;
-                    bed_.facts.corrupted_group = group;
+                    bed_.facts.corrupted_groups.insert(group);
                     break;
                 }
             }
