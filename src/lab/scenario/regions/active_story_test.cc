@@ -153,6 +153,8 @@ private:
         } else if (words[0] == "status") {
             const auto answer = co_await ask_http(world, node.value, {.target = words[2]}, 5s);
             EXPECT_EQ(answer.status, std::stoi(words[3])) << words[2] << ": " << answer.body;
+        } else if (words[0] == "plant") {
+            plant(planet_.running(node.value)->store);
         } else if (words[0] == "mute") {
             for (const base::NodeId to :
                  {base::NodeId{node.value % 3 + 1}, base::NodeId{(node.value + 1) % 3 + 1}}) {
@@ -237,6 +239,19 @@ private:
                 store.tier().forget(state.slots);
             }
         }
+    }
+
+    static void plant(partition::Store& store) {
+        const crdt::Effect effect{
+            .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "stray"}};
+        storage::Batch batch;
+        for (const auto& [group, machine] : store.machines()) {
+            if (const partition::GroupState& state = machine->now().state; state.is_active()) {
+                storage::add_to(batch, {.name = {state.space(), state.slots.from, "stray"},
+                                        .effects = {effect}});
+            }
+        }
+        EXPECT_TRUE(store.engine().apply(batch));
     }
 
     void handle(std::string_view verb, sim::Node& node) {

@@ -7,6 +7,7 @@
 //     get /v1/lag drained      node 1 answers so over HTTP
 //     status 3 /health 503     that node answers a GET with that status
 //     rot 2 key                a byte of that key changes on the disk of node 2
+//     plant 2                  each active branch of node 2 gets a row that no write has made
 //     skew 2 60                the wall clock of node 2 jumps ahead by so many seconds
 //     mute 2 20                all that node 2 sends is lost for so many seconds
 //     reap 2 key               its upkeep visits that key all the time, for the next 10 s

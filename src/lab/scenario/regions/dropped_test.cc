@@ -61,6 +61,16 @@ TEST(DroppedLong, TheOnlyRegionWithACopyStays) {
         2: GET n => 1)");
 }
 
+TEST(DroppedLong, ARowThatNoWriteHasMadeDoesNotHoldUpACopy) {
+    tell_active(R"(
+        1: INCR n
+        regions us-east
+        plant 1
+        regions us-east,eu-west
+        away 1
+        2: GET n => 1)");
+}
+
 // The region cannot get its copy while another one is away.
 TEST(Dropped, ClientsOfARegionThatCopiesAreServedByAnother) {
     tell_active(R"(
