@@ -4,8 +4,11 @@
 #include <map>
 #include <utility>
 
+#include "base/format.h"
 #include "commands/coordination/sagas.h"
+#include "commands/scripts.h"
 #include "commands/table.h"
+#include "commands/words.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -31,6 +34,37 @@ service::ScanPage served_page(model::ScanPage found) {
     return page;
 }
 
+// A script may take a key as a plain argument. Its step would fail, but by then the saga's keyspace
+// would have stored the step with its values, outside the pin of that key.
+Result<void> check_saga_arguments(const directory::State& state, KeyspaceId parent, const Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    if (call == nullptr || call->words.size() != 6 || call->words[0] != "saga" ||
+        call->words[3] != "begin") {
+        return {};
+    }
+    const std::vector<Op> steps = TRY(commands::decode_saga_steps(call->words.back()));
+    for (const Op& step : steps) {
+        if (!commands::is_script(step)) {
+            continue;
+        }
+        // commands/scripts.h says which words stand around the arguments.
+        const auto& words = std::get<model::Call>(step.action).words;
+        const std::size_t after = words[0].starts_with("fcall") ? 2 : 1;
+        for (std::size_t i = 3; i + after < words.size(); ++i) {
+            const KeyspaceId its = state.holder_of(parent, words[i]);
+            if (its != parent && its != state.holder_of(parent, op.key) &&
+                state.find(its)->pin.is_set()) {
+                return commands::refuse(
+                    fmt::format("CROSSPREFIX an argument of a script has the prefix of the pinned "
+                                "keyspace '{}', and the saga would store it elsewhere; give the "
+                                "saga's id that prefix too",
+                                state.find(its)->name));
+            }
+        }
+    }
+    return {};
+}
+
 }  // namespace
 
 Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
@@ -52,6 +86,9 @@ Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
     if (std::ranges::any_of(ops, leaves) ||
         std::ranges::any_of(watched, is_elsewhere, &model::Watched::key)) {
         return model::crosses_prefixes();
+    }
+    for (const Op& op : ops) {
+        TRY(check_saga_arguments(state, keyspace, op));
     }
     return holder.value_or(keyspace);
 }

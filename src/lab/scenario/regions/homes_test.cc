@@ -39,11 +39,13 @@ TEST(Children, ClientsSeeOneKeyspace) {
              {"MULTI,INCR eu:a,INCR b,EXEC", "RENAME b eu:b", "BEGIN,GET eu:a,GET b",
               "SELECT eu,SET b 1", "SAGA RUN s STEP 3 SET eu:a pinned",
               "SAGA RUN s STEP 2 GET b UNDO 3 SET eu:a pinned",
+              "SAGA RUN s STEP 5 EVAL return(1) 0 eu:a pinned",
               "SELECT eu,SAGA RUN eu:s STEP 3 SET b 1"}) {
             EXPECT_SAYS(co_await at(2, crossing), "CROSSPREFIX") << crossing;
         }
         EXPECT_FALSE((co_await at(2, "SAGA LIST 0 COUNT 100")).contains("state"));
         EXPECT_SAYS(co_await at(2, "SAGA RUN eu:s STEP 2 GET eu:a"), "done");
+        EXPECT_SAYS(co_await at(2, "SAGA RUN eu:t STEP 5 EVAL return(1) 0 eu:a b"), "done");
         EXPECT_SAYS(co_await at(3, "KEYS *"), "PINNED");
         EXPECT_SAYS(co_await at(3, "FLUSHDB"), "PINNED");
         const std::string page = co_await here.get("/v1/keyspaces/shop/keys?level=strong");
