@@ -179,6 +179,37 @@ std::uint64_t renewed_deadline_ms(const OpenKey& key, const RenewalNote& note) {
     return longest_ms.value_or(note.until_ms);
 }
 
+Result<void> write_renewed_deadline(Workspace& keys, OpenKey& key, std::uint64_t until_ms) {
+    if (key.header.newest_setting != model::Dot{} &&
+        key.header.expires_ms.value_or(UINT64_MAX) == until_ms) {
+        return {};
+    }
+    using enum crdt::ExpirySetting::Kind;
+    return keys.merge(key,
+                      {crdt::set_expiry(key.core, keys.next_writer(),
+                                        until_ms == UINT64_MAX ? kPersists : kExpires, until_ms)});
+}
+
+// The life that the expiry has begun gets the renewed deadline even if no element returns, as with
+// a counter. But a client that has set or deleted the key meant to begin a life without one.
+Result<void> restore_deadline(Workspace& keys, OpenKey& key, const RenewalNote& note) {
+    const auto begins_life = [](const crdt::OwnedSetting& one) {
+        return one.setting.kind == crdt::ExpirySetting::Kind::kBegun;
+    };
+    const auto renews_after_all_deletions = [&note](crdt::OwnedSetting one) {
+        one.setting.seen.raise(one.dot());
+        return one.by == note.last.origin && one.setting.is_of_client() &&
+               one.setting.seen.covers(note.deleted);
+    };
+    const std::uint64_t until_ms = renewed_deadline_ms(key, note);
+    const bool is_due =
+        until_ms > keys.now_ms() && !key.header.cleared.covers(note.last) &&
+        crdt::type_at(key.core, key.header, keys.now()) == note.type &&
+        std::ranges::any_of(crdt::living_settings(key.core), begins_life) &&
+        std::ranges::any_of(crdt::settings_of(key.core), renews_after_all_deletions);
+    return is_due ? write_renewed_deadline(keys, key, until_ms) : Result<void>();
+}
+
 Result<void> restore_element(Workspace& keys, OpenKey& key, const RenewalNote& note,
                              ByteView element) {
     const Type shown = crdt::type_at(key.core, key.header, keys.now());
@@ -192,14 +223,7 @@ Result<void> restore_element(Workspace& keys, OpenKey& key, const RenewalNote& n
     static_cast<void>(keys.next_writer());
     const bool is_back =
         TRY(Collection(keys, key, note.type).put(element, value->value, value->expires_ms));
-    if (!is_back || (key.header.newest_setting != model::Dot{} &&
-                     key.header.expires_ms.value_or(UINT64_MAX) == until_ms)) {
-        return {};
-    }
-    using enum crdt::ExpirySetting::Kind;
-    return keys.merge(key,
-                      {crdt::set_expiry(key.core, keys.next_writer(),
-                                        until_ms == UINT64_MAX ? kPersists : kExpires, until_ms)});
+    return is_back ? write_renewed_deadline(keys, key, until_ms) : Result<void>();
 }
 
 }  // namespace
@@ -248,6 +272,8 @@ Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& w
     }
     if (static_cast<Tag>(what.stray_tag) == crdt::tag_of(note->type)) {
         TRY(restore_element(keys, key, *note, what.stray));
+    } else if (what.ends_strays) {
+        TRY(restore_deadline(keys, key, *note));
     }
     const Conflict row{.key = key.name.key,
                        .element = what.stray,

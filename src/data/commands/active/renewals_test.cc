@@ -263,6 +263,30 @@ TEST_F(Lives, AStringIsLogged) {
     expect_logged({"expired =7"});
 }
 
+TEST_F(Lives, TheRenewedDeadlineReturnsEvenIfNoElementDoes) {
+    for (const char* const write : {"INCR k", "HINCRBY k n 1", "SADD k x", "PFADD k x"}) {
+        SCOPED_TRACE(write);
+        share("DEL k");
+        renew_unheard(write);
+        run(b, write);
+        heal();
+        expect("TTL k", "80");
+    }
+}
+
+TEST_F(Lives, AKeyThatAClientHasMadeAnewDoesNotGetTheRenewedDeadline) {
+    for (const char* const anew :
+         {"SET k 5", "INCR k, SET k 5", "SET k 5, INCR k", "DEL k, INCR k", "INCR k, DEL k, INCR k",
+          "INCR k, EXPIRE k 5, PERSIST k", "SADD k x"}) {
+        SCOPED_TRACE(anew);
+        share("DEL k");
+        renew_unheard("INCR k");
+        run(b, anew);
+        heal();
+        expect("TTL k", "-1");
+    }
+}
+
 TEST_F(Lives, TheWindowsOfARateLimiterAreNoRenewals) {
     for (int window = 0; window < 4; ++window) {
         wait(11s);
