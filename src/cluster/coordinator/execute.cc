@@ -55,6 +55,38 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
                     request.writes() ? "" : ", or use a level that a nearby region can serve"));
 }
 
+// The past of a prefix does not move between a parent and its child. A partition cannot tell that,
+// and would answer that the key did not exist. admin/keyspaces/freed_prefixes.h notes the drops.
+Result<void> check_past_of_prefixes(const directory::State& directory, const Request& request) {
+    const time::Hlc as_of = request.context.as_of.value();
+    const auto refuse = [as_of](time::Hlc since, std::string_view what) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the history of this prefix begins at {}, when a child was {}; {} is too old",
+                since.physical(), what, as_of.physical()));
+    };
+    if (const directory::Keyspace* const keyspace = directory.find(request.context.keyspace);
+        keyspace != nullptr && !keyspace->prefix.empty() && as_of < keyspace->created) {
+        return refuse(keyspace->created, "created");
+    }
+    const std::string notes = fmt::format("freed-prefix:{}:", request.context.keyspace.value);
+    const auto& texts = directory.contents().settings.texts;
+    for (auto note = texts.lower_bound(notes);
+         note != texts.end() && note->first.starts_with(notes); ++note) {
+        const time::Hlc dropped = TRY(time::parse_hlc(note->second));
+        const auto has_prefix = [&](base::ByteView key) {
+            return key.starts_with(base::ByteView(note->first).substr(notes.size()));
+        };
+        for (const Op& op : request.ops) {
+            if (as_of < dropped && std::ranges::any_of(commands::keys_named_by(op), has_prefix)) {
+                return refuse(dropped, "dropped");
+            }
+        }
+    }
+    return {};
+}
+
 }  // namespace
 
 // Scripts are strictly serializable, and that must not depend on whether their keys share a
@@ -75,6 +107,9 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
     }
     const model::SlotId slot = *first;
     CO_TRY(model::check(request));
+    if (request.context.as_of) {
+        CO_TRY(check_past_of_prefixes(parts_.directory(), request));
+    }
     // Only the leaders of homes take part in transactions.
     if (request.writes() || !request.watched.empty() ||
         has_strong_script(request.context, request.ops)) {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "access/users.h"
+#include "admin/keyspaces/freed_prefixes.h"
 #include "admin/routes/handlers.h"
 #include "base/format.h"
 #include "base/log.h"
@@ -110,7 +111,7 @@ bool is_backed_up(std::string_view name) {
     return name.starts_with(access::kUserSetting)
                ? access::is_user_name(name.substr(access::kUserSetting.size()))
                : !name.starts_with(model::kAccessPrefix) &&
-                     !name.starts_with(service::kBackupPrefix);
+                     !name.starts_with(service::kBackupPrefix) && !name.starts_with(kFreedPrefix);
 }
 
 Result<void> check_may_run(Call& call, std::string_view command) {

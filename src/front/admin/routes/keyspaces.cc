@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "admin/keyspaces/freed_prefixes.h"
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/plan.h"
@@ -217,11 +218,56 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
     co_return done;
 }
 
-Result<Commands> drop_keyspace(const Parts& parts, const KeyspaceRequest& request) {
-    if (request.name == directory::kDefaultKeyspace) {
-        return fail(Errc::kInvalid, "keyspace 'default' cannot be dropped; FLUSHDB empties it");
+// Returns what the drop of a keyspace changes in the notes of freed prefixes. Those of a parent go
+// with it. If a parent has too many, its oldest becomes the note of the empty prefix, which
+// covers all keys.
+std::vector<model::SettingChange> notes_of_drop(const Parts& parts, KeyspaceId id,
+                                                const directory::Policy& dropped) {
+    const bool is_child = dropped.parent != KeyspaceId{};
+    const std::string notes =
+        fmt::format("{}{}:", kFreedPrefix, (is_child ? dropped.parent : id).value);
+    std::vector<model::SettingChange> changes;
+    std::vector<std::pair<std::string, std::string>> others;  // Stamps sort as their texts do.
+    for (const auto& [name, stamp] : parts.state().contents().settings.texts) {
+        if (name.starts_with(notes) && !is_child) {
+            changes.push_back({.name = name});
+        } else if (name.starts_with(notes) && name != notes && name != notes + dropped.prefix) {
+            others.emplace_back(stamp, name);
+        }
     }
-    return Commands{directory::DropKeyspace{TRY(find_keyspace(parts.state(), request.name))}};
+    if (others.size() >= model::kChildrenMax) {
+        const auto [stamp, name] = std::ranges::min(others);
+        changes = {{.name = name}, {.name = notes, .text = stamp}};
+    }
+    if (is_child) {
+        changes.push_back({notes + dropped.prefix, to_string(parts.service.cluster().now())});
+    }
+    return changes;
+}
+
+// The drop is noted first, since this node may die. It is noted again afterwards, since the child
+// has taken writes in between.
+Task<Result<Changed>> drop_keyspace(const Parts& parts, KeyspaceRequest request, Call& call) {
+    KeyspaceId id;
+    directory::Policy dropped;
+    const auto note = [&] {
+        return directory::ChangeSettings{parts.world.rng().next(),
+                                         notes_of_drop(parts, id, dropped)};
+    };
+    const Changed done = CO_TRY(co_await submit(parts, call, [&]() -> Result<Commands> {
+        if (request.name == directory::kDefaultKeyspace) {
+            return fail(Errc::kInvalid, "keyspace 'default' cannot be dropped; FLUSHDB empties it");
+        }
+        id = TRY(find_keyspace(parts.state(), request.name));
+        dropped = parts.state().find(id)->policy();
+        const directory::DropKeyspace drop{id};
+        return dropped.parent == KeyspaceId{} ? Commands{drop} : Commands{note(), drop};
+    }));
+    if (!notes_of_drop(parts, id, dropped).empty()) {
+        const directory::Command again = note();
+        static_cast<void>(co_await parts.directory.submit(again, call.turn.budget));
+    }
+    co_return done;
 }
 
 // While a home is dead, only its standbys are sure to have all acknowledged writes. So a standby
@@ -331,7 +377,7 @@ Routes keyspace_routes(const Parts& parts) {
     Routes all{route(kListKeyspaces, parts, list_keyspaces),
                route(kCreateKeyspace, parts, create_keyspace),
                route(kDescribeKeyspace, parts, describe_keyspace),
-               change_route(kDropKeyspace, parts, drop_keyspace)};
+               route(kDropKeyspace, parts, drop_keyspace)};
     for (const Setting& setting : keyspace_settings()) {
         if (!setting.is_fixed) {
             const std::string name(setting.name);

@@ -82,6 +82,33 @@ TEST(Children, AClientThatWaitsHearsOfANewChild) {
     globe.play();
 }
 
+TEST(Children, ThePastOfAPrefixBeginsWhenItChangesItsKeyspace) {
+    Globe globe(1);
+    globe.tell(1, [](Globetrotter& here) -> Task<void> {
+        const auto write = [&here]() -> Task<std::string> {
+            EXPECT_EQ(co_await here.at(1, "MSET eu:a 1 b 2"), "OK");
+            co_await here.node.world.sleep_for(1s);
+            const std::string as_of = "ASOF " + to_string(here.node.served.now());
+            co_await here.node.world.sleep_for(1s);
+            EXPECT_EQ(co_await here.at(1, as_of + " GET eu:a"), "1");
+            co_return as_of;
+        };
+        const std::string in_parent = co_await write();
+        EXPECT_EQ(co_await here.at(1, "DEL eu:a"), "1");
+        EXPECT_EQ(co_await here.create(kChild), "OK");
+        EXPECT_SAYS(co_await here.at(2, in_parent + " GET eu:a"), "child was created");
+        const std::string in_child = co_await write();
+        EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/eu", ""), "OK");
+        co_await here.node.world.sleep_for(1s);
+        for (const char* read : {" GET eu:a", " MGET b eu:a", " SUNION c eu:a"}) {
+            EXPECT_SAYS(co_await here.at(1, in_child + read), "child was dropped") << read;
+        }
+        EXPECT_EQ(co_await here.at(1, in_child + " GET b"), "2");
+        co_await write();
+    });
+    globe.play();
+}
+
 // An import does this with a RENAME. The names of a fill's cursors have no prefix.
 TEST(Children, AFillTakesAStepOverTwoPartitions) {
     Globe globe(1);
