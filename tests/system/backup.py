@@ -13,6 +13,7 @@ import sys
 import tempfile
 import threading
 import time
+import urllib.request
 
 from real_nodes import (PROGRAM, ROOT, Redis, distkv, expect, free_ports, http, is_free, must, run,
                         start_nodes, start_regions, wait)
@@ -411,6 +412,25 @@ def omitted(stack, folder):
             connect(new, "twin"), [["GET", "plain"], ["BCOUNTER", "GET", "seats"]]) == ["1", ":0"])
 
 
+def damaged_stream(stack, _folder):
+    """A fill brings a stream with an element of no known kind."""
+    def sized(text):
+        return bytes([len(text)]) + text
+
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create logs partitions=1 access=closed")
+    # The layouts are those of model/journal.h and commands/copies/fill.h.
+    stream = 11
+    change = bytes(9) + sized(b"bad") + bytes([0, 0, stream, 1, 0, 1]) + sized(b"?") + b"\1" + sized(b"?") + bytes(5)
+    fill = bytes([1, 1, 0, 1, 1, 1, 3]) + sized(b"writepiece") + sized(b"bad") + sized(change)
+    urllib.request.urlopen(f"http://{at(node)}/v1/copies/logs", fill, timeout=40).close()
+    distkv(at(node), "keyspace set logs access=readwrite")
+    ask_all(connect(node, "logs"), [["XADD", f"good{n}", "*", "a", "b"] for n in range(20)])
+    code, commands, said = exported(node, "--keyspace logs")
+    expect("an export names a damaged stream", code == 1 and 'Key "bad" is left out' in said)
+    expect("and has all others", commands.count("XSETID") == 20 and "20 keys" in said)
+
+
 def second_place(stack, folder):
     node, = start_nodes(stack, 1)
     distkv(at(node), "keyspace create shop partitions=1 journal=1h")
@@ -646,7 +666,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
-    second_place, shared_place, pinned, s3, memory)}
+    damaged_stream, second_place, shared_place, pinned, s3, memory)}
 
 
 def main():

@@ -51,7 +51,8 @@ private:
     };
 
     [[nodiscard]] bool needs_reading(const model::Change& change) const;
-    Result<void> add(const model::Change& change);
+    void add(const model::Change& change);
+    void leave_out(const Bytes& key, const std::string& why);
     Task<Result<void>> take(const CopyPage& page);
     Task<Result<void>> read_again(Words keys);
     Task<Result<void>> look_for_end();
@@ -103,7 +104,12 @@ void Exporter::give_up(const std::string& why) {
     is_done_ = true;
 }
 
-Result<void> Exporter::add(const model::Change& change) {
+void Exporter::leave_out(const Bytes& key, const std::string& why) {
+    job_.report.say(fmt::format("Key {} is left out: {}.", base::quoted(key), why));
+    ++counts_.omitted;
+}
+
+void Exporter::add(const model::Change& change) {
     const auto type = static_cast<Type>(change.type);
     const std::string why = change.event == service::kOmittedEvent ? change.value.value_or("")
                             : type == Type::kSiblings
@@ -112,14 +118,16 @@ Result<void> Exporter::add(const model::Change& change) {
                                 ? fmt::format("Redis lacks the type '{}'", crdt::name_of(type))
                                 : "";
     if (why.empty()) {
-        counts_.keys += change.is_whole && change.event == service::kSnapshotEvent ? 1 : 0;
-        return writer_.add(change);
+        const bool is_scanned = change.event == service::kSnapshotEvent;
+        counts_.keys += change.is_whole && is_scanned ? 1 : 0;
+        if (const Result<void> added = writer_.add(change); !added) {
+            writer_.drop_key();
+            counts_.keys -= is_scanned ? 1 : 0;
+            leave_out(change.key, added.error().detail);
+        }
+    } else if (change.is_whole || type == Type::kNone) {
+        leave_out(change.key, why);
     }
-    if (change.is_whole || type == Type::kNone) {
-        job_.report.say(fmt::format("Key {} is left out: {}.", base::quoted(change.key), why));
-        ++counts_.omitted;
-    }
-    return {};
 }
 
 // The elements of a list have no names in Redis, and XADD only appends. Redis may have expired a
@@ -154,7 +162,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
                     base::quoted(change.key)));
                 ++counts_.omitted;
             }
-            CO_TRY(add(change));
+            add(change);
             continue;
         }
         ++counts_.changes;
@@ -165,7 +173,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
             if (change.is_whole) {
                 ahead_.erase(change.key);
             }
-            CO_TRY(add(change));
+            add(change);
         }
     }
     cursor_ = page.cursor;
@@ -186,7 +194,7 @@ Task<Result<void>> Exporter::read_again(Words keys) {
         if (piece.is_whole) {
             ahead_[piece.key].type = piece.type;
         }
-        TRY(add(piece));
+        add(piece);
         return job_.write(writer_.take());
     };
     const time::Hlc until = CO_TRY(co_await from_.read(keys, write));

@@ -75,6 +75,13 @@ void RedisWriter::end_key() {
     key_.reset();
 }
 
+void RedisWriter::drop_key() {
+    command({"DEL", key_.value()});
+    type_ = Type::kNone;
+    expires_ms_.reset();
+    stream_ = {};
+}
+
 void RedisWriter::add_elements(const model::Change& change) {
     const bool is_hash = type_ == Type::kMap;
     const bool is_sorted = type_ == Type::kSortedSet;

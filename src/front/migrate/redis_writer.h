@@ -17,6 +17,8 @@ public:
     base::Result<void> add(const model::Change& change);
     // No further piece of the last key follows.
     void end_key();
+    // Deletes what was written of the last key, and ignores its further pieces.
+    void drop_key();
     void command(const Words& words);
 
     base::Bytes take() { return std::exchange(out_, {}); }
