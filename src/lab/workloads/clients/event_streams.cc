@@ -219,13 +219,16 @@ private:
         co_await until_settled(world);
         RespClient client(world);
         for (std::size_t i = 0; i < kEventStreams; ++i) {
-            if (streams_[i].at_end || !co_await stay_connected(world, client, "strong") ||
-                !co_await recall(client, i)) {
-                continue;
-            }
-            const std::vector<Words> request{{"XRANGE", key_of(i), "-", "+"}};
-            if (const auto reply = co_await ask_last(client, request)) {
-                streams_[i].at_end = events_in(*reply);
+            // A server may be a spare that has never joined.
+            for (; !streams_[i].at_end; co_await pause(world, 100ms)) {
+                if (!co_await stay_connected(world, client, "strong") ||
+                    !co_await recall(client, i)) {
+                    continue;
+                }
+                const std::vector<Words> request{{"XRANGE", key_of(i), "-", "+"}};
+                if (const auto reply = co_await ask_last(client, request)) {
+                    streams_[i].at_end = events_in(*reply);
+                }
             }
         }
     }

@@ -114,7 +114,8 @@ private:
         for (; !attempt_.is_done(); co_await pause(world, 1s)) {
             const Result<void> step = co_await step_on(world);
             if (!step && step.error().code != Errc::kRetry && step.error().code != Errc::kUnknown &&
-                step.error().code != Errc::kNotFound) {
+                step.error().code != Errc::kNotFound &&
+                !step.error().detail.contains("use another node")) {
                 troubles_.push_back(step.error().detail);
                 attempt_ = {};
             }
