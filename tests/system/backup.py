@@ -421,7 +421,8 @@ def damaged_stream(stack, _folder):
     distkv(at(node), "keyspace create logs partitions=1 access=closed")
     # The layouts are those of model/journal.h and commands/copies/fill.h.
     stream = 11
-    change = bytes(9) + sized(b"bad") + bytes([0, 0, stream, 1, 0, 1]) + sized(b"?") + b"\1" + sized(b"?") + bytes(5)
+    change = bytes(9) + sized(b"bad") + bytes([0, 0, stream, 1, 0, 1])
+    change += sized(b"?") + b"\1" + sized(b"?") + bytes(5)
     fill = bytes([1, 1, 0, 1, 1, 1, 3]) + sized(b"writepiece") + sized(b"bad") + sized(change)
     urllib.request.urlopen(f"http://{at(node)}/v1/copies/logs", fill, timeout=40).close()
     distkv(at(node), "keyspace set logs access=readwrite")

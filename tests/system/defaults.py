@@ -97,12 +97,15 @@ def dev(stack, folder):
     print(log.read_text())
 
 
-def second_node_abroad(stack, folder):
+def more_nodes_abroad(stack, folder):
     """The verbs of `distkv cluster` reach the replicas outside the home."""
     first = start_regions(stack, folder, 1)[0]
-    added = Node(4, folder, folder / "data4", free_ports(3), [f"127.0.0.1:{first.http}"], region=REGIONS[1])
-    added.start()
-    stack.callback(added.kill)
+    for number in 4, 5:  # The second node of a region gets replicas only once there is a third.
+        added = Node(number, folder, folder / f"data{number}", free_ports(3), [f"127.0.0.1:{first.http}"],
+                     region=REGIONS[1])
+        added.start()
+        stack.callback(added.kill)
+        added.wait_until_ready()
     wait("the plan fills node 4", lambda: '"to":4' in says(first.http, "cluster rebalance --dry-run --json"))
     says(first.http, "cluster rebalance")
     nodes = json.loads(http(first.http, "/v1/cluster")[1])["nodes"]
@@ -115,7 +118,7 @@ def main():
     must(sys.argv[1:] in (["servers"], ["dev"], ["abroad"]), __doc__)
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        {"servers": servers, "dev": dev, "abroad": second_node_abroad}[sys.argv[1]](stack, folder)
+        {"servers": servers, "dev": dev, "abroad": more_nodes_abroad}[sys.argv[1]](stack, folder)
 
 
 if __name__ == "__main__":
