@@ -120,7 +120,7 @@ TEST(StartsAloneLong, NoWriteBuildsOnAKeyThatMayHaveExpired) {
         co_await here.heal();
         EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS s"), "0");
         EXPECT_EQ(co_await here.say(1, "SELECT carts,GET t"), "new");
-        EXPECT_EQ(co_await here.say(1, "SELECT carts,LRANGE q 0 -1"), R"(["new"])");
+        EXPECT_EQ(co_await here.say(1, "SELECT carts,LRANGE q 0 -1"), "[new]");
     });
 }
 
