@@ -122,7 +122,11 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
 Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
     // The branches of a former leader are ahead of it too, so make sure that this one leads.
     static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    if (home_state(group, term) == nullptr && !lacks_inheritance(group)) {
+    // A replica that has just started may have lacked only what it has applied during that wait.
+    const bool is_contradicted =
+        home_state(group, term) != nullptr &&
+        partitions_.standbys.history_of(group) == partition::History::kOutdated;
+    if (!is_contradicted && !lacks_inheritance(group)) {
         co_return Result<void>();
     }
     const directory::Branch& home = *client_.state().find(group);

@@ -37,6 +37,22 @@ std::vector<Duty> duties_here(const directory::State& state, const world::World&
     return here;
 }
 
+// An old disk may take a group's only replica back to a time when it had other voters. They are
+// destroyed, so it can never be elected. If it only follows a home, a new copy loses nothing.
+bool is_stranded(const directory::State& state, const Duty& duty,
+                 const multiraft::GroupView& here) {
+    const directory::Branch* const branch = state.find(duty.group);
+    if (branch == nullptr || branch->is_home() || branch->is_active ||
+        branch->replicas.size() != 1 || branch->replicas.begin()->second.lost ||
+        duty.task == directory::Task::kDestroy || here.replica != duty.replica) {
+        return false;
+    }
+    const auto may_exist = [&](raft::ReplicaId id) { return !may_destroy(state, duty.group, id); };
+    const raft::Membership& members = here.core.membership();
+    return !members.voters.empty() && !members.is_quorum(may_exist) &&
+           !here.core.log().change_above(here.applied.at.index);
+}
+
 }  // namespace
 
 bool may_have_orphans(const directory::State& directory, GroupId group,
@@ -122,6 +138,12 @@ bool Reconciler::is_lost(GroupId group) const {
 // Nothing else creates or destroys replicas that the directory names, so what was to be created
 // when the duties were listed has not been destroyed since.
 Task<Result<void>> Reconciler::fulfil(Duty duty) {
+    if (const multiraft::GroupView* const here = host_.find(duty.group);
+        here != nullptr && client_.is_fresh() && is_stranded(client_.state(), duty, *here)) {
+        static_cast<void>(CO_TRY(co_await submit(directory::ReplicaLost{
+            .group = duty.group, .replica = duty.replica, .node = world_.node()})));
+        co_return Result<void>();
+    }
     switch (duty.task) {
         case directory::Task::kFound:
         case directory::Task::kJoin:

@@ -177,6 +177,12 @@ TEST(ClusterRunLong, SeedsThatOnceShowedABugShowNoneNow) {
     }
 }
 
+TEST(ClusterRunLong, MixedSeedsThatOnceShowedABugShowNoneNow) {
+    expect_correct(mixed_run(31));   // A restore got its home in a dead region.
+    expect_correct(mixed_run(75));   // A new home restarted, and resigned as if its disk were old.
+    expect_correct(mixed_run(132));  // A replica on an old disk waited for destroyed voters.
+}
+
 TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
     ClusterRun run = run_of(3, false);
     run.length = 30s;
