@@ -20,6 +20,8 @@ inline constexpr model::KeyspaceId kDefaultKeyspace{1};
 struct Facts {
     // clocks: a node has compared its clock only with wrong ones.
     bool clocks_misled = false;
+    // clocks: all clocks were set forward by this much, to skip the wait for wrong stamps.
+    time::Duration time_skipped{};
     // clocks: the last moment at which a node lagged after a lone start (decision 61), and the most
     // that one was behind the true time or its wall.
     time::Duration lagged_until{};

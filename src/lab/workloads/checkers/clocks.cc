@@ -9,8 +9,8 @@
 //   - Neither calls a clock wrong that is right.
 //   - No answer seemed faster than light if both clocks were always right.
 //
-// If wrong clocks have taken an active partition ahead, the wait for its stamps is skipped by
-// setting all clocks forward (decision 64).
+// If wrong clocks have taken an active partition ahead, or any in a mixed run, the wait for its
+// stamps is skipped by setting all clocks forward (decision 64).
 #include <algorithm>
 
 #include "base/limits.h"
@@ -47,6 +47,9 @@ public:
                 check_not_ahead(running.world.node(), group, record.seen.newest());
             });
         bed.on.disk_restored.emplace_back([this](NodeId node) { highest_stamps_.erase(node); });
+        if (run_.is_mixed && run_.nodes == 1) {
+            bed.after(bed.planet.heals_at().time_since_epoch(), [this] { skip_to_the_stamps(); });
+        }
     }
 
     // Offsets are checked only at the end: asking for one makes a node read its clocks, which would
@@ -92,7 +95,8 @@ private:
             for (const auto& [group, machine] : running->store.machines()) {
                 const time::Duration ahead =
                     machine->now().seen.newest().physical() - sim::true_wall(now);
-                if (machine->now().state.is_active() && ahead > skipped_ + kAheadMax) {
+                if ((run_.is_mixed || machine->now().state.is_active()) &&
+                    ahead > skipped_ + kAheadMax) {
                     skipped_ = ahead + kAheadMax;
                     ++bed_.counter("waits for stamps skipped");
                 }
@@ -203,7 +207,7 @@ private:
         return bed_.planet.node(node).clock().error(bed_.planet.stage().now());
     }
 
-    time::Duration skipped_{};                    // All clocks were set forward by this much.
+    time::Duration& skipped_ = bed_.facts.time_skipped;
     std::set<NodeId> asking_;                     // Nodes that have not compared their clocks yet.
     std::map<NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
     std::uint64_t& faster_than_light_ = bed_.counter("faster than light");

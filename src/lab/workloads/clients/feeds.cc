@@ -306,7 +306,7 @@ private:
                 check_writes(consumer);
             }
             count("feeds read to their end", consumer.has_all ? 1 : 0);
-            if (all_healed && bed_.knew_the_time() && !consumer.has_all) {
+            if (all_healed && (run_.is_mixed || bed_.knew_the_time()) && !consumer.has_all) {
                 violate("a feed has not come to its end");
             }
         }

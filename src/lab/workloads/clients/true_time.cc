@@ -59,7 +59,8 @@ private:
     using Shown = std::array<time::Hlc, kTimedKeys>;
 
     [[nodiscard]] time::Duration clock_error(NodeId node) const {
-        return std::chrono::abs(bed_.planet.node(node).clock().error(bed_.planet.stage().now()));
+        return std::chrono::abs(bed_.planet.node(node).clock().error(bed_.planet.stage().now()) -
+                                bed_.facts.time_skipped);
     }
 
     Task<Result<time::Epsilon>> read_bound(world::World& world) {
@@ -185,7 +186,8 @@ private:
     }
 
     void note_answer(std::size_t key, const model::Reply& reply) {
-        const time::WallTime now = sim::true_wall(bed_.planet.stage().now());
+        const time::WallTime now =
+            (sim::true_wall(bed_.planet.stage().now()) + bed_.facts.time_skipped);
         for (const model::OpReply& answer : reply.answers) {
             const time::Hlc at = stamp_of(answer);
             if (at.physical() >= now) {

@@ -210,7 +210,7 @@ private:
         for (std::size_t i = 0; i < stale_.size() && !bed_.has_lost_writes(); ++i) {
             violate(stale_[i]);
         }
-        if (all_healed && bed_.knew_the_time() && !is_compared_) {
+        if (all_healed && (run_.is_mixed || bed_.knew_the_time()) && !is_compared_) {
             violate("a view has not caught up");
         }
     }

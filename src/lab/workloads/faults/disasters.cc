@@ -30,8 +30,10 @@ public:
         if (run_.seed / 8 % 2 == 1) {
             protection_.orphans = directory::OrphanRule::kSum;
         }
+        // An active keyspace needs half a minute with all its regions to collect what is dead.
+        const time::Duration until = run_.length * 2 / (run_.active ? 5 : 3);
         for (time::Duration at = std::max(run_.length / 8, bed.facts.disasters_begin_at);
-             run_.random_disasters && at < run_.length * 2 / 3; at += up_to(rng_, kDisasterMax)) {
+             run_.random_disasters && at < until; at += up_to(rng_, kDisasterMax)) {
             bed.after(at, [this] { strike(); });
         }
     }
