@@ -163,6 +163,9 @@ private:
 
     void run_afterwards() {
         is_afterwards_ = true;
+        // An outbox of a few hundred bytes outlasts the healing. It drops the same part of each
+        // burst of calls, however often the operator repeats them.
+        planet_.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
         for (std::size_t i = 1; i <= kClientMachines; ++i) {
             planet_.node({bed_.layout.servers + i}).kill();
         }
