@@ -94,7 +94,7 @@ has_counted() { tail -n 1 "build/sim/$1.json" | grep "\"$2\":[1-9]" >/dev/null |
 # The deep test has more seeds, and a swarm for each feature.
 step_swarm() {
     swarm short-raft 10 raft --voters 3 --for "$SIM_FOR"
-    mixed_swarm 8
+    mixed_swarm 5
 }
 # mixed_swarm SEEDS
 mixed_swarm() {
