@@ -19,7 +19,7 @@ from tidy import read_layers
 REAL_WORLD = {
     "os": "it implements the world on the operating system",
     "cli": "the program: files, terminal, exit codes",
-    "backup": "only the program runs it, and it writes files outside of any data directory",
+    "backup": "no node runs it, and it writes files outside of any data directory",
     "rocks_engine": "RocksDB has threads and files of its own",
 }
 
