@@ -166,6 +166,10 @@ void Fabric::mend_everything() {
     for (auto& [pair, link] : links_) {
         link.slowdown = 1;
         link.busy_until = std::min(link.busy_until, stage_.now());
+        // One large frame on a slow link takes minutes. It must not hold up those that follow now.
+        if (link.last_arrival > stage_.now() + link.shape.delay + kQueueAtMost) {
+            link.last_arrival = stage_.now();
+        }
     }
 }
 
