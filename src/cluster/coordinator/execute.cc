@@ -8,6 +8,7 @@
 #include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
+#include "directory/places/freed_prefixes.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
 #include "time/duration_text.h"
@@ -56,7 +57,7 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 }
 
 // The past of a prefix does not move between a parent and its child. A partition cannot tell that,
-// and would answer that the key did not exist. admin/keyspaces/freed_prefixes.h notes the drops.
+// and would answer that the key did not exist. directory/places/freed_prefixes.h notes the drops.
 Result<void> check_past_of_prefixes(const directory::State& directory, const Request& request) {
     const time::Hlc as_of = request.context.as_of.value();
     const auto refuse = [as_of](time::Hlc since, std::string_view what) {
@@ -70,7 +71,8 @@ Result<void> check_past_of_prefixes(const directory::State& directory, const Req
         keyspace != nullptr && !keyspace->prefix.empty() && as_of < keyspace->created) {
         return refuse(keyspace->created, "created");
     }
-    const std::string notes = fmt::format("freed-prefix:{}:", request.context.keyspace.value);
+    const std::string notes =
+        fmt::format("{}{}:", directory::kFreedPrefix, request.context.keyspace.value);
     const auto& texts = directory.contents().settings.texts;
     for (auto note = texts.lower_bound(notes);
          note != texts.end() && note->first.starts_with(notes); ++note) {

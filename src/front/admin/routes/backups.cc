@@ -6,10 +6,10 @@
 #include <set>
 
 #include "access/users.h"
-#include "admin/keyspaces/freed_prefixes.h"
 #include "admin/routes/handlers.h"
 #include "base/format.h"
 #include "base/log.h"
+#include "directory/places/freed_prefixes.h"
 #include "directory/places/pins.h"
 #include "http/caller.h"
 #include "service/last_backup.h"
@@ -111,7 +111,8 @@ bool is_backed_up(std::string_view name) {
     return name.starts_with(access::kUserSetting)
                ? access::is_user_name(name.substr(access::kUserSetting.size()))
                : !name.starts_with(model::kAccessPrefix) &&
-                     !name.starts_with(service::kBackupPrefix) && !name.starts_with(kFreedPrefix);
+                     !name.starts_with(service::kBackupPrefix) &&
+                     !name.starts_with(directory::kFreedPrefix);
 }
 
 Result<void> check_may_run(Call& call, std::string_view command) {

@@ -5,7 +5,6 @@
 #include <ranges>
 #include <utility>
 
-#include "admin/keyspaces/freed_prefixes.h"
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/plan.h"
@@ -15,6 +14,7 @@
 #include "base/format.h"
 #include "directory/global.h"
 #include "directory/overview.h"
+#include "directory/places/freed_prefixes.h"
 #include "directory/places/pins.h"
 
 namespace distkv::admin {
@@ -225,7 +225,7 @@ std::vector<model::SettingChange> notes_of_drop(const Parts& parts, KeyspaceId i
                                                 const directory::Policy& dropped) {
     const bool is_child = dropped.parent != KeyspaceId{};
     const std::string notes =
-        fmt::format("{}{}:", kFreedPrefix, (is_child ? dropped.parent : id).value);
+        fmt::format("{}{}:", directory::kFreedPrefix, (is_child ? dropped.parent : id).value);
     std::vector<model::SettingChange> changes;
     std::vector<std::pair<std::string, std::string>> others;  // Stamps sort as their texts do.
     for (const auto& [name, stamp] : parts.state().contents().settings.texts) {

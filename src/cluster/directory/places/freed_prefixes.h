@@ -6,8 +6,8 @@
 
 #include <string_view>
 
-namespace distkv::admin {
+namespace distkv::directory {
 
 inline constexpr std::string_view kFreedPrefix = "freed-prefix:";
 
-}  // namespace distkv::admin
+}  // namespace distkv::directory
