@@ -263,6 +263,11 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     walk.is_clean = false;
     walk.rested_at.reset();
     CO_TRY(co_await upkeep_.reap_each(id, walk.state, std::exchange(walk.reaped, {})));
+    // A comparison of regions holds the branch for a moment. If the walk gave up for that, the next
+    // one might meet the next comparison.
+    while (upkeep_.held.contains(id)) {
+        co_await world_.sleep_for(kRestAfterStep);
+    }
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
