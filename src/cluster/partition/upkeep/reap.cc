@@ -22,6 +22,8 @@ constexpr std::size_t kReapedAtOnce = 100;  // Keys per entry.
 
 // The pause between two walks through a partition is this many times as long as a walk.
 constexpr std::int64_t kRestFactor = 20;
+// A page that has taken longer has waited, as for a disk that hung. That was no work to rest from.
+constexpr time::Duration kWorkOfAPageMax = 50ms;
 
 std::uint64_t millis_of(time::Hlc now) {
     return now.micros() / 1000;
@@ -47,7 +49,6 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     const GroupState state = store_.find(id)->now().state;
     const std::uint64_t term = leading->tenure.term;
-    time::MonoTime began = world_.mono_now();
     const auto reaped_until = [&] {
         return state.access != model::Access::kReadWrite
                    ? time::Hlc{}  // The source of an import may still lift an expiry.
@@ -56,7 +57,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     };
     // A group remembers the time that it was asked for, so an idle one must not see a wrong clock.
     const auto has_expiries = [&] { return store_.find(id)->now().counts.expiring > 0; };
-    if (!state.is_decided() || !state.is_home() || began < leading->reaping.again_ ||
+    if (!state.is_decided() || !state.is_home() || world_.mono_now() < leading->reaping.again_ ||
         leading->reaping.next_expiry_ms_ > (has_expiries() ? millis_of(reaped_until()) : 0)) {
         co_return Result<void>();
     }
@@ -66,14 +67,15 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         last > store_.find(id)->now().mark.at.index) {
         static_cast<void>(co_await host_.outcome(id, {last, term}));
         static_cast<void>(CO_TRY(replicas_.lead_now(id)));
-        began = world_.mono_now();
     }
     if (!has_expiries()) {
         co_return Result<void>();
     }
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
+    time::Duration worked{};
     for (bool ended = false; !ended;) {
+        const time::MonoTime began = world_.mono_now();
         leading = CO_TRY(replicas_.lead_now(id));
         const time::Hlc until = reaped_until();
         auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kReapPage, nullptr));
@@ -97,17 +99,15 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         if (!found.missing.from.empty()) {
             CO_TRY(co_await store_.load_rows({std::move(found.missing)}));
         }
-        const time::MonoTime paused = world_.mono_now();
+        worked += std::min(kWorkOfAPageMax, world_.mono_now() - began);
         co_await world_.pace(share);
-        began += world_.mono_now() - paused;  // A rest is no part of the walk.
         ended = !found.next;
         rows.from = std::move(found.next).value_or(base::Bytes());
     }
     leading = CO_TRY(replicas_.lead_now(id));
     if (leading->tenure.term == term) {
         leading->reaping.note_expiry(next_expiry_ms);
-        const time::MonoTime now = world_.mono_now();
-        leading->reaping.again_ = now + kRestFactor * (now - began);
+        leading->reaping.again_ = world_.mono_now() + kRestFactor * worked;
     }
     co_return Result<void>();
 }
