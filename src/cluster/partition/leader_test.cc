@@ -453,6 +453,35 @@ TEST(PartitionsMutants, AKeyThatAWriteFoundGoneComesBack) {
 #endif
 
 // Nothing else would wake the reaper for that key.
+TEST(Partitions, TheReaperGoesOnSoonAfterItWasHeldUp) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        co_await serve_op(leader, kSetForASecond, 1);
+        co_await leader.world.sleep_for(1500ms);
+        world::Scope scope(leader.world.scheduler());
+        scope.spawn("reap", leader.partitions.upkeep.reap());
+        leader.held_up = true;
+        co_await leader.world.sleep_for(3s);
+        leader.held_up = false;
+        co_await serve_op(leader, kSetForASecond, 2);
+        co_await leader.world.sleep_for(5s);
+        EXPECT_EQ(leader.store.find(kGroup)->now().counts.keys, 0);
+    });
+}
+
+TEST(Partitions, AChecksumFindsARowOfAnOriginThatHasNeverWritten) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const GroupState state = leader.store.find(kGroup)->now().state;
+        const crdt::Cell cell{.dot = {{1}, {{9}, 9}}, .kind = crdt::Kind::kValue, .value = "v"};
+        storage::Batch batch;
+        storage::add_to(batch, {.name = {state.space(), state.slots.from, "stray"},
+                                .effects = {{.cell = cell}}});
+        EXPECT_TRUE(leader.store.engine().apply(batch).has_value());
+        const auto snapshot = leader.store.engine().snapshot();
+        const auto sum = co_await sum_up(leader.store, state, *snapshot, world::Share::kHalf);
+        EXPECT_EQ(sum.value().keys, 1);
+    });
+}
+
 TEST(Partitions, TheReaperFindsAKeyThatWasPendingWhenItLooked) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const Set for_long{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 1'000'000}};

@@ -82,9 +82,9 @@ Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state) {
     return summer.finish();
 }
 
-Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector& as_of,
+Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector* as_of,
                               const Snapshot& at, std::size_t cells_max, Summer& into) {
-    auto walk = TRY(VersionWalk::over(engine, range, &at, &as_of));
+    auto walk = TRY(VersionWalk::over(engine, range, &at, as_of));
     Place place = TRY(walk.seek(range.from));
     for (std::size_t cells = 0; place == Place::kAtCell || place == Place::kAtSummary; ++cells) {
         if (cells == cells_max) {

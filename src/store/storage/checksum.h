@@ -53,10 +53,10 @@ struct ChecksumStep {
     Range missing;                    // Not empty: bring this into memory first.
 };
 
-// Adds up to `cells_max` cells, at least one. `as_of` must be readable (threshold.h). Use one
-// snapshot for all steps of a sum: collection may run meanwhile.
+// Adds up to `cells_max` cells, at least one. `as_of` must be readable (threshold.h), or null for
+// the newest versions. Use one snapshot for all steps of a sum: collection may run meanwhile.
 base::Result<ChecksumStep> checksum(Engine& engine, const Range& range,
-                                    const model::VersionVector& as_of, const Snapshot& at,
+                                    const model::VersionVector* as_of, const Snapshot& at,
                                     std::size_t cells_max, Summer& into);
 
 }  // namespace distkv::storage

@@ -360,7 +360,7 @@ private:
         const auto snapshot = engine_->snapshot();
         Summer summer;
         co_await through(space_prefix({1}), [&](const Bytes& from) -> Result<Turn> {
-            auto step = TRY(checksum(*engine_, {from, space_prefix({3})}, at, *snapshot,
+            auto step = TRY(checksum(*engine_, {from, space_prefix({3})}, &at, *snapshot,
                                      1 + rng_.below(5), summer));
             return Turn{std::move(step.next), std::move(step.missing)};
         });

@@ -383,7 +383,6 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,
                            .state = now_.state,
-                           .seen = now_.seen,
                            .keys_counted = static_cast<std::uint64_t>(now_.counts.keys),
                            .snapshot = store_.engine().snapshot(),
                            .sum = {}};

@@ -101,7 +101,6 @@ public:
     struct Audited {
         std::uint64_t index = 0;
         GroupState state;
-        model::VersionVector seen;
         std::uint64_t keys_counted = 0;
         std::unique_ptr<storage::Snapshot> snapshot;  // Null once a task has taken it to sum it up.
         std::optional<storage::Checksum> sum;

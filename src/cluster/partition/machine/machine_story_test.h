@@ -154,7 +154,7 @@ inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
     const auto snapshot = store.engine().snapshot();
     storage::Summer summer;
     const auto step =
-        storage::checksum(store.engine(), storage::slots(space, {{0}, {model::kSlots}}), seen,
+        storage::checksum(store.engine(), storage::slots(space, {{0}, {model::kSlots}}), &seen,
                           *snapshot, 1'000'000, summer);
     EXPECT_TRUE(step.has_value() && !step->next);
     return step ? summer.finish() : storage::Checksum();

@@ -47,13 +47,12 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed, wo
         whole.record.rows_until = {std::max(rows_until_.index, now_.rows_until.index),
                                    std::max(rows_until_.term, now_.rows_until.term)};
     }
-    if (!whole.record.state.is_decided() || !is_exact()) {
+    if (!whole.record.state.is_decided() || !whole.record.is_whole() || !is_exact()) {
         co_return whole;
     }
     // Check the state first: damage must not spread to other replicas.
     const auto keys = static_cast<std::uint64_t>(whole.record.counts.keys);
-    const auto sum = CO_TRY(
-        co_await sum_up(store_, whole.record.state, whole.record.seen, *whole.snapshot, share));
+    const auto sum = CO_TRY(co_await sum_up(store_, whole.record.state, *whole.snapshot, share));
     if (sum.keys != keys) {
         co_return base::fail(
             Errc::kCorrupt,

@@ -66,8 +66,8 @@ Task<void> Upkeep::sum_up(GroupId id) {
     CHECK(index <= machine->now().mark.at.index);
     CHECK(!machine->audited().sum);
     const auto snapshot = std::move(machine->audited().snapshot);
-    const auto sum = co_await partition::sum_up(
-        store_, machine->audited().state, machine->audited().seen, *snapshot, world::Share::kTenth);
+    const auto sum = co_await partition::sum_up(store_, machine->audited().state, *snapshot,
+                                                world::Share::kTenth);
     if (!sum) {
         world_.log().error("checksum_failed", {{"group", id}, {"why", sum.error()}});
     }

@@ -12,23 +12,18 @@ constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
 }  // namespace
 
 world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
-                                                    model::VersionVector seen,
+
                                                     const storage::Snapshot& at,
                                                     world::Share share) {
     storage::Summer summer;
     if (!state.is_decided()) {
         co_return summer.finish();
     }
-    // A primary keyspace empties the cells of other origins, at stamps that those never reached.
-    model::VersionVector as_of;
-    for (const auto& [origin, stamp] : seen.entries()) {
-        as_of.raise({seen.newest(), origin});
-    }
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (;;) {
         co_await store.world().pace(share);
         const auto step =
-            CO_TRY(storage::checksum(store.engine(), rows, as_of, at, kCellsAtOnce, summer));
+            CO_TRY(storage::checksum(store.engine(), rows, nullptr, at, kCellsAtOnce, summer));
         if (!step.next) {
             co_return summer.finish();
         }

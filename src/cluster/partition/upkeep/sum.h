@@ -23,9 +23,10 @@ struct Sum {
     bool operator==(const Sum&) const = default;
 };
 
-// Sums up the state's slots in the snapshot, which must hold exactly `seen`.
+// Sums up the state's slots in the snapshot. It takes the newest version of each cell, as reads do.
+// So it also finds a row that no entry of the log has written.
 world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
-                                                    model::VersionVector seen,
+
                                                     const storage::Snapshot& at,
                                                     world::Share share);
 

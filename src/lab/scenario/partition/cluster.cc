@@ -225,7 +225,7 @@ Task<void> PartitionCluster::auditor(Node& node) {
         storage::Summer summer;
         for (;;) {
             const auto step =
-                storage::checksum(node.store.engine(), rows, seen, *snapshot, 100, summer);
+                storage::checksum(node.store.engine(), rows, &seen, *snapshot, 100, summer);
             if (!step) {
                 report_.violations.push_back(
                     fmt::format("the checksum of group {} failed: {}", group, step.error()));

@@ -112,16 +112,17 @@ private:
         }
         for (const GroupId group : groups) {
             const partition::StoreMachine* machine = running.store.find(group);
-            // Skip a replica that is being loaded. Also skip one that has crashed and has no leader
-            // yet: its store may hold rows of later states.
+            // Skip a replica that is being loaded or copied. Also skip one that has crashed and has
+            // no leader yet: its store may hold rows of later states.
             if (machine == nullptr || !machine->now().state.is_decided() ||
-                machine->now().mark.at.index == 0 || !machine->is_exact()) {
+                machine->now().mark.at.index == 0 || !machine->now().is_whole() ||
+                !machine->is_exact()) {
                 continue;
             }
             const partition::Record record = machine->now();
             const auto snapshot = running.store.engine().snapshot();
-            const auto sum = co_await partition::sum_up(running.store, record.state, record.seen,
-                                                        *snapshot, world::Share::kHalf);
+            const auto sum = co_await partition::sum_up(running.store, record.state, *snapshot,
+                                                        world::Share::kHalf);
             if (!sum) {
                 bed_.violate(
                     fmt::format("the checksum of group {} failed: {}", group, sum.error()));
