@@ -33,6 +33,9 @@ constexpr std::size_t kFeedPageBytesMin = 1024;
 constexpr std::size_t kFeedBatchBytesMax = std::size_t{2} << 20;  // One more step may follow.
 constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes that one call looks at.
 constexpr std::size_t kWorkOfAPage = 16;
+// Each step of a scan may cross an ocean. A consumer whose timeout ends before the batch is full
+// would ask for the same keys for ever, so it gets what there is after this time.
+constexpr time::Duration kScanAnswersAfter = 1s;
 
 FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses,
                     base::ByteView keyspace) {
@@ -222,6 +225,7 @@ Result<void> Feed::take(FeedLoss loss) {
 Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Duration patience) {
     CHECK(count > 0);
     const time::MonoTime due = world_.mono_now() + patience;
+    const time::MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
     Batch batch{count};
     for (bool is_new_round = true;;) {
         const Result<FeedLoss> loss = unchecked_loss();
@@ -232,7 +236,8 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
             CO_TRY(take(CO_TRY(loss)));
         }
         is_new_round = !cursor_.scan && cursor_.has_journal && merge_round(batch, is_new_round);
-        if (batch.is_full() || (!cursor_.scan && !cursor_.has_journal) ||
+        const bool is_late = cursor_.scan && !batch.items.empty() && world_.mono_now() >= scan_due;
+        if (batch.is_full() || is_late || (!cursor_.scan && !cursor_.has_journal) ||
             (is_new_round && (!batch.items.empty() || world_.mono_now() >= due))) {
             break;
         }

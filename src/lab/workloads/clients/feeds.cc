@@ -124,10 +124,16 @@ private:
         consumer.scans = world.node().value % 2 == 0;
         co_await pause(world, consumer.scans && consumer.cursor.empty() ? run_.length / 3 : 1ms);
         RespClient client(world);
-        for (; !is_settled(); co_await pause(world, 500ms)) {
+        // A snapshot from a far home takes a second for each large key, so the consumer must hurry
+        // in time.
+        const auto hurries = [&] {
+            return !consumer.first_mark && bed_.now() > run_.length * 2 / 3;
+        };
+        for (; !is_settled(); co_await pause(world, hurries() ? 50ms : 500ms)) {
             if (co_await stay_connected(world, client)) {
                 const bool is_slow = consumer.scans && !consumer.first_mark;
-                co_await read_on(client, consumer, world.rng().between(1, is_slow ? 20 : 200));
+                co_await read_on(client, consumer,
+                                 hurries() ? 1000 : world.rng().between(1, is_slow ? 20 : 200));
             }
         }
         for (; !consumer.cursor.empty() && !consumer.has_all; co_await pause(world, 200ms)) {
