@@ -208,6 +208,13 @@ private:
         Answers restored = CO_TRY(co_await read_everything(client, copy));
         co_await world.sleep_for(kExpiriesDifferBy);
         Answers after = CO_TRY(co_await read_everything(client, keyspace));
+        // While a change to primary waits for a dead region, only the original has these commands.
+        const directory::State& state = *bed_.newest_directory();
+        if (state.find(*state.keyspace_named(keyspace))->changing > 0) {
+            std::erase_if(before, [](const auto& at) {
+                return at.first[0] == "BCOUNTER" || at.first[0] == "SIBLINGS";
+            });
+        }
         for (const auto& [read, answer] : restored) {
             if (read[0] == "TYPE") {
                 before.try_emplace(read);  // The copy may have a key too many.

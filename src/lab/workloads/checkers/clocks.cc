@@ -91,15 +91,21 @@ private:
     // until the end, because a late fault may set a clock back, or make another partition active.
     void skip_to_the_stamps() {
         const sim::TrueTime now = bed_.planet.stage().now();
+        const auto skip_to = [&](time::Hlc stamp) {
+            const time::Duration ahead = stamp.physical() - sim::true_wall(now);
+            if (ahead > skipped_ + kAheadMax) {
+                skipped_ = ahead + kAheadMax;
+                ++bed_.counter("waits for stamps skipped");
+            }
+        };
         for (const auto& [address, running] : bed_.reactors) {
             for (const auto& [group, machine] : running->store.machines()) {
-                const time::Duration ahead =
-                    machine->now().seen.newest().physical() - sim::true_wall(now);
-                if ((run_.is_mixed || machine->now().state.is_active()) &&
-                    ahead > skipped_ + kAheadMax) {
-                    skipped_ = ahead + kAheadMax;
-                    ++bed_.counter("waits for stamps skipped");
+                if (run_.is_mixed || machine->now().state.is_active()) {
+                    skip_to(machine->now().seen.newest());
                 }
+            }
+            if (run_.is_mixed) {
+                skip_to(running->clock.last());  // Such a node is given no replicas meanwhile.
             }
         }
         for (NodeId node{1}; skipped_ > 0s && node.value <= bed_.layout.servers; ++node.value) {

@@ -69,6 +69,9 @@ Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests,
         if (!reply && reply.error().detail.contains("the stored data is corrupt")) {
             note(damage_, reply.error().detail);
         }
+        if (!reply && reply.error().detail.contains("has been removed from its cluster")) {
+            client.hang_up();
+        }
     }
     co_return replies;
 }
