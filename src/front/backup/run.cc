@@ -277,6 +277,16 @@ private:
                                          newest));
     }
 
+    // A change to primary waits for a dead region, and there is no journal until it has ended.
+    Task<Result<bool>> is_still_active() {
+        const auto details =
+            CO_TRY(co_await calls_.ask(admin::kDescribeKeyspace, {options_.keyspace}));
+        if (details.keyspace.changing > 0) {
+            note("is still active in part, so this backup is of no single moment.");
+        }
+        co_return details.keyspace.changing > 0;
+    }
+
     // Adds all that was written before now. A manifest without a cursor gets its base first.
     Task<Result<Manifest>> copy(Manifest before) {
         world::World& world = calls_.world();
@@ -295,6 +305,9 @@ private:
         for (time::MonoTime due = world.mono_now() + kStalledAfter;;) {
             const service::CopyPage page = CO_TRY(
                 co_await copies.read(manifest.cursor.empty() ? start : manifest.cursor, kPageWait));
+            if (!page.has_journal && !manifest.is_blurred && manifest.cursor.empty()) {
+                manifest.is_blurred = CO_TRY(co_await is_still_active());
+            }
             if (page.has_journal == manifest.is_blurred) {
                 co_return base::fail(Errc::kRetry, "its mode or journal is changing; try again");
             }
