@@ -52,6 +52,13 @@ EachCell feeding(auto& walk) {
     };
 }
 
+// That is left of a collection that two regions have emptied between them.
+bool has_only_a_lifetime(const crdt::KeyState& core) {
+    const crdt::Header header = crdt::header_of(core);
+    return header.newest_setting != model::Dot{} &&
+           crdt::type_at(core, header, {}) == crdt::Type::kNone;
+}
+
 // Takes the cells of a partition that has been active, and notes what the reaper must look at.
 struct StrayWalk {
     void add(crdt::Effect cell) {
@@ -73,6 +80,9 @@ struct StrayWalk {
 
     void end_key() {
         end_group();
+        if (has_only_a_lifetime(core)) {
+            elements.push_back({key, model::Reap{}});
+        }
         const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
         const bool is_half_collected = core.all().empty() && core.summary != crdt::Summary();
         if (core.summary.has_strays || is_half_collected ||
@@ -150,9 +160,8 @@ struct Collector::Walk {
             found.push_back({key, remains});
         }
         const crdt::Header header = crdt::header_of(core);
-        if (header.newest_setting != model::Dot{} &&
-            crdt::type_at(core, header, {}) == crdt::Type::kNone) {
-            reaped.push_back({key, model::Reap{}});  // Only its expiry is left.
+        if (has_only_a_lifetime(core)) {
+            reaped.push_back({key, model::Reap{}});
         }
         const auto siblings = crdt::living_siblings(core.group(crdt::Tag::kSiblings), header);
         crowded_keys += siblings && siblings->size() >= commands::kManySiblings ? 1 : 0;

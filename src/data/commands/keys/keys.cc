@@ -35,12 +35,13 @@ StepResult write(const model::Remove&, const KeyView& key_view, const crdt::Writ
 
 StepResult write(const model::Reap&, const KeyView& key_view, const crdt::Writer& writer) {
     constexpr time::Hlc kBeforeItsTime{};
-    // Two regions have emptied a collection between them, and left its expiry behind.
-    if (writer.is_active() && writer.now != kBeforeItsTime &&
-        key_view.header.newest_setting != model::Dot{} &&
+    // Two regions have emptied a collection between them, and left its expiry behind. The keyspace
+    // may have become primary since.
+    if (writer.now != kBeforeItsTime && key_view.header.newest_setting != model::Dot{} &&
         crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
         return Step{.answer = std::int64_t{0},
-                    .effects = crdt::end_life(key_view.state, writer),
+                    .effects = writer.is_active() ? crdt::end_life(key_view.state, writer)
+                                                  : crdt::clear_key(key_view.state, writer),
                     .removes = true};
     }
     if (key_view.exists() || crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
