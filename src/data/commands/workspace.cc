@@ -179,6 +179,12 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
     key.opened_expires_ms = key.header.expires_ms.value_or(UINT64_MAX);
+    if (const crdt::ExpiringFields& fields = key.stored.expiring;
+        lag_ms_ > 0 && fields.last_ms > now_ms()) {
+        // The summary does not say which field expires next, or when.
+        key.opened_expires_ms =
+            std::min(key.opened_expires_ms, std::max(fields.first_ms, now_ms() + 1));
+    }
     key.had_elements = !key.stored.written.empty();
     key.is_active = is_active() && model::travels(name);
     return &key;
@@ -407,9 +413,10 @@ Result<void> Workspace::check_surely_lives(const OpenKey& key) {
         model::is_hidden(key.name.key)) {
         return {};
     }
-    return spoil({Errc::kInvalid,
-                  "TRYAGAIN the key may have expired, and this node cannot check its clock until "
-                  "it hears another; wait, or replace the key by SET or DEL"});
+    return spoil(
+        {Errc::kInvalid,
+         "TRYAGAIN the key or a field may have expired, and this node cannot check its clock until "
+         "it hears another; wait, or replace the key by SET or DEL"});
 }
 
 Result<Written> Workspace::finish() {

@@ -112,8 +112,11 @@ TEST(StartsAloneLong, NoWriteBuildsOnAKeyThatMayHaveExpired) {
     tell_lone_start(time::ClockSource::kDeclared, [](LoneStart& here) -> Task<void> {
         co_await here.say(
             2, "SELECT carts,RPUSH q old,EXPIRE q 25,SET s v EX 25,SET t v EX 25,SET n 1 EX 600");
+        EXPECT_EQ(co_await here.say(2, "SELECT carts,HSET h g 1,HSETEX h EX 25 FIELDS 1 f 1"), "1");
         co_await here.start_alone(40s, 0s);
         EXPECT_SAYS(co_await here.say(2, "SELECT carts,RPUSH q lost"), "may have expired");
+        EXPECT_SAYS(co_await here.say(2, "SELECT carts,HSETEX h KEEPTTL FIELDS 1 f 2"),
+                    "may have expired");
         EXPECT_SAYS(co_await here.say(2, "SELECT carts,EXPIRE s 600"), "may have expired");
         EXPECT_EQ(co_await here.say(2, "SELECT carts,SET t new EX 600,DEL q,RPUSH q new,INCR n"),
                   "2");
