@@ -49,8 +49,10 @@ bool is_stranded(const directory::State& state, const Duty& duty,
     }
     const auto may_exist = [&](raft::ReplicaId id) { return !may_destroy(state, duty.group, id); };
     const raft::Membership& members = here.core.membership();
+    // A change that is not committed in this log would need those voters too.
+    const auto change = here.core.log().change_above(here.core.membership_index());
     return !members.voters.empty() && !members.is_quorum(may_exist) &&
-           !here.core.log().change_above(here.applied.at.index);
+           (!change || *change > here.core.commit());
 }
 
 }  // namespace

@@ -208,6 +208,45 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     planet.expect_all_is_well();
 }
 
+// Until it has applied its log again, it seems to lack what the old home has handed over.
+TEST(OldDiskLong, ASuccessorThatOnlyRestartsStays) {
+    for (time::Duration after = 200ms; after < 3s; after += 200ms) {
+        Disks planet(1, 20s);
+        planet.ask_at(kDiskFailsAt, 3,
+                      {.method = "PUT",
+                       .target = "/v1/keyspaces/default/home",
+                       .body = R"({"home":"eu-west"})",
+                       .is_json = true});
+        planet.at(kDiskFailsAt + after, [](ThreeNodes& its) {
+            its.planet().node(kIreland).crash();
+            its.planet().node(kIreland).start();
+        });
+        planet.run();
+        for (const auto& failover : planet.keyspace().failovers) {
+            EXPECT_NE(failover.cause, FailoverCause::kOldDisk) << after / 1ms << " ms";
+        }
+    }
+}
+
+TEST(OldDiskLong, ALoneReplicaThatRemembersDestroyedVotersIsRebuilt) {
+    Disks planet(3, 70s);
+    sim::Node& last = planet.planet().node({4});
+    sim::DiskImage::Backup backup;
+    planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = last.disk().back_up(); });
+    for (const std::uint64_t node : {5, 6}) {
+        const time::Duration when = kDiskFailsAt + 15s * (node - 5);
+        planet.order(when, [node] { return directory::Drain{{node}}; });
+    }
+    planet.at(kDiskFailsAt + 35s, [&](ThreeNodes&) {
+        EXPECT_TRUE(planet.running(6)->store.machines().empty());
+        last.crash();
+        last.disk().restore(backup);
+        last.start();
+    });
+    planet.run();
+    planet.expect_all_is_well();
+}
+
 // The home writes on until its log is longer than that of the branches.
 TEST(OldDisk, ABranchThatDiffersDeposesItsHome) {
     Disks planet(1, 40s);
