@@ -179,12 +179,6 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
     key.opened_expires_ms = key.header.expires_ms.value_or(UINT64_MAX);
-    if (const crdt::ExpiringFields& fields = key.stored.expiring;
-        lag_ms_ > 0 && fields.last_ms > now_ms()) {
-        // The summary does not say which field expires next, or when.
-        key.opened_expires_ms =
-            std::min(key.opened_expires_ms, std::max(fields.first_ms, now_ms() + 1));
-    }
     key.had_elements = !key.stored.written.empty();
     key.is_active = is_active() && model::travels(name);
     return &key;
@@ -409,8 +403,13 @@ Result<storage::KeyChange> Workspace::finish_parts(OpenKey& key) {
 // If the key has expired by the true time, an element that is added to it vanishes when the lag
 // ends, and a new lifetime revives it in all regions.
 Result<void> Workspace::check_surely_lives(const OpenKey& key) {
-    if (key.opened_expires_ms <= now_ms() || key.opened_expires_ms > now_ms() + lag_ms_ ||
-        model::is_hidden(key.name.key)) {
+    const auto is_in_doubt = [this](std::uint64_t first_ms, std::uint64_t last_ms) {
+        return last_ms > now_ms() && first_ms <= now_ms() + lag_ms_;
+    };
+    const crdt::ExpiringFields& fields = key.stored.expiring;
+    if (model::is_hidden(key.name.key) ||
+        (!is_in_doubt(key.opened_expires_ms, key.opened_expires_ms) &&
+         !is_in_doubt(fields.first_ms, fields.last_ms))) {
         return {};
     }
     return spoil(

@@ -120,6 +120,7 @@ TEST(StartsAloneLong, NoWriteBuildsOnAKeyThatMayHaveExpired) {
         EXPECT_SAYS(co_await here.say(2, "SELECT carts,EXPIRE s 600"), "may have expired");
         EXPECT_EQ(co_await here.say(2, "SELECT carts,SET t new EX 600,DEL q,RPUSH q new,INCR n"),
                   "2");
+        EXPECT_EQ(co_await here.say(2, "SELECT carts,DEL h"), "1");
         co_await here.heal();
         EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS s"), "0");
         EXPECT_EQ(co_await here.say(1, "SELECT carts,GET t"), "new");
