@@ -7,6 +7,7 @@
 #include "audit/anchor.h"
 #include "backup/events.h"
 #include "backup/facts.h"
+#include "backup/settings.h"
 #include "base/format.h"
 #include "base/log.h"
 #include "base/mutant.h"
@@ -44,25 +45,6 @@ constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny one
 std::string cluster_in(const std::string& cursor) {
     const auto parsed = service::FeedCursor::parse(cursor);
     return parsed ? to_string(parsed->cluster) : "";
-}
-
-// A node of release 1.0 names children only in the list of all keyspaces, which needs another
-// right.
-Task<Result<std::vector<admin::ChildWords>>> children_of(Calls& calls, std::string parent) {
-    admin::SettingWords words = CO_TRY(co_await calls.ask(admin::kGetKeyspaceSettings, {parent}));
-    if (words.children) {
-        co_return *std::move(words.children);
-    }
-    std::vector<admin::ChildWords> children;
-    const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
-    for (const admin::KeyspaceInfo& one : list.keyspaces) {
-        if (one.state == "active" && !one.policy.text("prefix").empty() &&
-            one.policy.text("parent") == parent) {
-            Settings settings = CO_TRY(co_await calls.settings_of(one.name));
-            children.push_back({one.name, std::move(settings)});
-        }
-    }
-    co_return children;
 }
 
 // The run of one keyspace.

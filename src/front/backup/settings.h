@@ -1,10 +1,11 @@
-// Picks and replaces words like "history=24h" by their names.
+// Reads, picks and replaces words like "history=24h" by their names.
 #pragma once
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "admin/api/backups.h"
 #include "admin/api/regions.h"
 #include "admin/calls.h"
 #include "base/format.h"
@@ -33,6 +34,26 @@ inline void replace_setting(admin::Settings& settings, const std::string& name,
 // Whether a setting of names and commas has that name.
 inline bool lists(std::string_view names, std::string_view name) {
     return fmt::format(",{},", names).contains(fmt::format(",{},", name));
+}
+
+// A node of release 1.0 names children only in the list of all keyspaces, which needs another
+// right.
+inline world::Task<base::Result<std::vector<admin::ChildWords>>> children_of(admin::Calls& calls,
+                                                                             std::string parent) {
+    admin::SettingWords words = CO_TRY(co_await calls.ask(admin::kGetKeyspaceSettings, {parent}));
+    if (words.children) {
+        co_return *std::move(words.children);
+    }
+    std::vector<admin::ChildWords> children;
+    const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    for (const admin::KeyspaceInfo& one : list.keyspaces) {
+        if (one.state == "active" && !one.policy.text("prefix").empty() &&
+            one.policy.text("parent") == parent) {
+            admin::Settings settings = CO_TRY(co_await calls.settings_of(one.name));
+            children.push_back({one.name, std::move(settings)});
+        }
+    }
+    co_return children;
 }
 
 // A restore often follows the loss of a region. A keyspace whose first home is there would
