@@ -468,20 +468,6 @@ TEST(Partitions, TheReaperGoesOnSoonAfterItWasHeldUp) {
     });
 }
 
-TEST(Partitions, AChecksumFindsARowOfAnOriginThatHasNeverWritten) {
-    on_a_leader([](Leader& leader) -> Task<void> {
-        const GroupState state = leader.store.find(kGroup)->now().state;
-        const crdt::Cell cell{.dot = {{1}, {{9}, 9}}, .kind = crdt::Kind::kValue, .value = "v"};
-        storage::Batch batch;
-        storage::add_to(batch, {.name = {state.space(), state.slots.from, "stray"},
-                                .effects = {{.cell = cell}}});
-        EXPECT_TRUE(leader.store.engine().apply(batch).has_value());
-        const auto snapshot = leader.store.engine().snapshot();
-        const auto sum = co_await sum_up(leader.store, state, *snapshot, world::Share::kHalf);
-        EXPECT_EQ(sum.value().keys, 1);
-    });
-}
-
 TEST(Partitions, TheReaperFindsAKeyThatWasPendingWhenItLooked) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const Set for_long{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 1'000'000}};

@@ -71,6 +71,16 @@ TEST_F(FabricTest, BandwidthTakesItsTime) {
     EXPECT_LE(arrivals[0].at, TrueTime(512ms));
 }
 
+TEST_F(FabricTest, AMendedLinkDoesNotWaitForASlowFrame) {
+    fabric.slow_down(kA.node, kB.node, 10'000);
+    send(std::string(10'000, 'x'));
+    fabric.mend_everything();
+    send("later");
+    run(1s);
+    ASSERT_EQ(arrivals.size(), 1U);
+    EXPECT_EQ(arrivals[0].payload, "later");
+}
+
 TEST_F(FabricTest, AFullOutboxSaysRetryAndQueuesNothing) {
     stage.weather.outbox_bytes_max = 1000;
     send(std::string(600, 'x'));

@@ -34,7 +34,7 @@ Changes changes_that_set(std::uint64_t index, Bytes key) {
     effect.cell.dot = {{index}, {{1}, 1}};
     effect.cell.kind = crdt::Kind::kValue;
     effect.cell.value = Bytes(100, 'v');
-    Outcome outcome;
+    Outcome outcome{.adds = {.keys = 1}};
     outcome.set.keys.push_back(
         {.name = {{1}, {5}, std::move(key)}, .effects = {effect}, .summary = {}});
     return Changes{{std::move(outcome)}};
