@@ -88,10 +88,6 @@ Task<void> Enrolment::await_loss() {
     while (!is_lost()) {
         co_await world_.sleep_for(kLookForLossEvery);
     }
-    world_.log().error("directory_diverged",
-                       {{"why",
-                         "the other nodes have lost changes of the directory, as after a start on "
-                         "an old disk; this node takes their directory"}});
     options_.founds.reset();
 }
 
@@ -148,9 +144,35 @@ Task<Result<void>> Enrolment::join() {
     co_return co_await take_seat(answer.replica);
 }
 
+// This comes before the replica is given up, so that it is repeated after a crash.
+Task<Result<void>> Enrolment::rejoin() {
+    const multiraft::GroupView& here = *host_.find(kDirectoryGroup);
+    if (here.applied.at.index < here.core.commit()) {
+        co_return base::fail(Errc::kRetry, "the directory has not applied its log yet");
+    }
+    const directory::Answer answer = CO_TRY(
+        co_await client_.submit(directory::Rejoin::of(world_.node(), client_.state().contents()),
+                                time::Budget::starting(world_.mono_now(), kJoinTimeout)));
+    if (answer.node != world_.node()) {
+        co_return base::fail(Errc::kInvalid,
+                             "this node knows changes of keyspaces, users or nodes that the others "
+                             "have lost, as after a start on an old disk. It stops, and keeps its "
+                             "data. See \"Disks that fail\" in docs/operate/failover.md");
+    }
+    world_.log().error("directory_diverged",
+                       {{"why",
+                         "the other nodes have lost changes of the directory, as after a start on "
+                         "an old disk; this node takes their directory"}});
+    co_return Result<void>();
+}
+
 // The answer was made after this process started, so it is new enough to create a replica from.
 Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
     if (is_lost()) {
+        if (const auto* const here = host_.find(kDirectoryGroup);
+            here != nullptr && here->core.has_diverged()) {
+            CO_TRY(co_await rejoin());
+        }
         const directory::Answer answer = CO_TRY(co_await client_.submit(
             directory::ReplicaLost{
                 .group = directory::kDirectoryGroup, .replica = replica, .node = world_.node()},

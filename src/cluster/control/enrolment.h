@@ -41,6 +41,7 @@ private:
     world::Task<base::Result<void>> found();
     world::Task<base::Result<void>> join();
     world::Task<base::Result<void>> update();
+    world::Task<base::Result<void>> rejoin();
     world::Task<base::Result<void>> take_seat(raft::ReplicaId replica);
     [[nodiscard]] bool is_lost() const;
     [[nodiscard]] bool is_known() const;

@@ -149,6 +149,13 @@ void fields(auto& f, Like<FailOver> auto& command) {
     f.since(model::kFeatureLevel2, command.forgotten_from, time::Hlc{});
 }
 
+void fields(auto& f, Like<Rejoin> auto& command) {
+    f(command.node, command.revision);
+    f.table(command.epochs, kPartitionsMax, "home");
+    f.since(model::kFeatureLevel2, command.last_decision, 0);
+    f.check(command.last_decision != 0, "it names no decision");
+}
+
 void fields(auto& f, Like<GiveUpCut> auto& command) {
     f(command.keyspace, command.cut);
 }
@@ -228,7 +235,8 @@ std::string_view name_of(const Command& command) {
         "place all",
         "confirm pin",
         "open child",
-        "follow sun"};
+        "follow sun",
+        "rejoin"};
     return kNames[command.index()];
 }
 

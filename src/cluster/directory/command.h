@@ -79,6 +79,17 @@ struct Remove {
     bool forced = false;
     bool operator==(const Remove&) const = default;
 };
+// A node tells what its replica of the directory had, before it gives that up because the others
+// have gone on without it (rejoin.cc). Answers the node, or kNoNode if it must stop instead.
+struct Rejoin {
+    NodeId node;
+    std::uint64_t revision = 0;
+    std::map<GroupId, std::uint64_t> epochs;  // Of the homes.
+    std::uint64_t last_decision = 0;          // Never 0, so the command needs feature level 2.
+
+    static Rejoin of(NodeId node, const Contents& known);
+    bool operator==(const Rejoin&) const = default;
+};
 // Changes nothing. With `is_new` it needs the made-up feature level, as the commands of a later
 // release will need theirs.
 struct Rehearse {
@@ -340,7 +351,7 @@ using Command =
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
-                 OpenChild, FollowSun>;
+                 OpenChild, FollowSun, Rejoin>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 
@@ -360,7 +371,7 @@ base::Result<Command> decode_command(base::ByteView bytes,
 
 struct Answer {
     bool changed = false;  // The command changed the directory.
-    NodeId node;           // Bootstrap, Join.
+    NodeId node;           // Bootstrap, Join, Rejoin.
     KeyspaceId keyspace;   // Bootstrap, CreateKeyspace.
     ReplicaId replica;     // Place, ReplicaLost.
     // SetPolicy, SetRegions: the version. Place, ReplicaLost: the change.

@@ -70,6 +70,9 @@ inline constexpr std::size_t kDirectoryVotersMax = 7;
 // How many ChangeSettings ids are remembered to detect retries. Retries last only a few seconds.
 inline constexpr std::size_t kSettingsCommandsMax = 256;
 
+// How many decisions are remembered (rejoin.cc).
+inline constexpr std::size_t kDecisionsMax = 256;
+
 inline constexpr std::size_t kRegionsMax = 16;
 inline constexpr std::size_t kNameBytesMax = 64;
 inline constexpr std::size_t kEndpointBytesMax = 255;
@@ -149,6 +152,8 @@ struct Member {
     time::Hlc said;                // When the node reported `info`.
     ReplicaId directory_replica;   // Its replica of the directory; kNobody when removed.
     bool directory_voter = false;  // Wanted as a voter of the directory; else as a learner.
+    // It has stopped, because it knows decisions that the directory has forgotten (rejoin.cc).
+    bool knows_more = false;
 
     [[nodiscard]] bool is_removed() const { return state == MemberState::kRemoved; }
     bool operator==(const Member&) const = default;
@@ -286,6 +291,7 @@ struct Contents {
     std::map<GroupId, Branch> branches;
     model::SharedSettings settings;
     std::vector<std::uint64_t> settings_changed_by;  // Ids of the last commands, oldest first.
+    std::vector<std::uint64_t> decisions = {};       // Digests of the last ones, oldest first.
 
     bool operator==(const Contents&) const = default;
 

@@ -34,6 +34,7 @@ void fields(auto& f, Like<Member> auto& member) {
     f(member.incarnation.bytes, member.region, member.info);
     f.choice(member.state, MemberState::kJoining, MemberState::kRemoved);
     f(member.said, member.directory_replica, member.directory_voter);
+    f.since(model::kFeatureLevel2, member.knows_more, false);
 }
 
 void fields(auto& f, Like<Failover> auto& failover) {
@@ -115,6 +116,8 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
             kSharedText);
     f(contents.settings.version);
     f.list(contents.settings_changed_by, kSettingsCommandsMax, "command");
+    f.since(model::kFeatureLevel2, contents.decisions, {},
+            [](auto& f, auto& all) { f.list(all, kDecisionsMax, "decision"); });
 }
 
 base::Bytes Contents::encode() const {

@@ -125,6 +125,7 @@ std::vector<CommandBytes> one_of_each_command() {
         {OpenChild{KeyspaceId{2}, true}, "01210201"},
         {FollowSun{KeyspaceId{2}, 3, {4}, RegionId{5}, {6}},
          "012202030400000000000000050600000000000000"},
+        {Rejoin{NodeId{2}, 3, {{GroupId{4}, 5}}, 6}, "0223020301040506"},
     };
 }
 

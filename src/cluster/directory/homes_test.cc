@@ -40,6 +40,30 @@ ThreeBranches three_branches() {
     return all;
 }
 
+TEST(Rejoining, AForgottenMoveGetsANewEpochAndAForgottenOrderIsRefused) {
+    auto [state, home, away, far] = three_branches();
+    Contents contents = state.contents();
+    contents.cluster.feature_level = model::kFeatureLevel2;
+    for (auto& [node, member] : contents.members) {
+        member.info.feature_level = model::kFeatureLevel2;
+    }
+    state = State::decode(contents.encode()).value();
+    done(state, AddRegion{"shared", ""});
+    State witness = state;
+    done(witness, MoveHome{.group = home, .to = away, .epoch = 1});
+    done_once(state, Rejoin::of({2}, witness.contents()));
+    EXPECT_EQ(state.find(away)->epoch, 3U);
+    EXPECT_EQ(state.find(away)->follows, home);
+    EXPECT_GT(state.revision(), witness.revision());
+
+    witness = state;
+    done(witness, AddRegion{"forgotten", ""});
+    done(state, AddRegion{"later", ""});
+    EXPECT_EQ(state.apply(Rejoin::of({2}, witness.contents())).value().node, kNoNode);
+    EXPECT_TRUE(state.find(NodeId{2})->knows_more);
+    EXPECT_EQ(state.find(away)->epoch, 3U);
+}
+
 TEST(DirectoryLevels, NoKeyspaceIsMadeBounded) {
     State state = three_branches().state;
     CreateKeyspace create{

@@ -191,6 +191,7 @@ base::Result<Answer> State::run(const UpdateMember& command) {
                                         "former weight, and drain it first");
     }
     member.info = command.info;
+    member.knows_more = false;  // It has started again, perhaps on another copy of its disk.
     member.said = command.said;
     return Answer{.changed = true, .node = command.node};
 }

@@ -24,6 +24,7 @@ base::Result<Answer> State::apply(const Command& command) {
     const Answer answer = TRY(std::visit([&](const auto& which) { return run(which); }, command));
     if (answer.changed) {
         ++contents_.cluster.revision;
+        note_decision(command);
     }
     return answer;
 }

@@ -225,6 +225,10 @@ private:
     [[nodiscard]] base::Result<void> check_report(const ReportMembers& command,
                                                   const Branch& branch) const;
 
+    // rejoin.cc
+    base::Result<Answer> run(const Rejoin& command);
+    void note_decision(const Command& command);
+
     // replicas.cc
     ReplicaId take_replica();
     ReplicaId add_replica(GroupId group, Branch& branch, NodeId node);

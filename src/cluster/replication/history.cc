@@ -23,8 +23,11 @@ constexpr time::Duration kCompareFor = 10s;
 bool is_ahead(const partition::BranchStatus& branch, const partition::Record& home) {
     // Only this home has stamped above `after`, even if it has forgotten that it was the home.
     const time::Hlc own = std::max(home.seen.newest(), home.state.after);
+    // A branch that has followed another home is ahead only if this one has missed a move that the
+    // directory knows. Otherwise the directory has forgotten that other reign (decision 67).
+    const bool compares_tips = branch.taken > 0 || home.state.after > home.reigns.last().above;
     return branch.expects > home.mark.at.index ||
-           partition::Tip{branch.reign, branch.newest} > home.tip() ||
+           (compares_tips && partition::Tip{branch.reign, branch.newest} > home.tip()) ||
            (branch.taken > 0 && branch.newest > own);
 }
 

@@ -15,8 +15,8 @@ using control::Condition;
 
 namespace {
 
-// The voters of a global partition are guarded (decision 63). An old disk forks the directory with
-// them, and a voter needs the directory to list its orphans, so that is guarded too.
+// The voters of a global partition are guarded (decision 63), and so is the directory (decision
+// 67).
 bool needs_guard(ReactorStorage& reactor, GroupId group) {
     // Either source may be behind: after a start, or while the directory's replica is replaced.
     const partition::StoreMachine* const machine = reactor.store.find(group);
@@ -29,8 +29,7 @@ bool needs_guard(ReactorStorage& reactor, GroupId group) {
     }
     const directory::State& state = reactor.knowledge.copy.state();
     if (group == control::kDirectoryGroup) {
-        return std::ranges::any_of(state.contents().keyspaces,
-                                   [](const auto& at) { return at.second.is_global(); });
+        return state.contents().members.size() > 1;
     }
     const directory::Branch* const branch = state.find(group);
     return branch != nullptr && branch->region == directory::RegionId{} &&

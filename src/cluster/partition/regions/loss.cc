@@ -60,7 +60,11 @@ Fate fate_of(const LostWrite& write, const Record& home) {
 // ---- At the branch. A new leader lists everything again, which changes nothing.
 
 Result<void> Follower::check_listed(Leading& leading, const Record& record, const Reigns& home) {
-    const Loss loss{record.tip(), record.reigns.cutoff(record.seen.newest(), home)};
+    // No failover has ended a reign that is later than the home's, so the directory has forgotten
+    // it.
+    const Loss loss{.tip = record.tip(),
+                    .cutoff = record.reigns.cutoff(record.seen.newest(), home),
+                    .is_forgotten = record.tip().reign > home.last().epoch};
     // A copy may have shown forgotten writes, which reach further back than the reigns show.
     const std::optional<Loss> known = leading.following.loss_;
     const bool is_covered =

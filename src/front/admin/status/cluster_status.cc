@@ -117,6 +117,18 @@ std::string silent_or_short(const ClusterStatus& status) {
     return silent + (silent.empty() || disks.empty() ? "" : " ") + disks;
 }
 
+std::string forgotten_decisions(const ClusterStatus& status) {
+    const auto nodes =
+        those(status, [&](NodeId node) { return status.directory.find(node)->knows_more; });
+    return nodes.empty() ? ""
+                         : fmt::format(
+                               "The cluster has lost changes of keyspaces, users or nodes, as "
+                               "after a start on an old disk, and may have lost writes. They are "
+                               "still on {}, which must stay off. Check the users, and see \"Disks "
+                               "that fail\" in docs/operate/failover.md.",
+                               names_of(nodes));
+}
+
 // A node that comes back with an empty disk joins under a new number.
 std::string replaced_nodes(const ClusterStatus& status) {
     const auto address = [&](NodeId node) {
@@ -150,42 +162,6 @@ std::string cut_links(const ClusterStatus& status) {
                        " do not hear each other, though both are up: check the network between "
                        "them.";
             }
-        }
-    }
-    return "";
-}
-
-// Names a region that has lost its copy of a keyspace, if another region has a whole one.
-std::string lost_branches(const directory::State& state) {
-    for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        std::string lost;
-        std::string whole;
-        std::string first;  // What must happen before the copy can be rebuilt.
-        for (const directory::RegionId region : keyspace.regions) {
-            const std::vector<base::GroupId> groups = state.branches_in(id, region);
-            const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
-                return directory::has_lost_majority(*state.find(group));
-            });
-            if (std::ranges::any_of(groups, [&](base::GroupId group) {
-                    const directory::Branch& branch = *state.find(group);
-                    return branch.is_home() && !branch.is_active &&
-                           directory::has_lost_majority(branch);
-                })) {
-                first = "its home has moved (distkv failover run " +
-                        state.cluster().regions.at(region).name + ") and ";
-            }
-            if (!groups.empty()) {
-                std::string& names = is_lost ? lost : whole;
-                names += (names.empty() ? "" : ",") + state.cluster().regions.at(region).name;
-            }
-        }
-        if (!lost.empty() && !whole.empty() &&
-            keyspace.state == directory::KeyspaceState::kActive) {
-            return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
-                .append(lost)
-                .append(". It is rebuilt once " + first + "a node is up there ")
-                .append("(distkv cluster add). To give up the copy: distkv keyspace set ")
-                .append(keyspace.name + " regions=" + whole + " --yes");
         }
     }
     return "";
@@ -435,11 +411,12 @@ Verdict verdict_on(const ClusterStatus& status) {
     const std::string modes = changes_of_mode(status.directory);
     const std::string ahead = stamps_ahead(status);  // It may last for days, and hides nothing.
     for (const std::string& wrong :
-         {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
-          lost_partitions(overview), replaced_nodes(status), alarms_of_regions(status),
-          silent_or_short(status), cut_links(status), narrow_spans(status.directory),
-          troubled_nodes(status), stopped_homes(status.directory), stopped_commit_waits(status),
-          waiting_homes(status), missing_replicas(status, overview), ahead}) {
+         {hanging_disks(status), stuck_directory(status), forgotten_decisions(status),
+          lost_branches(status.directory), lost_partitions(overview), replaced_nodes(status),
+          alarms_of_regions(status), silent_or_short(status), cut_links(status),
+          narrow_spans(status.directory), troubled_nodes(status), stopped_homes(status.directory),
+          stopped_commit_waits(status), waiting_homes(status), missing_replicas(status, overview),
+          ahead}) {
         if (!wrong.empty()) {
             return {.healthy = false,
                     .text = wrong + (ahead.empty() || wrong == ahead ? "" : " " + ahead) +

@@ -125,4 +125,39 @@ std::string forgotten_writes(const ClusterStatus& status) {
     return text;
 }
 
+std::string lost_branches(const directory::State& state) {
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        std::string lost;
+        std::string whole;
+        std::string first;  // What must happen before the copy can be rebuilt.
+        for (const directory::RegionId region : keyspace.regions) {
+            const std::vector<base::GroupId> groups = state.branches_in(id, region);
+            const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
+                return directory::has_lost_majority(*state.find(group));
+            });
+            if (std::ranges::any_of(groups, [&](base::GroupId group) {
+                    const directory::Branch& branch = *state.find(group);
+                    return branch.is_home() && !branch.is_active &&
+                           directory::has_lost_majority(branch);
+                })) {
+                first = "its home has moved (distkv failover run " +
+                        state.cluster().regions.at(region).name + ") and ";
+            }
+            if (!groups.empty()) {
+                std::string& names = is_lost ? lost : whole;
+                names += (names.empty() ? "" : ",") + state.cluster().regions.at(region).name;
+            }
+        }
+        if (!lost.empty() && !whole.empty() &&
+            keyspace.state == directory::KeyspaceState::kActive) {
+            return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
+                .append(lost)
+                .append(". It is rebuilt once " + first + "a node is up there ")
+                .append("(distkv cluster add). To give up the copy: distkv keyspace set ")
+                .append(keyspace.name + " regions=" + whole + " --yes");
+        }
+    }
+    return "";
+}
+
 }  // namespace distkv::admin

@@ -11,6 +11,9 @@ namespace distkv::admin {
 // these. The directory must have its majority.
 std::string failover_advice(const ClusterStatus& status);
 
+// Names a region that has lost its copy of a keyspace, if another region has a whole one.
+std::string lost_branches(const directory::State& state);
+
 // Names a global keyspace that has too few regions to survive the loss of one; empty if none has.
 std::string narrow_spans(const directory::State& state);
 

@@ -15,6 +15,8 @@ struct Forgetting {
     bool witness_dies = true;     // Else it is cut off, and other clients keep all nodes busy.
     int later_writes = 40;
     std::size_t reactors = 1;
+    bool forgets_failover = false;  // Tokyo is the home, so the lost writes follow a failover.
+    bool forgets_order = false;     // An operator changes the keyspace before the lost writes.
 };
 
 // Tokyo is cut off while the two other regions take writes. One of them goes back to a disk from
@@ -24,6 +26,9 @@ public:
     explicit ForgettingPlanet(const Forgetting& how)
         : ThreeNodes(1, 400s, regions_of(how.each), true), how_(how) {
         keep_defaults();
+        if (how.forgets_order) {
+            on_failure = [this](const base::Error& why) { refusals_.push_back(why.detail); };
+        }
         set_reactors(std::vector(3 * how.each, how.reactors));
         configure = [this](node::AssemblyOptions& options) {
             if (how_.has_short_logs) {
@@ -39,7 +44,7 @@ public:
             Globetrotter here{running};
             co_await lose_writes(here);
             co_await go_on_without_the_witness(here);
-            co_await expect_the_truth(here);
+            co_await (how_.forgets_order ? expect_a_stopped_witness(here) : expect_the_truth(here));
         });
     }
 
@@ -84,9 +89,13 @@ private:
 
     Task<void> lose_writes(Globetrotter& here) {
         world::World& world = here.node.world;
-        EXPECT_EQ(co_await here.create(fmt::format(
-                      R"("name":"x","regions":["us-east","eu-west","asia-pac"],{})",
-                      how_.is_global ? R"("mode":"global")" : R"("acknowledge":"async")")),
+        EXPECT_EQ(co_await here.create(
+                      fmt::format(R"("name":"x","regions":[{}],{})",
+                                  how_.forgets_failover ? R"("asia-pac","us-east","eu-west")"
+                                                        : R"("us-east","eu-west","asia-pac")",
+                                  how_.is_global          ? R"("mode":"global")"
+                                  : how_.forgets_failover ? R"("standby":"us-east")"
+                                                          : R"("acknowledge":"async")")),
                   "OK");
         co_await world.sleep_for(5s);
         co_await write_keys(here, "early", 3);
@@ -96,12 +105,18 @@ private:
                   [this](sim::Node& node) { backups_[node.id()] = node.disk().back_up(); });
         act(3s, 1, [this](node::Running& running) -> Task<void> {
             Globetrotter there{running};
-            if (how_.is_global) {  // The directory forks too.
+            if (how_.forgets_order) {
                 EXPECT_EQ(co_await there.try_set("level", R"("eventual")"), "OK");
+            }
+            if (how_.is_global) {  // The directory forks too.
+                const directory::Member& own = *there.state().find(kVirginia);
+                co_await submit(running,
+                                directory::UpdateMember{
+                                    kVirginia, own.incarnation, own.info, {own.said.word + 1}});
             }
             co_await write_keys(there, "lost", kLostWrites);
         });
-        co_await world.sleep_for(8s);
+        co_await world.sleep_for(how_.forgets_failover ? 20s : 8s);
     }
 
     Task<void> go_on_without_the_witness(Globetrotter& here) {
@@ -167,8 +182,28 @@ private:
         }
     }
 
+    // It keeps its directory, so a second start ends in the same way.
+    Task<void> expect_a_stopped_witness(Globetrotter& here) {
+        in_region(witness_, [](sim::Node& node) {
+            node.crash();
+            node.start();
+        });
+        co_await here.node.world.sleep_for(15s);
+        EXPECT_EQ(refusals_.size(), 2U);
+        for (const std::string& why : refusals_) {
+            EXPECT_SAYS(why, "keeps its data");
+        }
+        EXPECT_FALSE(verdict_at(3).healthy);
+        EXPECT_SAYS(verdict_at(3).text, "They are still on node 1");
+        co_await write_keys(here, "last", 1);
+        co_await submit(here.node, directory::Remove{.node = kVirginia, .forced = true});
+        co_await here.node.world.sleep_for(2s);
+        EXPECT_FALSE(verdict_at(3).text.contains("still on node 1"));
+    }
+
     Forgetting how_;
-    std::uint64_t forgetter_ = how_.is_global ? 1 : 0;  // Region 0 leads, or is the home.
+    std::vector<std::string> refusals_;
+    std::uint64_t forgetter_ = how_.is_global || how_.forgets_failover ? 1 : 0;
     std::uint64_t witness_ = 1 - forgetter_;
     std::map<base::NodeId, sim::DiskImage::Backup> backups_;
 };
@@ -197,6 +232,16 @@ TEST(ForgottenLong, RegionsOfThreeNodesListThemToo) {
 TEST(ForgottenLong, ABranchListsWhatACopyLacks) {
     ForgettingPlanet({.is_global = false}).play();
     ForgettingPlanet({.is_global = false, .has_short_logs = true}).play();
+}
+
+TEST(ForgottenLong, TheHomeOfAForgottenFailoverListsItsWrites) {
+    ForgettingPlanet({.is_global = false, .forgets_failover = true}).play();
+    ForgettingPlanet({.each = 3, .is_global = false, .forgets_failover = true}).play();
+}
+
+TEST(ForgottenLong, ANodeThatKnowsAForgottenOrderStops) {
+    ForgettingPlanet({.forgets_order = true}).play();
+    ForgettingPlanet({.is_global = false, .forgets_failover = true, .forgets_order = true}).play();
 }
 
 TEST(ForgottenLong, RestartsAndElectionsRaiseNoAlarm) {

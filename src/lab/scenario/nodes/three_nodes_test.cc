@@ -161,7 +161,9 @@ Task<void> ThreeNodes::serve(World& world) {
     configure(options);
     const auto ended = co_await node::run(
         world, std::move(options), [this](node::Running& running) { return accompany(running); });
-    EXPECT_TRUE(ended.has_value()) << ended.error().detail;
+    if (!ended) {
+        on_failure(ended.error());
+    }
     co_await world.sleep_for(24h);
 }
 

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include <gtest/gtest.h>
+
 #include "admin/http_call.h"
 #include "admin/status/cluster_status.h"
 #include "node/assembly.h"
@@ -60,6 +62,11 @@ public:
     void set_reactors(const std::vector<std::size_t>& counts);
     // Changes the options of every node. Set it before run().
     std::function<void(node::AssemblyOptions&)> configure = [](node::AssemblyOptions&) {};
+
+    // Hears why a node has stopped by itself.
+    std::function<void(const base::Error&)> on_failure = [](const base::Error& why) {
+        ADD_FAILURE() << why.detail;
+    };
 
     // Schedules `what` to run after the time `when`.
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {

@@ -48,7 +48,9 @@ public:
     [[nodiscard]] std::uint64_t terms_in(NodeId place) {
         std::uint64_t terms = 0;
         for (const GroupId group : running(place.value)->host.groups()) {
-            terms += running(place.value)->host.find(group)->core.term();
+            if (group != directory::kDirectoryGroup) {  // Its terms come from the clock.
+                terms += running(place.value)->host.find(group)->core.term();
+            }
         }
         return terms;
     }
@@ -67,7 +69,7 @@ TEST(Continents, SurvivorsFarApartAgreeOnLeaders) {
         cluster.at(kTroubleBegins + 10s, [&](ThreeNodes&) {
             EXPECT_EQ(cluster.led_in(kIreland).size() + cluster.led_in(kTokyo).size(), kPartitions)
                 << "seed " << seed;
-            EXPECT_LE(cluster.terms_in(kIreland) - terms, 8U) << "seed " << seed;
+            EXPECT_LE(cluster.terms_in(kIreland) - terms, 7U) << "seed " << seed;
         });
         cluster.run();
     }
