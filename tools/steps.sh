@@ -336,6 +336,10 @@ bad_disks() {
 }
 step_bad_disks() { bad_disks 1; }
 step_bad_disks_3() { bad_disks 3; }
+step_forgotten() {
+    timeout 240 tests/system/forgotten.py failover
+    timeout 240 tests/system/forgotten.py order
+}
 
 step_operations() {
     local greetings

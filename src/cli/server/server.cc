@@ -8,6 +8,7 @@
 #include "cli/login.h"
 #include "cli/read_file.h"
 #include "cli/server/node.h"
+#include "control/knows_more.h"
 
 namespace distkv::cli {
 
@@ -52,6 +53,13 @@ Exit complain_of_settings(const Output& output, std::string_view mistakes) {
     return complain(output, Exit::kBadUsage, mistakes);
 }
 
+// A service manager starts the node again, unless the exit code blames its files.
+Exit complain_of_failure(const Output& output, const base::Error& why) {
+    return complain(output,
+                    why.detail.contains(control::kKnowsMore) ? Exit::kBadUsage : Exit::kRefused,
+                    why.detail);
+}
+
 Exit serve_once(const Server& options, const Output& output, bool& again) {
     const auto settings = read_settings(options);
     if (!settings) {
@@ -67,13 +75,13 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
          .checks_for_other_clusters = true,
          .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
     if (!node) {
-        return complain(output, Exit::kRefused, node.error().detail);
+        return complain_of_failure(output, node.error());
     }
     if (*node == nullptr) {
         return Exit::kFine;  // It was asked to stop, and has.
     }
     const Result<void> ended = (*node)->join();
-    return ended ? Exit::kFine : complain(output, Exit::kRefused, ended.error().detail);
+    return ended ? Exit::kFine : complain_of_failure(output, ended.error());
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/format.h"
+#include "control/knows_more.h"
 
 namespace distkv::control {
 
@@ -154,10 +155,7 @@ Task<Result<void>> Enrolment::rejoin() {
         co_await client_.submit(directory::Rejoin::of(world_.node(), client_.state().contents()),
                                 time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {
-        co_return base::fail(Errc::kInvalid,
-                             "this node knows changes of keyspaces, users or nodes that the others "
-                             "have lost, as after a start on an old disk. It stops, and keeps its "
-                             "data. See \"Disks that fail\" in docs/operate/failover.md");
+        co_return base::fail(Errc::kInvalid, std::string(kKnowsMore));
     }
     world_.log().error("directory_diverged",
                        {{"why",

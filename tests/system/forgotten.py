@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Three real regions forget writes, and a change of their directory. Exit code 1 on failure.
+
+One region is down while the others take writes. Then one of those starts on an older copy of its disk, and the
+other, the witness, dies. It returns after the first two have gone on together (decisions 63 and 67).
+
+    tests/system/forgotten.py failover    the region that was down is a home, so its failover is forgotten
+    tests/system/forgotten.py order       the deletion of a user is forgotten too
+"""
+import contextlib
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+
+from real_nodes import PATIENCE, Redis, distkv, expect, http, must, says, start_regions, wait
+
+KEYSPACES = {"shop": "regions=asia-pac,us-east,eu-west standby=us-east", "names": "mode=global"}
+
+
+def write_in_each(node, key):
+    for name in KEYSPACES:
+        wait(f"{name} takes {key}", lambda: http(node.http, f"/v1/kv/{name}/{key}-{name}", b"v")[0] in (200, 201, 204))
+
+
+def has_in_each(node, key):
+    return all(http(node.http, f"/v1/kv/{name}/{key}-{name}?level=eventual")[0] == 200 for name in KEYSPACES)
+
+
+def forget(witness, forgetter, laggard, has_order):
+    for name, settings in KEYSPACES.items():
+        distkv(f"127.0.0.1:{witness.http}", f"keyspace create {name} partitions=1 {settings}")
+    must(Redis(witness.resp).ask(["ACL", "SETUSER", "eve"]) == "+OK", "no user was made")
+    write_in_each(witness, "early")
+    wait("all have the first writes", lambda: has_in_each(forgetter, "early") and has_in_each(laggard, "early"))
+    forgetter.kill()
+    laggard.kill()
+    old_disk = shutil.copytree(forgetter.data, forgetter.data.with_name("old"))
+    forgetter.start()
+    write_in_each(witness, "lost")
+    if has_order:
+        must(Redis(witness.resp).ask(["ACL", "DELUSER", "eve"]) == ":1", "the user was not deleted")
+    write_in_each(witness, "last")  # By now the witness has stored that the writes before are committed.
+    witness.kill()
+    forgetter.kill()
+    shutil.rmtree(forgetter.data)
+    old_disk.rename(forgetter.data)
+    forgetter.start()
+    laggard.start()
+    write_in_each(laggard, "later")
+    witness.start()
+
+
+def failover(witness, _forgetter, laggard):
+    for name in KEYSPACES:
+        wait(f"the write to {name} is an orphan", lambda: f"lost-{name}" in says(laggard.http, "orphans list"))
+        wait("status names the loss", lambda: f"'{name}' has lost writes" in says(laggard.http, "cluster status"))
+    wait("the witness follows again", lambda: has_in_each(witness, "later"))
+    expect("no later write is an orphan", "later-" not in says(laggard.http, "orphans list"))
+
+
+def order(witness, forgetter, laggard):
+    expect("the witness stops, with the code that systemd does not restart", witness.process.wait(PATIENCE) == 2)
+    expect("it says why", "keeps its data" in witness.log.read_text())
+    wait("status names it", lambda: "They are still on node 1" in says(laggard.http, "cluster status"))
+    forgetter.kill()
+    laggard.kill()
+    witness.start()
+    wait("alone, it shows the lost writes", lambda: has_in_each(witness, "lost"))
+    wait("there is a plan", lambda: "--confirm" in says(witness.http, "cluster recover"))
+    code = re.search(r"--confirm \w+", says(witness.http, "cluster recover"))[0]
+    distkv(f"127.0.0.1:{witness.http}", f"cluster recover {code}")
+    wait("it is a cluster of its own", lambda: http(witness.http, "/v1/kv/shop/lost-shop?level=strong")[0] == 200)
+
+
+def main():
+    cases = {case.__name__: case for case in (failover, order)}
+    must(sys.argv[1:2] and sys.argv[1] in cases, __doc__)
+    with contextlib.ExitStack() as stack:
+        nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
+        forget(*nodes, has_order=sys.argv[1] == "order")
+        cases[sys.argv[1]](*nodes)
+
+
+if __name__ == "__main__":
+    main()
