@@ -207,7 +207,7 @@ step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() { timeout 180 tests/system/try_page.sh docs/operate/backup.md; }
 step_backup_faults() {
-    timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned \
+    timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned changing_mode \
         omitted children child_elsewhere exported_children damaged_stream shared_place second_place
 }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }

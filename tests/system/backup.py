@@ -166,6 +166,18 @@ def under_load(stack, folder):
            ask_all(client, hidden) == ask_all(connect(small, "shop"), hidden))
 
 
+def changing_mode(stack, folder):
+    home, _, far = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
+    distkv(at(home), "keyspace create carts partitions=1 mode=active")
+    ask_all(connect(home, "carts"), [["SADD", "cart", "tea"]])
+    far.kill()
+    http(home.http, "/v1/keyspaces/carts/mode?forced=true", b'{"mode":"primary"}')
+    expect("a change of mode that waits for a dead region prevents no backup",
+           "still active in part" in done(f"backup run {folder} --keyspace carts", home)["notes"])
+    done(f"restore {folder} --as copy", home)
+    expect_same("its restore", dump(home, "carts"), dump(home, "copy"))
+
+
 def killed_once(words, node, longest):
     """Returns whether it was killed before it had ended."""
     process = start(words, node)
@@ -667,7 +679,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
-    damaged_stream, second_place, shared_place, pinned, s3, memory)}
+    damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
 
 
 def main():

@@ -293,6 +293,25 @@ Task<void> fail_over(Talk& talk, std::uint64_t through = 2, std::string from = "
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
 }
 
+// Each large key takes several round trips to the home.
+TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
+    const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
+        for (int i = 0; i < 8; ++i) {
+            workloads::Words words{"SADD", fmt::format("set{}", i)};
+            while (words.size() < 3000) {
+                words.push_back(std::to_string(words.size()));
+            }
+            co_await talk.ask(0, std::move(words));
+        }
+        feed.cursor = "snapshot";
+        feed.node = 3;
+        const time::MonoTime began = talk.world.mono_now();
+        EXPECT_TRUE((co_await feed.read("COUNT 1000")).starts_with("snapshot"));
+        EXPECT_LT((talk.world.mono_now() - began) / 1ms, 2500);
+    };
+    with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
+}
+
 // The keyspace is async. Node 1 is its home.
 TEST(Feeds, ACursorBeyondALossIsToldOnceAndOthersGoOn) {
     const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
