@@ -100,6 +100,13 @@ public:
         if (run_.plan) {
             run_.plan(planet_);
         }
+        // An outbox of a few hundred bytes outlasts the healing. It drops a part of each burst of
+        // calls, so the last reads of all features together would not end in time.
+        if (run_.is_mixed) {
+            bed_.after(bed_.quiet_from(), [this] {
+                planet_.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
+            });
+        }
         planet_.run([this] {
             after_event();
             return !bed_.report.violations.empty();
@@ -163,9 +170,6 @@ private:
 
     void run_afterwards() {
         is_afterwards_ = true;
-        // An outbox of a few hundred bytes outlasts the healing. It drops the same part of each
-        // burst of calls, however often the operator repeats them.
-        planet_.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
         for (std::size_t i = 1; i <= kClientMachines; ++i) {
             planet_.node({bed_.layout.servers + i}).kill();
         }

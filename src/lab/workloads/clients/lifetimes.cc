@@ -60,6 +60,7 @@ struct ExpiringHash {
     };
     std::string key;
     std::map<std::string, Field> fields = {};
+    std::int64_t last_step_ms = 0;
 
     // Returns how many fields have expired since the last step.
     std::size_t take(const FieldStep& step, std::int64_t now_ms) {
@@ -119,9 +120,18 @@ private:
         Words script{reads ? "EVAL_RO" : "EVAL", std::string(kRunAndShowFields), "2",
                      rng.below(4) == 0 ? key_on(1, hash.key) : hash.key, hash.key};
         std::ranges::move(step.words(), std::back_inserter(script));
+        const time::Duration began = bed_.now();
         const auto reply = co_await ask_last(client, {std::move(script)});
         if (reply) {
             const std::int64_t now_ms = reply->items.at(0).integer;
+            // A node that lags lengthens lifetimes by an amount that its answer does not show. And
+            // if an unchecked clock is set back, fields return that were only seen expired
+            // (decision 61).
+            const bool went_back = now_ms < std::exchange(hash.last_step_ms, now_ms);
+            if (bed_.facts.lagged_until > began || (went_back && !bed_.knew_the_time())) {
+                hash = new_hash();
+                co_return;
+            }
             // A wrong time that no other clock has checked may have come and gone between two
             // steps.
             std::erase_if(hash.fields, [&](const auto& field) {
