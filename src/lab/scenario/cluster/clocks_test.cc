@@ -170,7 +170,10 @@ std::vector<std::string> violations_of_a_lone_start() {
     run.regions = three_continents();
     run.branches = run.active = true;
     run.plan = [](Planet& planet) {
-        cut(planet, kThree, 18s, 28s);
+        for (const std::uint64_t other : {1, 2, 4}) {  // Node 4 is a spare.
+            at(planet, 18s, [=, &planet] { planet.fabric().cut({other}, kThree); });
+            at(planet, 28s, [=, &planet] { planet.fabric().mend({other}, kThree); });
+        }
         restart(planet, kThree, 19s, 1h);
         at(planet, 27s, [&planet] { jump(planet, kThree, -1h); });
     };
@@ -215,9 +218,8 @@ TEST(ClusterClocksLong, KeysOfTheOnlyVoterStayNoLongerThanItLags) {
 #if DISTKV_MUTANTS
 TEST(PlantedBugs, ALoneStartThatTrustsItsWallIsNoticed) {
     const base::PlantedBug bug("clock_lone_start_is_believed");
-    EXPECT_TRUE(std::ranges::any_of(violations_of_a_lone_start(), [](const std::string& one) {
-        return one.contains("ahead of the true time");
-    }));
+    const std::string found = testing::PrintToString(violations_of_a_lone_start());
+    EXPECT_TRUE(found.contains("ahead of the true time")) << found;
 }
 
 // The tests above show that these plans cause no violation without the bug.
