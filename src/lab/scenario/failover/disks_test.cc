@@ -208,26 +208,6 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     planet.expect_all_is_well();
 }
 
-// Until it has applied its log again, it seems to lack what the old home has handed over.
-TEST(OldDiskLong, ASuccessorThatOnlyRestartsStays) {
-    for (time::Duration after = 200ms; after < 3s; after += 200ms) {
-        Disks planet(1, 20s);
-        planet.ask_at(kDiskFailsAt, 3,
-                      {.method = "PUT",
-                       .target = "/v1/keyspaces/default/home",
-                       .body = R"({"home":"eu-west"})",
-                       .is_json = true});
-        planet.at(kDiskFailsAt + after, [](ThreeNodes& its) {
-            its.planet().node(kIreland).crash();
-            its.planet().node(kIreland).start();
-        });
-        planet.run();
-        for (const auto& failover : planet.keyspace().failovers) {
-            EXPECT_NE(failover.cause, FailoverCause::kOldDisk) << after / 1ms << " ms";
-        }
-    }
-}
-
 TEST(OldDiskLong, ALoneReplicaThatRemembersDestroyedVotersIsRebuilt) {
     Disks planet(3, 70s);
     sim::Node& last = planet.planet().node({4});

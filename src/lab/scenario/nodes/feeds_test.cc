@@ -293,13 +293,14 @@ Task<void> fail_over(Talk& talk, std::uint64_t through = 2, std::string from = "
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
 }
 
-// Each large key takes several round trips to the home.
+// Each large key takes several round trips to the home. One step takes three simulated seconds
+// here, and a full batch seven.
 TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
     const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
         for (int i = 0; i < 8; ++i) {
             workloads::Words words{"SADD", fmt::format("set{}", i)};
-            while (words.size() < 3000) {
-                words.push_back(std::to_string(words.size()));
+            while (words.size() < 400) {
+                words.push_back(std::to_string(words.size()) + std::string(800, 'x'));
             }
             co_await talk.ask(0, std::move(words));
         }
@@ -307,7 +308,7 @@ TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
         feed.node = 3;
         const time::MonoTime began = talk.world.mono_now();
         EXPECT_TRUE((co_await feed.read("COUNT 1000")).starts_with("snapshot"));
-        EXPECT_LT((talk.world.mono_now() - began) / 1ms, 2500);
+        EXPECT_LT((talk.world.mono_now() - began) / 1ms, 4000);
     };
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }

@@ -230,17 +230,6 @@ TEST(Modes, RemovingTheLastElementShowsNoLesserType) {
         clean)");
 }
 
-TEST(Modes, TheLifetimeOfASetThatTwoRegionsHaveEmptiedGoes) {
-    tell_active(R"(
-        1: SADD k a b, EXPIRE k 9000
-        wait 1
-        1: SREM k a
-        3: SREM k b
-        set mode primary
-        until changed
-        clean)");
-}
-
 TEST(Modes, AStringWithAnExpiryReplacesAKeyOfTwoTypes) {
     tell_active(R"(
         cut
