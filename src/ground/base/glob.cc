@@ -180,7 +180,8 @@ bool Glob::run_automaton(ByteView text, std::size_t pieces) const {
         if (carry != 0) {
             state[++last] = carry;
         }
-        if (state[first] == 0 && ++first > last) {
+        first += state[first] == 0 ? 1 : 0;
+        if (first > last) {
             return false;
         }
     }
