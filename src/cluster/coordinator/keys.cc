@@ -41,7 +41,7 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
         partitions.push_back(parts_.directory().find(group)->slots);
     }
     if (partitions.empty()) {
-        return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
+        return std::unexpected(route(keyspace, {}).error());
     }
     std::ranges::sort(partitions, {}, &model::SlotRange::from);
     return partitions;

@@ -30,7 +30,10 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     const directory::Keyspace* found = directory.find(keyspace);
     const auto group = directory.branch_of(keyspace, slot);
     if (found == nullptr || !group) {
-        return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
+        // The copy is empty while its replica loads a snapshot, or is replaced.
+        return directory.exists()
+                   ? base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace))
+                   : base::fail(Errc::kRetry, "this node is reading the directory again");
     }
     if (found->is_opening) {
         return base::fail(Errc::kRetry, "the prefix is being given to '" + found->name + "'");
