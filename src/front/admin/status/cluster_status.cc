@@ -418,10 +418,10 @@ Verdict verdict_on(const ClusterStatus& status) {
           stopped_commit_waits(status), waiting_homes(status), missing_replicas(status, overview),
           ahead}) {
         if (!wrong.empty()) {
-            return {.healthy = false,
-                    .text = wrong + (ahead.empty() || wrong == ahead ? "" : " " + ahead) +
-                            (modes.empty() ? "" : " Meanwhile " + modes + ".") +
-                            forgotten_writes(status)};
+            std::string text = wrong;
+            text += ahead.empty() || wrong == ahead ? "" : " " + ahead;
+            text += modes.empty() ? "" : fmt::format(" Meanwhile {}.", modes);
+            return {.healthy = false, .text = text + forgotten_writes(status)};
         }
     }
     if (status.leaderless > 0) {
