@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Three real regions forget writes, and a change of their directory. Exit code 1 on failure.
 
-One region is down while the others take writes. Then one of those starts on an older copy of its disk, and the
-other, the witness, dies. It returns after the first two have gone on together (decisions 63 and 67).
+One region is down while the others take writes. Then one of those starts on an older copy of its disk, and
+the other, the witness, dies. It returns after the first two have gone on together (decisions 63 and 67).
 
     tests/system/forgotten.py failover    the region that was down is a home, so its failover is forgotten
     tests/system/forgotten.py order       the deletion of a user is forgotten too
@@ -21,7 +21,8 @@ KEYSPACES = {"shop": "regions=asia-pac,us-east,eu-west standby=us-east", "names"
 
 def write_in_each(node, key):
     for name in KEYSPACES:
-        wait(f"{name} takes {key}", lambda: http(node.http, f"/v1/kv/{name}/{key}-{name}", b"v")[0] in (200, 201, 204))
+        wait(f"{name} takes {key}",
+             lambda: http(node.http, f"/v1/kv/{name}/{key}-{name}", b"v")[0] in (200, 201, 204))
 
 
 def has_in_each(node, key):
@@ -33,7 +34,7 @@ def forget(witness, forgetter, laggard, has_order):
         distkv(f"127.0.0.1:{witness.http}", f"keyspace create {name} partitions=1 {settings}")
     must(Redis(witness.resp).ask(["ACL", "SETUSER", "eve"]) == "+OK", "no user was made")
     write_in_each(witness, "early")
-    wait("all have the first writes", lambda: has_in_each(forgetter, "early") and has_in_each(laggard, "early"))
+    wait("all have the writes", lambda: has_in_each(forgetter, "early") and has_in_each(laggard, "early"))
     forgetter.kill()
     laggard.kill()
     old_disk = shutil.copytree(forgetter.data, forgetter.data.with_name("old"))
@@ -54,8 +55,8 @@ def forget(witness, forgetter, laggard, has_order):
 
 def failover(witness, _forgetter, laggard):
     for name in KEYSPACES:
-        wait(f"the write to {name} is an orphan", lambda: f"lost-{name}" in says(laggard.http, "orphans list"))
-        wait("status names the loss", lambda: f"'{name}' has lost writes" in says(laggard.http, "cluster status"))
+        wait(f"the write to {name} is listed", lambda: f"lost-{name}" in says(laggard.http, "orphans list"))
+        wait("status says so", lambda: f"'{name}' has lost writes" in says(laggard.http, "cluster status"))
     wait("the witness follows again", lambda: has_in_each(witness, "later"))
     expect("no later write is an orphan", "later-" not in says(laggard.http, "orphans list"))
 
