@@ -285,7 +285,8 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
 model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
                                      time::Hlc at) const {
-    const bool spans_regions = state.has_branches || state.is_global;
+    const bool spans_regions =
+        state.has_branches || (state.is_global && !MUTANT(partition_lets_join_a_lone_log));
     const bool begins_tenure = spans_regions && !leading.writes.has_begun_tenure_ &&
                                options_.feature_level() >= model::kFeatureLevel2;
     return {.feature_level = begins_tenure ? model::kFeatureLevel2 : 1U,
