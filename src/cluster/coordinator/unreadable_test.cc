@@ -54,7 +54,7 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
 // Returns the error that a client of node 1 gets for these operations if node 2 sends `answer`.
 Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
               std::vector<Bytes>* questions = nullptr, model::ProposalId id = {},
-              bool drops_keyspace = false) {
+              bool forgets_directory = false) {
     std::optional<Errc> heard;
     model::KeyspaceId keyspace;
     directory::State directory = directory_of_two(keyspace);
@@ -99,7 +99,7 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
                         if (questions != nullptr) {
                             questions->push_back(std::move(question));
                         }
-                        if (drops_keyspace) {
+                        if (forgets_directory) {
                             directory = {};
                         }
                         co_return answer;
@@ -121,9 +121,9 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
 const std::vector<model::Op> kWrite{{.key = "k", .action = model::Set{.value = "v"}}};
 const std::vector<model::Op> kRead{{.key = "k", .action = model::Get{}}};
 
-TEST(Coordinator, AWriteStaysInDoubtWhenItsKeyspaceGoes) {
-    EXPECT_EQ(error_of(kWrite, "?", nullptr, {}, /*drops_keyspace=*/true), Errc::kUnknown);
-    EXPECT_EQ(error_of(kRead, "?", nullptr, {}, /*drops_keyspace=*/true), Errc::kNotFound);
+TEST(Coordinator, AWriteStaysInDoubtWhileTheDirectoryIsReadAgain) {
+    EXPECT_EQ(error_of(kWrite, "?", nullptr, {}, /*forgets_directory=*/true), Errc::kUnknown);
+    EXPECT_EQ(error_of(kRead, "?", nullptr, {}, /*forgets_directory=*/true), Errc::kRetry);
 }
 
 TEST(Coordinator, AnAnswerThatCannotBeReadSaysNothing) {
