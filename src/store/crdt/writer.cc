@@ -70,7 +70,8 @@ Effect clear_up_to_now(const KeyState& state, const Header& header, const Writer
     return own;
 }
 
-// Returns the writes that have created the key. Several regions may have done so at once.
+// Returns the writes that have created the key. Several regions may have done so at once. Of a
+// region that has only added elements, it names one such write.
 model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) {
     model::VersionVector begun;
     const Header header = header_of(state);
@@ -79,6 +80,14 @@ model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) 
     } else if (header.any_setting_lives) {
         for (const OwnedSetting& one : living_settings(state)) {
             begun.join(one.setting.begun);
+        }
+        // An element may have come from a region that is still in an earlier life, and will let it
+        // expire.
+        for (const auto& [origin, stamp] : state.summary.written.entries()) {
+            if (!begun.empty() && begun.of(origin) == time::Hlc{} &&
+                origin != model::kLocalOrigin && !header.cleared.covers({stamp, origin})) {
+                begun.raise({stamp, origin});
+            }
         }
     } else if (const Effect* const set = winner(state.group(Tag::kRegister), header)) {
         begun.raise(set->cell.dot);

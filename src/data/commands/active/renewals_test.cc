@@ -287,6 +287,19 @@ TEST_F(Lives, AKeyThatAClientHasMadeAnewDoesNotGetTheRenewedDeadline) {
     }
 }
 
+TEST_F(Lives, ARenewalKeepsAnElementThatCameFromAnEarlierLife) {
+    share("SADD k old, EXPIRE k 10");
+    run(a, "DEL k, SADD k new");
+    run(b, "SADD k seen");
+    a.merge_from(b, SIZE_MAX);
+    run(a, "EXPIRE k 100");
+    wait(20s);
+    run(b, "SADD k late");
+    heal();
+    expect("SMISMEMBER k old new seen late", "0 1 1 1");
+    expect_logged({"expired seen="});
+}
+
 TEST_F(Lives, TheWindowsOfARateLimiterAreNoRenewals) {
     for (int window = 0; window < 4; ++window) {
         wait(11s);
