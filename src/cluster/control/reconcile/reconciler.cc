@@ -37,13 +37,25 @@ std::vector<Duty> duties_here(const directory::State& state, const world::World&
     return here;
 }
 
-// An old disk may take a group's only replica back to a time when it had other voters. They are
-// destroyed, so it can never be elected. If it only follows a home, a new copy loses nothing.
-bool is_stranded(const directory::State& state, const Duty& duty,
+// Among several replicas, one that only lags is brought up to date by a leader. So it waits while
+// there is one, or a node is down. It also waits for the home, in case a copy is needed.
+bool lacks_leader_though_all_are_up(const Probes& probes, GroupId group,
+                                    const directory::Branch& branch) {
+    return probes.leader_of(group) == base::NodeId{} &&
+           probes.leader_of(branch.follows) != base::NodeId{} &&
+           std::ranges::all_of(branch.replicas,
+                               [&](const auto& at) { return probes.is_up(at.second.node); });
+}
+
+// Old disks may take a group's replicas back to a time when it had other voters. Those are
+// destroyed, so it can elect nobody. If it only follows a home, a new copy loses nothing.
+bool is_stranded(const directory::State& state, const Probes& probes, const Duty& duty,
                  const multiraft::GroupView& here) {
     const directory::Branch* const branch = state.find(duty.group);
     if (branch == nullptr || branch->is_home() || branch->is_active ||
-        branch->replicas.size() != 1 || branch->replicas.begin()->second.lost ||
+        !branch->replicas.contains(duty.replica) || branch->replicas.at(duty.replica).lost ||
+        (branch->replicas.size() > 1 &&
+         !lacks_leader_though_all_are_up(probes, duty.group, *branch)) ||
         duty.task == directory::Task::kDestroy || here.replica != duty.replica) {
         return false;
     }
@@ -141,7 +153,8 @@ bool Reconciler::is_lost(GroupId group) const {
 // when the duties were listed has not been destroyed since.
 Task<Result<void>> Reconciler::fulfil(Duty duty) {
     if (const multiraft::GroupView* const here = host_.find(duty.group);
-        here != nullptr && client_.is_fresh() && is_stranded(client_.state(), duty, *here)) {
+        here != nullptr && client_.is_fresh() &&
+        is_stranded(client_.state(), probes_, duty, *here)) {
         static_cast<void>(CO_TRY(co_await submit(directory::ReplicaLost{
             .group = duty.group, .replica = duty.replica, .node = world_.node()})));
         co_return Result<void>();

@@ -178,9 +178,10 @@ TEST(ClusterRunLong, SeedsThatOnceShowedABugShowNoneNow) {
 }
 
 TEST(ClusterRunLong, MixedSeedsThatOnceShowedABugShowNoneNow) {
-    expect_correct(mixed_run(31));   // A restore got its home in a dead region.
-    expect_correct(mixed_run(75));   // A new home restarted, and resigned as if its disk were old.
-    expect_correct(mixed_run(132));  // A replica on an old disk waited for destroyed voters.
+    expect_correct(mixed_run(31));    // A restore got its home in a dead region.
+    expect_correct(mixed_run(75));    // A new home restarted, and resigned as if its disk were old.
+    expect_correct(mixed_run(132));   // A replica on an old disk waited for destroyed voters.
+    expect_correct(mixed_run(4767));  // So did all three replicas of a region.
 }
 
 TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
