@@ -62,7 +62,8 @@ def failover(witness, _forgetter, laggard):
 
 
 def order(witness, forgetter, laggard):
-    expect("the witness stops, with the code that systemd does not restart", witness.process.wait(PATIENCE) == 2)
+    expect("the witness stops, with the code that systemd does not restart",
+           witness.process.wait(PATIENCE) == 2)
     expect("it says why", "keeps its data" in witness.log.read_text())
     wait("status names it", lambda: "They are still on node 1" in says(laggard.http, "cluster status"))
     forgetter.kill()
@@ -72,7 +73,8 @@ def order(witness, forgetter, laggard):
     wait("there is a plan", lambda: "--confirm" in says(witness.http, "cluster recover"))
     code = re.search(r"--confirm \w+", says(witness.http, "cluster recover"))[0]
     distkv(f"127.0.0.1:{witness.http}", f"cluster recover {code}")
-    wait("it is a cluster of its own", lambda: http(witness.http, "/v1/kv/shop/lost-shop?level=strong")[0] == 200)
+    wait("it is a cluster of its own",
+         lambda: http(witness.http, "/v1/kv/shop/lost-shop?level=strong")[0] == 200)
 
 
 def main():
