@@ -47,8 +47,8 @@ bool lacks_leader_though_all_are_up(const Probes& probes, GroupId group,
                                [&](const auto& at) { return probes.is_up(at.second.node); });
 }
 
-// Old disks may take a group's replicas back to a time when it had other voters. Those are
-// destroyed, so it can elect nobody. If it only follows a home, a new copy loses nothing.
+// Old disks may take a group's replicas back to a time when the group had other voters. Those are
+// destroyed, so the group cannot elect a leader. A branch that follows a home can be copied anew.
 bool is_stranded(const directory::State& state, const Probes& probes, const Duty& duty,
                  const multiraft::GroupView& here) {
     const directory::Branch* const branch = state.find(duty.group);
