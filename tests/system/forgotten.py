@@ -16,7 +16,7 @@ import tempfile
 
 from real_nodes import PATIENCE, Redis, distkv, expect, http, must, says, start_regions, wait
 
-KEYSPACES = {"shop": "regions=asia-pac,us-east,eu-west standby=us-east", "names": "mode=global"}
+KEYSPACES = {"shop": "regions=asia-pac,us-east,eu-west standby=us-east", "names": "mode=global journal=1h"}
 
 
 def write_in_each(node, key):
@@ -40,6 +40,8 @@ def forget(witness, forgetter, laggard, has_order):
     old_disk = shutil.copytree(forgetter.data, forgetter.data.with_name("old"))
     forgetter.start()
     write_in_each(witness, "lost")
+    place = witness.data.with_name("backup")
+    distkv(f"127.0.0.1:{witness.http}", f"backup run {place} --keyspace names")
     if has_order:
         must(Redis(witness.resp).ask(["ACL", "DELUSER", "eve"]) == ":1", "the user was not deleted")
     write_in_each(witness, "last")  # By now the witness has stored that the writes before are committed.
@@ -59,6 +61,9 @@ def failover(witness, _forgetter, laggard):
         wait("status says so", lambda: f"'{name}' has lost writes" in says(laggard.http, "cluster status"))
     wait("the witness follows again", lambda: has_in_each(witness, "later"))
     expect("no later write is an orphan", "later-" not in says(laggard.http, "orphans list"))
+    must(Redis(laggard.resp).ask(["ACL", "DELUSER", "eve"]) == ":1", "the user was not deleted")
+    wait("the witness hears of changed users",
+         lambda: "eve" not in str(Redis(witness.resp).ask(["ACL", "USERS"])))
 
 
 def order(witness, forgetter, laggard):

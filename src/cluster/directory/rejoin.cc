@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "directory/backup_notes.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -22,6 +23,9 @@ bool is_one_of(const Command& command) {
 
 // A new kind of command is a decision, until it is shown to be safe to forget.
 bool is_decision(const Command& command) {
+    if (const auto* const change = std::get_if<ChangeSettings>(&command)) {
+        return !only_notes_backups(*change);
+    }
     const bool ends_with_its_epoch =
         is_one_of<FailOver, MoveHome, SetStandbys, GiveUpCut, FollowSun, Rejoin>(command);
     const bool comes_again_if_needed = is_one_of<UpdateMember, Activate, SetDirectoryVoters,

@@ -1,6 +1,7 @@
 // The named settings that the whole cluster shares.
 #include <algorithm>
 
+#include "directory/backup_notes.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -10,7 +11,13 @@ base::Result<Answer> State::run(const ChangeSettings& command) {
     if (std::ranges::find(done, command.id) != done.end()) {
         return Answer{};
     }
+    const std::uint64_t version = contents_.settings.version;
     TRY(contents_.settings.change(command.changes));
+    // A node takes new users only from a higher version. If a note counted and was forgotten
+    // (rejoin.cc), a node that had seen it would miss the next change of a user.
+    if (cluster().feature_level >= model::kFeatureLevel2 && only_notes_backups(command)) {
+        contents_.settings.version = version;
+    }
     if (done.size() == kSettingsCommandsMax) {
         done.erase(done.begin());
     }
