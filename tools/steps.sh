@@ -339,6 +339,7 @@ step_bad_disks_3() { bad_disks 3; }
 step_forgotten() {
     timeout 240 tests/system/forgotten.py failover
     timeout 240 tests/system/forgotten.py order
+    timeout 240 tests/system/forgotten.py position
 }
 
 step_operations() {

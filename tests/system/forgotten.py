@@ -6,11 +6,13 @@ the other, the witness, dies. It returns after the first two have gone on togeth
 
     tests/system/forgotten.py failover    the region that was down is a home, so its failover is forgotten
     tests/system/forgotten.py order       the deletion of a user is forgotten too
+    tests/system/forgotten.py position    the old disk is a home's, whose log grows as long as before
 """
 import contextlib
 import pathlib
 import re
 import shutil
+import signal
 import sys
 import tempfile
 
@@ -82,12 +84,48 @@ def order(witness, forgetter, laggard):
          lambda: http(witness.http, "/v1/kv/shop/lost-shop?level=strong")[0] == 200)
 
 
+def position(witness, home, _third):
+    """The witness takes over, and must not believe that it has the home's later writes.
+
+    A restart adds a few entries of its own. So each keyspace forgets another number of writes.
+    """
+    forgets = {f"shop{count}": count for count in range(1, 9)}
+
+    def write(name, key, times):
+        link = Redis(home.resp)
+        wait(f"{name} is known", lambda: link.ask(["SELECT", name]) == "+OK")
+        for _ in range(times):
+            wait(f"{name} takes {key}", lambda: link.ask(["SET", key, "v"]) == "+OK")
+        return link
+
+    for name in forgets:
+        distkv(f"127.0.0.1:{home.http}", f"keyspace create {name} partitions=1 regions=eu-west,us-east")
+        write(name, "early", 1)
+    home.process.send_signal(signal.SIGSTOP)
+    old_disk = shutil.copytree(home.data, home.data.with_name("old"))
+    home.process.send_signal(signal.SIGCONT)
+    for name, count in forgets.items():
+        write(name, "forgotten", count)
+    witness.kill()
+    home.kill()
+    shutil.rmtree(home.data)
+    old_disk.rename(home.data)
+    home.start()
+    home.wait_until_ready()
+    sessions = {name: write(name, "later", 2) for name in forgets}
+    witness.start()
+    for name, link in sessions.items():
+        wait("the write is listed", lambda: "later" in says(home.http, f"orphans list --keyspace {name}"))
+        expect(f"its session hears of the loss in {name}", link.ask(["GET", "later"]).startswith("-LOST"))
+
+
 def main():
-    cases = {case.__name__: case for case in (failover, order)}
+    cases = {case.__name__: case for case in (failover, order, position)}
     must(sys.argv[1:2] and sys.argv[1] in cases, __doc__)
     with contextlib.ExitStack() as stack:
         nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
-        forget(*nodes, has_order=sys.argv[1] == "order")
+        if sys.argv[1] != "position":
+            forget(*nodes, has_order=sys.argv[1] == "order")
         cases[sys.argv[1]](*nodes)
 
 

@@ -312,7 +312,12 @@ std::optional<time::Hlc> Replicator::add_promises(Part& part) {
     part.asks_permission = acknowledged.has_value();
     part.acknowledged = acknowledged.value_or(time::Hlc{});
     const bool is_last = record.mark.at.index == part.what.until;
-    part.is_all = is_last && parts_.partitions.standbys.has_permission(source) &&
+    // After a start on an old disk, the branch may have other writes up to the same position. A
+    // part without writes does not show that, so the branch would believe that it has all of ours,
+    // and date its loss too late if it takes over. So promise nothing until a receipt has agreed.
+    const Target& target = targets_.at(part.group);
+    const bool has_agreed = target.caught_up || target.closed == record.seen.newest();
+    part.is_all = is_last && has_agreed && parts_.partitions.standbys.has_permission(source) &&
                   parts_.host.is_current(source);
     if (part.is_all) {
         const partition::Recency::Closing closing = parts_.partitions.recency.close(source);
@@ -398,7 +403,7 @@ void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, T
         standing.taken < std::max<std::uint64_t>(1, source->now().state.home_since)) {
         return;
     }
-    if (sent.last && standing.taken >= sent.until) {
+    if (sent.last && standing.taken >= sent.until && standing.newest >= *sent.last) {
         target.current_at = std::max(target.current_at, sent.at);
         target.caught_up = true;
         target.pinned_lag_max = 0;
