@@ -67,6 +67,22 @@ bool misses_string(const OwnedSetting& one, const KeyState& state, const Header&
                                                                 : one.dot() < set->dot;
 }
 
+// A region that is cut off while the feature level rises goes on without marking lives. If it has
+// deleted the key, it may have made a new one, and has written no setting to protect that. So its
+// deletion counts as one that hands on no deadline, until another write has seen it.
+bool has_unmarked_end(const KeyState& state, std::span<const OwnedSetting> all,
+                      const Header& header) {
+    return std::ranges::any_of(state.group(Tag::kHeader), [&](const Effect& each) {
+        const model::Dot dot = each.cell.dot;
+        const auto marks_it = [&dot](const OwnedSetting& one) {
+            return one.setting.marks_lives && one.dot() == dot;
+        };
+        return dot.origin.is_active() && std::ranges::none_of(all, marks_it) &&
+               setting_lives({dot.origin, {.kind = Setting::Kind::kEnded, .set = dot.hlc}}, all,
+                             header);
+    });
+}
+
 // A setting that misses the string cannot give it a deadline: a plain SET must not die by a
 // concurrent EXPIRE. But it can put one off, since APPEND and KEEPTTL write the old deadline again.
 void join_expiry(Header& header, std::span<const OwnedSetting> settings, const KeyState& state) {
@@ -90,6 +106,9 @@ void join_expiry(Header& header, std::span<const OwnedSetting> settings, const K
         return;
     }
     header.is_inherited = !longest_ms;
+    if (header.is_inherited && has_unmarked_end(state, settings, header)) {
+        inherited_ms = UINT64_MAX;
+    }
     header.newest_setting = newest;
     if (const std::uint64_t ms = longest_ms.value_or(inherited_ms); ms != UINT64_MAX) {
         header.expires_ms = ms;

@@ -7,6 +7,7 @@
 #include "crdt/merge.h"
 #include "crdt/types/sibling_values.h"
 #include "crdt/void_cell.h"
+#include "model/feature_level.h"
 #include "model/hidden.h"
 #include "partition/active/cell_walk.h"
 #include "storage/version_walk.h"
@@ -284,6 +285,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
             return base::fail(base::Errc::kRetry, "the branch must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
+        keys.branch().marks_lives = replicas_.options().feature_level() >= model::kFeatureLevel2;
         for (const auto& [name, what] : walk.found) {  // An error spoils the workspace.
             if (const auto key = keys.open(name)) {
                 static_cast<void>(std::visit(

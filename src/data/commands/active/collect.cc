@@ -104,6 +104,12 @@ Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const Versi
     }
     // The memory tier may still have a dead amount that a primary keyspace has left to be trimmed.
     TRY(collect(keys, key, crdt::Field{.tag = Tag::kCount}, settled));
+    // A region that has not heard of feature level 2 replaces the end of a life only while it has
+    // that setting. Without it, a new key would inherit the deadline in the regions that still do.
+    const auto marks = [](const crdt::OwnedSetting& one) { return one.setting.marks_lives; };
+    if (!keys.branch().marks_lives && std::ranges::any_of(crdt::settings_of(key.core), marks)) {
+        return {};
+    }
     const KeyState bare = bare_core(key.core, remains, settled);
     storage::KeyChange change{.name = key.name};
     while (key.core.all().size() > bare.all().size()) {  // Headers sort first, and go together.

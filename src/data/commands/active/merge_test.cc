@@ -53,7 +53,8 @@ void merge_at_random(std::uint64_t seed) {
         const std::size_t here = rng.below(3);
         const std::size_t other = (here + 1 + rng.below(2)) % 3;
         MergingRegion& region = regions[here];
-        region.marks_lives = seed % 4 != 0 || steps < 40;  // The feature level rises.
+        // The feature level rises, in one region after the other.
+        region.marks_lives = seed % 4 != 0 || steps < 30 * here + 10;
         region.check_litter();
         if (rng.below(8) == 0) {
             region.restore();

@@ -139,6 +139,7 @@ struct MergingRegion {
     void collect_all(const VersionVector& settled) {
         with_workspace(model::kLocalOrigin, [&](Workspace& workspace) {
             OpenKey& key = *workspace.open("k").value();
+            workspace.branch().marks_lives = marks_lives;
             Remains remains;
             for (const auto& [field, cell] : keys["k"].all()) {
                 if (crdt::is_void({field, cell})) {

@@ -59,7 +59,8 @@ Result<void> write_note(Workspace& keys, OpenKey& key, const RenewalNote& note) 
     storage::KeyChange change{.name = key.name, .effects = {cell}};
     if (const crdt::Cell* const before = key.core.find(cell.field)) {
         change.superseded.push_back({cell.field, before->dot});
-    } else {
+    }
+    if (!crdt::has_renewal(key.core)) {  // A dropped note leaves an empty cell until it is trimmed.
         ++keys.branch().renewals_added;
     }
     key.core.put(cell);

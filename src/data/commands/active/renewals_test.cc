@@ -105,6 +105,34 @@ TEST_F(Lives, ANewKeyDoesNotGetTheDeadlineOfTheOldOne) {
     }
 }
 
+// B is cut off while the feature level rises, so it still writes as release 1.0 does.
+TEST_F(Lives, AKeyThatIsMadeAnewAtTheOldLevelInheritsNoDeadline) {
+    b.marks_lives = false;
+    for (const char* const end : {"DEL k", "LPOP k"}) {
+        for (const char* const again : {"DEL k, RPUSH k new", "DEL k, INCR k", "RPUSH k new"}) {
+            SCOPED_TRACE(fmt::format("{} beside {}", end, again));
+            share("DEL k, RPUSH k old, EXPIRE k 10");
+            run(a, end);
+            wait(20s);
+            run(b, again);
+            heal();
+            expect("TTL k", "-1");
+        }
+    }
+}
+
+TEST_F(Lives, ARegionAtTheOldLevelDoesNotCollectTheEndOfALife) {
+    b.marks_lives = false;
+    share("INCR k, EXPIRE k 10, DEL k");
+    for (int walk = 0; walk < 2; ++walk) {
+        b.collect_all(b.seen);
+        b.trim();
+    }
+    run(b, "RPUSH k new");
+    exchange();
+    expect("TTL k", "-1");
+}
+
 TEST_F(Lives, AWriteJoinsTheLifeThatItFinds) {
     share("INCR k");
     run(a, "EXPIRE k 10");
