@@ -32,7 +32,7 @@ import time
 
 import golden
 import histories
-from real_nodes import (PATIENCE, PROGRAM, REGIONS, Redis, distkv, expect, http, must, start_nodes,
+from real_nodes import (PATIENCE, PROGRAM, REGIONS, Redis, distkv, expect, http, must, says, start_nodes,
                         start_regions, wait)
 
 FIRST_LEVEL, MADE_UP_LEVEL = 1, 200
@@ -360,6 +360,9 @@ class Upgrade:
                    sorted(keys) == sorted(link.ask(["KEYS", "*"])[1:]))
             distkv(f"127.0.0.1:{restorer.http}", f"keyspace drop {copy} --yes")
 
+    def makes_a_base(self, place):
+        return "full" in says(self.nodes[0].http, f"backup run {place} --keyspace {FOLLOWED}")
+
     def return_too_late(self, node):
         new = self.runs[node]
         wait("the node remembers the level",
@@ -433,6 +436,8 @@ def main(stack, folder, old_program=None):
     with upgrade.phase("They go back"):
         for node in reversed(nodes):
             upgrade.replace(node, old)
+    expect("a backup begins through the old program", upgrade.makes_a_base(folder / "backup"))
+    expect("it goes on", not upgrade.makes_a_base(folder / "backup"))
     with upgrade.phase(f"They are upgraded for good, to level {new.level}"):
         for node in nodes:
             upgrade.replace(node, new)
@@ -440,6 +445,8 @@ def main(stack, folder, old_program=None):
                 upgrade.back_up_and_restore(nodes[0], nodes[-1])
                 upgrade.back_up_and_restore(nodes[-1], nodes[0])
         upgrade.return_too_late(nodes[1])
+    if old_program:
+        expect("the base from release 1.0 is replaced", upgrade.makes_a_base(folder / "backup"))
     upgrade.check.judge()
     expect("each program has been the home of the other", upgrade.met >= {(True, False), (False, True)})
     try_the_judges(upgrade)

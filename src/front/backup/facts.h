@@ -26,12 +26,14 @@ struct Facts {
     std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
     // All that any run has found, also those that are not saved here.
     std::vector<Child> children = {};
-    std::string cluster = {};  // The id of the one that it was read from.
-    bool is_outdated = false;  // Its children have changed, or release 1.0 has made its base.
+    std::string cluster = {};       // The id of the one that it was read from.
+    bool is_outdated = false;       // Its children have changed, or release 1.0 has made its base.
+    bool is_from_old_node = false;  // A node of release 1.0 has served its base.
 
     admin::Fields fields() {
         return {admin::maybe({"omitted", omitted}), admin::maybe({"cluster", cluster}),
-                admin::maybe({"children", children}), admin::maybe({"is_outdated", is_outdated})};
+                admin::maybe({"children", children}), admin::maybe({"is_outdated", is_outdated}),
+                admin::maybe({"is_from_old_node", is_from_old_node})};
     }
 
     // A manifest of release 1.0 has none.

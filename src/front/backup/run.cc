@@ -66,7 +66,9 @@ public:
 private:
     Task<Result<void>> run() {
         const std::string& name = options_.keyspace;
-        settings_ = CO_TRY(co_await calls_.settings_of(name));
+        const auto words = CO_TRY(co_await calls_.ask(admin::kGetKeyspaceSettings, {name}));
+        settings_ = words.settings;
+        has_old_node_ = !words.children;
         if (value_in(settings_, "access") == "closed") {
             co_return base::fail(Errc::kInvalid,
                                  "it has access=closed, so it may be half filled; let its restore "
@@ -191,7 +193,7 @@ private:
                 note("gets a new base: the changes have outgrown the old one.");
             } else if (!facts_.omitted.empty()) {
                 note("gets a new base: the old one is not whole.");
-            } else if (facts_.is_outdated) {
+            } else if (facts_.is_outdated || (facts_.is_from_old_node && !has_old_node_)) {
                 note("gets a new base: the old one has other children, or is of release 1.0.");
             } else if (last->from.physical() < options_.oldest) {
                 note("gets a new base: the old one is older than --keep.");
@@ -276,6 +278,7 @@ private:
         const std::uint64_t stored_before = before.stored_bytes;
         const time::Hlc until_before = before.until;
         facts_ = Facts::of(before);
+        facts_.is_from_old_node |= has_old_node_ && before.cursor.empty();
         lacking_packs_.clear();
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
@@ -394,7 +397,8 @@ private:
     const RunOptions options_;
     const Teller& teller_;
     Settings settings_;
-    Facts facts_;  // Of the backup that is being written, or was written last.
+    bool has_old_node_ = false;  // Release 1.0 leaves escrow counters out, and does not say so.
+    Facts facts_;                // Of the backup that is being written, or was written last.
     PackKeeper packs_{archive_, options_.events_from};
     std::set<std::string> lacking_packs_;  // Those that `facts_` has named.
     std::string owner_;                    // The cluster of the last backup. Empty: any may go on.
