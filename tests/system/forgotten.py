@@ -117,6 +117,7 @@ def position(witness, home, _third):
     for name, link in sessions.items():
         wait("the write is listed", lambda: "later" in says(home.http, f"orphans list --keyspace {name}"))
         expect(f"its session hears of the loss in {name}", link.ask(["GET", "later"]).startswith("-LOST"))
+        expect("status names it", f"'{name}' may have lost writes" in says(home.http, "cluster status"))
 
 
 def main():

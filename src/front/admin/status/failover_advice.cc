@@ -109,17 +109,21 @@ std::string narrow_spans(const directory::State& state) {
 
 std::string forgotten_writes(const ClusterStatus& status) {
     const auto is_news = [&](const directory::Failover& one) {
-        return one.is_of_forgotten_writes() &&
+        return one.cause == directory::FailoverCause::kOldDisk && one.lossy > 0 &&
                status.now < one.decided.ahead_by(std::chrono::days(1));
     };
     std::string text;
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
         if (keyspace.state == directory::KeyspaceState::kActive &&
             std::ranges::any_of(keyspace.failovers, is_news)) {
+            // A home that was deposed has lost writes only if it took some after its start.
+            const bool is_sure = std::ranges::any_of(keyspace.failovers, [&](const auto& one) {
+                return is_news(one) && one.is_of_forgotten_writes();
+            });
             text += fmt::format(
-                " Keyspace '{}' has lost writes, because a node was started on an old disk: see "
+                " Keyspace '{}' {} lost writes, because a node was started on an old disk: see "
                 "`distkv failover report` and `distkv orphans list`.",
-                keyspace.name);
+                keyspace.name, is_sure ? "has" : "may have");
         }
     }
     return text;
