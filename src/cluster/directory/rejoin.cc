@@ -10,7 +10,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
-#include "directory/backup_notes.h"
+#include "directory/settings/backup_notes.h"
 #include "directory/state.h"
 
 namespace distkv::directory {

@@ -1,7 +1,7 @@
 // The named settings that the whole cluster shares.
 #include <algorithm>
 
-#include "directory/backup_notes.h"
+#include "directory/settings/backup_notes.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
