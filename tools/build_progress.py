@@ -30,6 +30,7 @@ def cost_of(command, source):
         return SECONDS_FOR_A_PRECOMPILED_HEADER
     files = [source, *re.findall(r'^#include "(/.*\.cc)"$', source.read_text(), re.MULTILINE)]
     way = "unoptimised" if " -O0 " in command else "optimised"
+    files = filter(os.path.exists, files)  # Ninja has yet to notice a file that was moved or deleted.
     return SECONDS_FOR_A_UNIT + SECONDS_FOR_A_KILOBYTE[way] * sum(map(os.path.getsize, files)) / 1000
 
 
