@@ -406,7 +406,9 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
     return "";
 }
 
-Verdict verdict_on(const ClusterStatus& status) {
+namespace {
+
+Verdict verdict_on_the_present(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     const std::string modes = changes_of_mode(status.directory);
     const std::string ahead = stamps_ahead(status);  // It may last for days, and hides nothing.
@@ -421,7 +423,7 @@ Verdict verdict_on(const ClusterStatus& status) {
             std::string text = wrong;
             text += ahead.empty() || wrong == ahead ? "" : " " + ahead;
             text += modes.empty() ? "" : fmt::format(" Meanwhile {}.", modes);
-            return {.healthy = false, .text = text + forgotten_writes(status)};
+            return {.healthy = false, .text = text};
         }
     }
     if (status.leaderless > 0) {
@@ -462,8 +464,16 @@ Verdict verdict_on(const ClusterStatus& status) {
         }
     }
     return {.healthy = true,
-            .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "." +
-                    forgotten_writes(status)};
+            .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
+}
+
+}  // namespace
+
+// No other trouble may hide a loss.
+Verdict verdict_on(const ClusterStatus& status) {
+    Verdict verdict = verdict_on_the_present(status);
+    verdict.text += forgotten_writes(status);
+    return verdict;
 }
 
 }  // namespace distkv::admin
