@@ -175,7 +175,7 @@ step_torture() {
 # The same judge must catch nodes that ignore their writes in flight.
 step_torture_judge() {
     TMPDIR=$(mktemp -d) && export TMPDIR
-    PROGRAM=$PWD/build/planted/bin/distkv DISTKV_MUTANT=partition_ignores_overlay \
+    PROGRAM=$PWD/build/planted/bin/distkv DISTKV_MUTANT=partition_ignores_pending \
         timeout 120 tests/system/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
     grep -q "reached [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
     rm -r "$TMPDIR"
@@ -383,6 +383,7 @@ step_golden() { timeout 120 tests/system/golden.py; }
 step_torture_cores() { DISTKV_NODE_REACTORS=3 step_torture; }
 step_pairs() { timeout 1800 tests/system/pairs.py; }
 step_large() { timeout 600 tests/system/large.py; }
+step_instructions() { timeout 1200 tools/bench/instructions.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
 

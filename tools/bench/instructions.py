@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""How many instructions and allocations the plain commands take: one node, durable, under callgrind.
+"""Counts the instructions and allocations of common commands: one durable node, under callgrind.
 
-Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another distkv than build/distkv.
-16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
-counts. Then they get keys in the same way. MSET, MGET and DEL name each key once, four in a request,
-from four partitions. What an idle node does is subtracted. FOLDER gets callgrind.set,
-callgrind.get and so on, for `callgrind_annotate`. Needs valgrind (Debian's package), and
-three minutes of an idle machine. Run it with PYTHONPATH=tests/system. DISTKV_NODE_REACTORS sets
-the number of reactors.
+16 clients send 16 commands at a time. They use 10,000 keys, fields or members at random, with values of 100
+bytes, in the 64 partitions of the default keyspace. Removing the versions that they replace counts too. What
+an idle node does is subtracted. The kernel, table files and compactions are left out.
+
+The exit code is 1 if a count is a tenth above the recorded one. A function that has changed has lost its
+profile, so run `./dev train` before you trust a count. PROGRAM names another distkv than build/distkv.
 """
-import binascii
-import functools
+import argparse
+import contextlib
+import os
 import pathlib
 import random
 import re
@@ -18,141 +18,156 @@ import shutil
 import socket
 import subprocess
 import sys
+import tempfile
 import time
+import typing
 
+from bench_redis import SCRIPT, VALUE
 import real_nodes
 
-KEYS, CLIENTS, PIPELINE, REQUESTS = 30_000, 16, 16, 38_400
-WIDTH, SLOTS = 4, 16_384  # MSET, MGET and DEL name WIDTH keys.
-KEY = b"$16\r\n%016d\r\n"
-VALUE = b"$100\r\n" + b"v" * 100 + b"\r\n"
+KEYS, CLIENTS, PIPELINE, COMMANDS = 10_000, 16, 16, 10_240
 REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
 
 
-def run(clients, keys, request, answer):
-    """Each client sends its share, then all wait for the answers.
+class Work(typing.NamedTuple):
+    name: str
+    recorded: int  # Lower it when a change has made the command cheaper.
+    wanted: int
+    words: tuple   # {n} is the number of a key, and {any} a new random number.
+    reactors: int = 1
+    database: int = 0  # Database 1 has one partition.
 
-    `request` has room for one item of `keys`: a key, or a tuple of keys.
-    """
-    for at in range(0, len(keys), CLIENTS * PIPELINE):
-        shares = [keys[at + i * PIPELINE:at + (i + 1) * PIPELINE] for i in range(CLIENTS)]
+
+SET = ("SET", "key:{n}", VALUE)
+WORK = (Work("set", 30_400, 13_000, SET),
+        Work("get", 3_100, 3_300, ("GET", "key:{n}")),
+        Work("incr", 31_500, 15_000, ("INCR", "count:{n}")),
+        Work("hset", 21_700, 11_000, ("HSET", "hash", "field:{n}", VALUE)),
+        Work("lpush", 25_400, 13_000, ("LPUSH", "list", VALUE)),
+        Work("zadd", 75_000, 33_000, ("ZADD", "zset", "{any}", "member:{n}")),
+        Work("script", 65_400, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
+        Work("set-ex", 41_300, 15_600, ("SET", "cache:{n}", VALUE, "EX", "3600")),
+        Work("get-far", 10_900, 6_000, ("GET", "key:{n}"), reactors=16))
+
+
+def send(clients, words, numbers):
+    """Each client sends its share, and then all wait for their answers."""
+    scores = random.Random(len(numbers))
+    for at in range(0, len(numbers), CLIENTS * PIPELINE):
+        shares = [numbers[at + i * PIPELINE:at + (i + 1) * PIPELINE] for i in range(CLIENTS)]
         for client, share in zip(clients, shares):
-            client.write(b"".join(request % key for key in share))
+            for n in share:
+                filled = [word.format(n=f"{n:012}", any=scores.randrange(KEYS)).encode() for word in words]
+                client.write(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word)
+                                                                for word in filled))
             client.flush()
         for client, share in zip(clients, shares):
-            if (heard := client.read(len(answer) * len(share))) != answer * len(share):
-                sys.exit(f"a request failed: {heard}")
+            for _ in share:
+                if (heard := client.readline()).startswith(b"$100"):
+                    client.readline()
+                elif not heard.startswith((b"+", b":")):
+                    sys.exit(f"{words[0]} failed: {heard}")
 
 
-def set_all(clients, keys):
-    run(clients, keys, b"*3\r\n$3\r\nSET\r\n" + KEY + VALUE, b"+OK\r\n")
+class CountedNode:
+    def __init__(self, folder, reactors):
+        self.folder = folder
+        self.switch = folder / "slow"
+        self.switch.write_bytes(b"\0")
+        callgrind = ["env", f"LD_PRELOAD={folder}/slow_clock.so", f"SLOW_CLOCK={self.switch}",
+                     f"DISTKV_NODE_REACTORS={reactors}",
+                     "valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
+                     f"--callgrind-out-file={folder}/callgrind.out"]
+        self.node = real_nodes.Node(1, folder, folder / f"data{reactors}", real_nodes.free_ports(3), [],
+                                    enter=callgrind)
+
+    def connect(self, database):
+        clients = [socket.create_connection(("127.0.0.1", self.node.resp), 120).makefile("rwb", 1 << 16)
+                   for _ in range(CLIENTS)]
+        for client in clients:
+            send([client], ("SELECT", str(database)), [0])
+        return clients
+
+    @contextlib.contextmanager
+    def slowly(self):
+        with self.switch.open("r+b") as switch:
+            os.pwrite(switch.fileno(), b"\1", 0)
+            yield
+            os.pwrite(switch.fileno(), b"\0", 0)
+
+    def control(self, *words):
+        subprocess.run(["callgrind_control", *words, str(self.node.process.pid)], check=True,
+                       capture_output=True)
+
+    def count(self, name, work, seconds_after):
+        """Returns the instructions and allocations of the work, and of the seconds after it."""
+        with self.slowly():
+            self.control("-i", "on")
+            work()
+        time.sleep(seconds_after)
+        with self.slowly():
+            self.control("-i", "off")
+        before = set(self.folder.glob("callgrind.out*"))
+        self.control(f"--dump={name}")
+        dumped, = set(self.folder.glob("callgrind.out*")) - before
+        text = dumped.rename(self.folder / f"callgrind.{name}").read_text()
+        allocations = re.findall(r"^cfn=operator new\(.*\ncalls=(\d+)", text, re.MULTILINE)
+        return int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1]), sum(map(int, allocations))
+
+
+def measure(node, work):
+    """Returns the instructions and allocations of one command."""
+    reads = work.words[0] == "GET"
+    clients = node.connect(work.database)
+    send(clients, SET if reads else work.words, range(KEYS))
     time.sleep(REPLACED_GOES)
+    seconds = 0 if reads else REPLACED_GOES
+    numbers = random.Random(1).choices(range(KEYS), k=COMMANDS)
+    busy = node.count(work.name, lambda: send(clients, work.words, numbers), seconds)
+    idle = node.count(work.name + ".idle", lambda: None, seconds)
+    return [(used - anyway) / COMMANDS for used, anyway in zip(busy, idle)]
 
 
-def get_all(clients, keys):
-    run(clients, keys, b"*2\r\n$3\r\nGET\r\n" + KEY, VALUE)
-
-
-def spread_keys():
-    """Returns tuples of keys, one from each WIDTH-th of the slots. No key comes twice."""
-    ranges = [[] for _ in range(WIDTH)]
-    for key in random.Random(1).sample(range(KEYS), KEYS):
-        slot = binascii.crc_hqx(b"%016d" % key, 0) % SLOTS
-        ranges[slot * WIDTH // SLOTS].append(key)
-    return list(zip(*ranges))
-
-
-def mset_all(clients, keys):
-    run(clients, keys, b"*%d\r\n$4\r\nMSET\r\n" % (1 + 2 * WIDTH) + (KEY + VALUE) * WIDTH, b"+OK\r\n")
-    time.sleep(REPLACED_GOES)
-
-
-def mget_all(clients, keys):
-    run(clients, keys, b"*%d\r\n$4\r\nMGET\r\n" % (1 + WIDTH) + KEY * WIDTH,
-        b"*%d\r\n" % WIDTH + VALUE * WIDTH)
-
-
-def del_all(clients, keys):
-    run(clients, keys, b"*%d\r\n$3\r\nDEL\r\n" % (1 + WIDTH) + KEY * WIDTH, b":%d\r\n" % WIDTH)
-    time.sleep(REPLACED_GOES)
-
-
-def log_in(clients):
-    """From now on the clients are a user whose rules name commands, keys and a keyspace."""
-    rules = b"ACL SETUSER app on >pw keyspaces=default %R~other:* ~0000* +@all -@dangerous\r\n"
-    for client, line in [(clients[0], rules)] + [(client, b"AUTH app pw\r\n") for client in clients]:
-        client.write(line)
-        client.flush()
-        if (heard := client.readline()) != b"+OK\r\n":
-            sys.exit(f"{line} failed: {heard}")
-
-
-def counted(node, folder, name, work):
-    """Returns the process's instructions, allocations and locks during `work`, and the seconds taken."""
-    control = ["callgrind_control", str(node.process.pid)]
-    subprocess.run([*control, "-i", "on"], check=True, capture_output=True)
-    began = time.monotonic()
-    work()
-    took = time.monotonic() - began
-    subprocess.run([*control, "-i", "off"], check=True, capture_output=True)
-    before = set(folder.glob("callgrind.out*"))
-    subprocess.run([*control, f"--dump={name}"], check=True, capture_output=True)
-    dumped, = set(folder.glob("callgrind.out*")) - before
-    dumped = dumped.rename(folder / f"callgrind.{name}")
-    text = dumped.read_text()
-    allocations = re.findall(r"^cfn=operator new\(.*\ncalls=(\d+)", text, re.MULTILINE)
-    locks = re.findall(r"^cfn=pthread_mutex_lock.*\ncalls=(\d+)", text, re.MULTILINE)
-    instructions = int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1])
-    return instructions, sum(map(int, allocations)), sum(map(int, locks)), took
+def measure_all(folder, chosen):
+    """Prints the table, and returns the names of the counts that have grown."""
+    # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
+    subprocess.run(["strip", "-g", "-o", folder / "distkv", real_nodes.PROGRAM], check=True)
+    real_nodes.PROGRAM = folder / "distkv"
+    subprocess.run(["clang-19", "-O2", "-shared", "-fPIC", pathlib.Path(__file__).with_name("slow_clock.c"),
+                    "-o", folder / "slow_clock.so"], check=True)
+    print(f"{'':8}{'instructions':>14}{'recorded':>10}{'wanted':>10}{'allocations':>13}")
+    grown = []
+    for reactors in sorted({work.reactors for work in chosen}):
+        counted = CountedNode(folder, reactors)
+        counted.node.start()
+        try:
+            counted.node.wait_until_ready()
+            for work in (each for each in chosen if each.reactors == reactors):
+                instructions, allocations = measure(counted, work)
+                print(f"{work.name:8}{instructions:14,.0f}{work.recorded:10,}{work.wanted:10,}"
+                      f"{allocations:13.1f}", flush=True)
+                grown += [work.name] if instructions > 1.1 * work.recorded else []
+        finally:
+            counted.node.kill()
+    return grown
 
 
 def main():
-    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
-        sys.exit(__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--only", nargs="+", choices=[work.name for work in WORK])
+    parser.add_argument("--keep", metavar="FOLDER", help="keeps the profiles there, for callgrind_annotate")
+    options = parser.parse_args()
     if not shutil.which("valgrind"):
         sys.exit("valgrind is not installed: apt-get install valgrind")
-    folder = pathlib.Path(sys.argv[1]).resolve()
-    if folder.exists():
-        sys.exit(f"{folder} is there already: name a folder that is not")
-    folder.mkdir(parents=True)
-    # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
-    program = folder / "distkv"
-    subprocess.run(["strip", "-g", "-o", program, real_nodes.PROGRAM], check=True)
-    real_nodes.PROGRAM = program
-    # Each reactor starts chronyc now and then. Valgrind would copy the whole process for that.
-    subprocess.run(["clang-19", "-shared", "-x", "c", "-", "-o", folder / "no_spawn.so"], check=True,
-                   input=b"#include <errno.h>\nint posix_spawnp() { return ENOENT; }")
-    callgrind = ["env", f"LD_PRELOAD={folder}/no_spawn.so",
-                 "valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
-                 f"--callgrind-out-file={folder}/callgrind.out"]
-    node = real_nodes.Node(1, folder, folder / "data", real_nodes.free_ports(3), [], enter=callgrind)
-    node.start()
-    try:
-        node.wait_until_ready()
-        clients, users = ([socket.create_connection(("127.0.0.1", node.resp)).makefile("rwb")
-                           for _ in range(CLIENTS)] for _ in range(2))
-        set_all(clients, range(KEYS))
-        *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
-        single, spread = random.Random(1).choices(range(KEYS), k=REQUESTS), spread_keys()
-        counts = {}
-        for name, work, who, keys in (
-                ("set", set_all, clients, single), ("get", get_all, clients, single),
-                ("acl-set", set_all, users, single), ("acl-get", get_all, users, single),
-                ("mset", mset_all, clients, spread), ("mget", mget_all, clients, spread),
-                ("del", del_all, clients, spread)):
-            if name == "acl-set":
-                log_in(users)
-            *used, took = counted(node, folder, name, functools.partial(work, who, keys))
-            instructions, allocations, locks = ((busy - anyway / idle_took * took) / len(keys)
-                                                for busy, anyway in zip(used, idle))
-            counts[name] = instructions
-            print(f"{name.upper()}: {instructions:,.0f} instructions, {allocations:.1f} allocations "
-                  f"and {locks:.2f} locks; {len(keys):,} requests, {took:.0f} s", flush=True)
-        for name in "set", "get":
-            ratio = counts["acl-" + name] / counts[name]
-            print(f"{name.upper()} as a user with rules: {ratio:.3f} (target 1.03)")
-    finally:
-        node.kill()
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        grown = measure_all(folder, [work for work in WORK if work.name in (options.only or [work.name])])
+        if options.keep:
+            os.makedirs(options.keep, exist_ok=True)
+            for profile in folder.glob("callgrind.*"):
+                shutil.copy(profile, options.keep)
+    if grown:
+        sys.exit("a tenth above the recorded count: " + ", ".join(grown))
 
 
 if __name__ == "__main__":
