@@ -34,6 +34,7 @@ constexpr time::Duration kNextStandbys = 500ms;  // The wait for the receipts of
 // Both travel equally far, so this head start need not grow with the distance.
 constexpr time::Duration kOthers = 150ms;
 constexpr time::Duration kLook = 5ms;
+constexpr time::Duration kRecentAnswer = 1s;  // Of the directory.
 constexpr time::Duration kMoveAgainAfter = 10s;
 
 // A branch whose voters have not all moved to its region yet may die together with the home.
@@ -248,7 +249,11 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
             co_return Result<void>();
         }
         // Only the directory can lift a seal, so check that it is reachable and still wants this.
-        CO_TRY(co_await client_.catch_up());
+        // Far clients already wait for the move, so a recent answer spares them that round trip.
+        if (!client_.is_fresh() ||
+            !client_.copy().was_current_since(world_.mono_now() - kRecentAnswer)) {
+            CO_TRY(co_await client_.catch_up());
+        }
         if (client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
             co_return Result<void>();
         }
