@@ -172,6 +172,8 @@ struct Coordinator::Errand {
         }
         last_home = home.group;
         if (home.is_active()) {
+            CHECK(context->branch == GroupId{} || context->branch == home.group,
+                  "only the branch that may have run a write knows its id");
             owner.prepare_for_active(*context, home);
         }
         return home;

@@ -1,6 +1,7 @@
 // Keeps a session from going on, untold, after a failover has lost what it saw (model/losses.h).
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "coordinator/coordinator.h"
 
@@ -92,6 +93,7 @@ void Coordinator::add_answer(const model::Context& context, std::uint64_t admitt
         *context.session = losses().join(
             *context.session,
             {.seen = at, .checked = admitted, .unprotected = is_unprotected ? at : time::Hlc{}});
+        CHECK(context.session->seen >= at, "a session covers each of its answers");
     }
 }
 

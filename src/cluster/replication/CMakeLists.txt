@@ -1,1 +1,2 @@
-distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine PUBLIC packer.h replicator.h)
+distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine coordinator
+  PUBLIC packer.h replicator.h)

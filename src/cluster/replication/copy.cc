@@ -37,6 +37,7 @@ void Replicator::begin_copies() {
 
 Task<void> Replicator::copy(GroupId follower, Target began) {
     CHECK(began.copies);
+    CHECK(began.sent == 0, "a branch that can go on from the log gets no copy");
     CHECK(copying_ <= kCopiesMax);
     const Result<std::uint64_t> copied = co_await copy_all(follower, began);
     CHECK(copying_ > 0);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "directory/branch.h"
 #include "world/deadline.h"
 
@@ -293,6 +294,8 @@ Task<void> Exchange::deliver(world::Address at, Batch batch) {
     Bytes packed = packer_.pack(encode(std::exchange(batch.offers, {})));
     const auto answer = co_await parts_.calls.ask(at, peer::Service::kMerges, std::move(packed),
                                                   kOfferTimeout, about);
+    CHECK(windows_[at].calls > 0);
+    CHECK(windows_[at].bytes >= batch.bytes);
     --windows_[at].calls;
     windows_[at].bytes -= batch.bytes;
     auto replies = decode_offer_replies(answer.value_or("")).value_or(std::vector<OfferReply>());
@@ -354,6 +357,7 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
     parts_.world.log().debug(
         "difference_ended",
         {{"group", way.source}, {"to", to}, {"why", done ? "sent" : done.error().detail}});
+    CHECK(differences_ > 0);
     --differences_;
     co_await parts_.world.sleep_for(5 * kStatusEvery);  // Older replies still ask for it.
     if (Stream* const stream = find(way)) {

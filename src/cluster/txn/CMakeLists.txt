@@ -1,1 +1,1 @@
-distkv_module(txn PUBLIC driver.h snapshot.h)
+distkv_module(txn TEST_DEPS sim memory_engine PUBLIC driver.h snapshot.h)

@@ -152,10 +152,12 @@ Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_la
 }
 
 void Driver::enqueue(Member& member) {
+    CHECK(!member.result, "an answered request must not run again");
     const model::ProposalId& id = member.request.id;
     const auto [line, is_new] =
         lines_.try_emplace({member.primary, base::Bytes(member.request.first_key())});
-    line->second.emplace(std::pair(id.sequence, id), &member);
+    const bool is_added = line->second.emplace(std::pair(id.sequence, id), &member).second;
+    CHECK(is_added, "a request stands in its line once");
     member.queued_at = parts_.world.mono_now();
     if (is_new) {
         tasks_.spawn("line", serve(line->first));
@@ -179,6 +181,8 @@ void Driver::settle(Member& member, Result<Reply> result) {
 
 // A long run ends when its call has timed out. Without the result, each retry would run it again.
 void Driver::retire(Member& member) {
+    CHECK(member.result.has_value(), "a line or an attempt still points to it");
+    CHECK(member.callers == 0);
     const model::ProposalId id = member.request.id;
     if (member.is_taken || !serves_retries(member)) {
         members_.erase(id);
@@ -190,6 +194,7 @@ void Driver::retire(Member& member) {
 Task<void> Driver::drop_later(model::ProposalId id) {
     co_await parts_.world.sleep_for(kResultKeptFor);
     if (const auto found = members_.find(id); found != members_.end() && found->second->is_kept) {
+        CHECK(found->second->callers == 0, "a retry takes a kept result without waiting");
         members_.erase(found);
     }
 }
@@ -207,6 +212,7 @@ Task<void> Driver::serve(LineName name) {
             co_await run(std::move(convoy));
         }
         if (takes_turn) {
+            CHECK(turns_ended_ < turns_drawn_);
             ++turns_ended_;
             turn_ended_.wake_all();
         }
@@ -289,6 +295,7 @@ Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*
 // If the fate of the decision is unknown, the finisher of the primary's leader finds it out.
 Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
     const std::vector<Member*>& convoy = attempt->convoy();
+    CHECK(attempt->replies().size() == convoy.size());
     const std::optional<partition::Decision>& decision = attempt->decision();
     std::optional<partition::CommitWait::Interval> interval;
     if (decision && attempt->has_commit_wait()) {

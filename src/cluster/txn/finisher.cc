@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "world/deadline.h"
 
@@ -133,6 +134,7 @@ Task<void> Finisher::finish_owners(GroupId primary, model::KeyspaceId keyspace, 
     }
     co_await calls.join();
     Known& known = known_.at({primary, decision.attempt});
+    CHECK(known.is_busy, "one task at a time works on a decision");
     known.is_busy = false;
     known.finished_at = left == 0 ? finished_at : time::Hlc{};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "consistency/need.h"
 #include "world/deadline.h"
@@ -220,7 +221,8 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
             begun_.wake_all();
         }
     }
-    partitions_.erase({source, partition.slots.until});
+    const std::size_t ended = partitions_.erase({source, partition.slots.until});
+    CHECK(ended == 1, "each partition has one loop");
     begun_.wake_all();
 }
 

@@ -301,6 +301,7 @@ void Feed::merge(Batch& batch) {
 Task<Result<void>> Feed::fill(Batch& batch) {
     const Source* const last = &*std::ranges::min_element(sources_, {}, &Source::until);
     CHECK(last->waiting.empty());
+    CHECK(!last->is_at_end, "the partition that holds the others back is asked");
     const std::size_t first_bytes =
         std::max(kFeedPageBytesMin, batch.count * kUsualEntryBytes / sources_.size());
     std::vector<Source*> asked;

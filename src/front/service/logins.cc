@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "access/passwords.h"
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/format.h"
 #include "world/deadline.h"
@@ -55,7 +56,9 @@ public:
         ++line().length;
     }
     ~Place() {
+        CHECK(line().length > 0);
         if (has_turn_) {
+            CHECK(line().is_busy, "one place at a time has the turn");
             line().is_busy = false;
             line().moved.wake_one();
         }
@@ -90,6 +93,7 @@ Result<void> Logins::check_known() {
 }
 
 Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, ByteView peer) {
+    CHECK(account.accepts(proof), "no client is let in without a valid proof");
     const access::User& user = account.user;
     if (user.limits.connections != 0 && account.connections.value() >= user.limits.connections) {
         users_.overloads.add(1);

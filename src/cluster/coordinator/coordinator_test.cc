@@ -1,0 +1,159 @@
+// What a coordinator promises, whichever way a request takes.
+#include "coordinator/small_cluster_test.h"
+
+namespace distkv::coordinator::test {
+namespace {
+
+using enum SmallCluster::Branches;
+using Asking = SmallCluster::Asking;
+
+// Tells the story for a request and for a pipeline, each with and without an explanation.
+void in_each_form(const SmallCluster::Options& options,
+                  const std::function<void(SmallCluster&, Asking)>& story) {
+    for (const bool is_pipeline : {false, true}) {
+        for (const bool is_explained : {false, true}) {
+            SCOPED_TRACE(fmt::format("pipeline: {}, explained: {}", is_pipeline, is_explained));
+            model::Explanation how;
+            model::SessionToken session;
+            SmallCluster cluster(options);
+            story(cluster, {.context = {.level = model::Level::kSession,
+                                        .explanation = is_explained ? &how : nullptr,
+                                        .session = &session},
+                            .is_pipeline = is_pipeline});
+        }
+    }
+}
+
+// The story uses the key a. It is also told from that key's reactor, its sibling, and another node.
+void in_each_way(const SmallCluster::Options& options,
+                 const std::function<void(SmallCluster&, world::Address from, Asking)>& story) {
+    for (const char* const beside : {"a", "b", "c"}) {
+        SCOPED_TRACE(fmt::format("the client is beside {}", beside));
+        in_each_form(options, [&](SmallCluster& cluster, const Asking& how) {
+            story(cluster, cluster.home_of(beside), how);
+        });
+    }
+}
+
+TEST(Coordinator, APipelineIsAnsweredInOrderAndADeadPartitionFailsAlone) {
+    SmallCluster cluster({});
+    cluster.crash(cluster.home_of("d"));
+    EXPECT_EQ(cluster.say(cluster.home_of("a"),
+                          "INCRBY c 30, INCRBY a 10, INCR d, INCRBY b 20, INCR a, GET c, INCR b",
+                          {.is_pipeline = true}),
+              "30 10 unknown 20 11 30 21");
+}
+
+TEST(Coordinator, AWriteThatOutlastsItsFirstAttemptCountsOnce) {
+    in_each_way({}, [](SmallCluster& cluster, world::Address from, const Asking& how) {
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "1");
+        cluster.machine(cluster.home_of("a")).disk().hang_for(1500ms);
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "2");
+        EXPECT_GT(cluster.at(from).coordinator.counts().retries, 0U);
+        EXPECT_EQ(cluster.say("GET a"), "2");
+    });
+}
+
+TEST(Coordinator, AWriteThatOutlastsItsBudgetIsUnknown) {
+    in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "1");
+        cluster.machine(cluster.home_of("a")).disk().hang_for(1s);
+        how.timeout = 500ms;
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "unknown");
+        cluster.pass(1s);
+        EXPECT_EQ(cluster.say("GET a"), "2");
+    });
+}
+
+// Each later write tells the partition which answers it may forget.
+TEST(Coordinator, ALostAnswerIsKeptWhileLaterWritesPass) {
+    in_each_form({}, [](SmallCluster& cluster, const Asking& how) {
+        cluster.cut(cluster.home_of("a"), kOutsider);
+        const auto first = cluster.send(kOutsider, ops_of("INCR a"), how);
+        cluster.pass(200ms);
+        cluster.mend(cluster.home_of("a"), kOutsider);
+        EXPECT_EQ(cluster.say("INCR a"), "2");
+        EXPECT_EQ(cluster.say("INCR a"), "3");
+        EXPECT_FALSE(first->has_value());
+        cluster.restart(cluster.home_of("a"));
+        EXPECT_EQ(cluster.hear(first), "1");
+        EXPECT_EQ(cluster.say("GET a"), "3");
+    });
+}
+
+TEST(Coordinator, AWriteInDoubtStaysWithItsActiveBranch) {
+    in_each_form({.branches = kActive}, [](SmallCluster& cluster, const Asking& how) {
+        cluster.cut(kBranches, kOutsider);
+        const auto in_doubt = cluster.send(kOutsider, ops_of("INCR a"), how);
+        cluster.pass(200ms);
+        cluster.change(directory::PauseRegion{kKeyspace, kFar, true});
+        // New writes go to the other region now. No replicator runs, so that has only its own.
+        EXPECT_EQ(cluster.say(kOutsider, "INCRBY a 10", how), "10");
+        cluster.mend(kBranches, kOutsider);
+        EXPECT_EQ(cluster.hear(in_doubt), "1");
+    });
+}
+
+// The second client is likely to get the memory of the first.
+TEST(Coordinator, ARequestOutlivesItsClientAndIsAnsweredToNoOther) {
+    in_each_form({}, [](SmallCluster& cluster, const Asking& how) {
+        const world::Address from = cluster.home_of("b");
+        const std::string first(100, 'x');
+        const std::string second(100, 'y');
+        EXPECT_EQ(cluster.say(from, "APPEND a !", how), "1");
+        cluster.machine(from).stall(cluster.home_of("a").reactor, 700ms);
+        cluster.send(from, ops_of("APPEND a " + first), how);
+        cluster.pass(250ms);
+        cluster.at(from).clients.cancel();
+        cluster.pass_until([&] { return cluster.at(from).clients.size() == 0; });
+        EXPECT_EQ(cluster.say(from, "APPEND a " + second, how), "201");
+        EXPECT_EQ(cluster.say("GET a"), "!" + first + second);
+    });
+}
+
+TEST(Coordinator, APinnedKeyIsNeitherReadNorWrittenFromOutside) {
+    in_each_form({.pin = {{kHere}, {1}}}, [](SmallCluster& cluster, const Asking& how) {
+        EXPECT_EQ(cluster.say(kOutsider, "INCR a", how), "PINNED");
+        EXPECT_EQ(cluster.say(kOutsider, "GET a", how), "PINNED");
+        EXPECT_EQ(cluster.at(cluster.home_of("a")).calls.counts().served, 0U);
+        EXPECT_EQ(cluster.say(cluster.home_of("c"), "INCR a", how), "1");
+    });
+}
+
+TEST(Coordinator, ASessionHearsOfItsLossBeforeAnythingIsSent) {
+    in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "1");
+        how.context.seen = how.context.session->seen;
+        cluster.change(directory::FailOver{.homes = {{cluster.group_of("a"), 1}},
+                                           .to = kFar,
+                                           .at = how.context.seen,
+                                           .forgotten_from = how.context.seen});
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "LOST");
+        EXPECT_EQ(cluster.say(from, "GET a", how), "LOST");
+        EXPECT_EQ(cluster.say("GET a"), "1");
+    });
+}
+
+TEST(Coordinator, ASessionRecordsAWriteThatSkipsTheStandbys) {
+    in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
+        cluster.say(from, "INCR a", how);
+        EXPECT_EQ(how.context.session->unprotected, time::Hlc{});
+        how.context.write_level = model::WriteLevel::kQuorum;
+        const time::Hlc at = cluster.await(cluster.send(from, ops_of("INCR a"), how)).value().at;
+        EXPECT_EQ(*how.context.session, (model::SessionToken{.seen = at, .unprotected = at}));
+    });
+}
+
+TEST(Coordinator, ASessionRecordsTheActiveRegionThatHasAnswered) {
+    in_each_way({.branches = kActive}, [](SmallCluster& cluster, world::Address from, Asking how) {
+        for (const char* const line : {"SET a 1", "INCR a", "GET a"}) {
+            *how.context.session = {};
+            const auto reply = cluster.await(cluster.send(from, ops_of(line), how)).value();
+            EXPECT_NE(reply.answers.at(0).version.hlc, time::Hlc{}) << line;
+            EXPECT_GE(how.context.session->regions.of(kHere), reply.answers[0].version.hlc) << line;
+        }
+    });
+}
+
+}  // namespace
+}  // namespace distkv::coordinator::test

@@ -1,0 +1,69 @@
+#include "service/event_watch.h"
+
+#include "service/story_test.h"
+
+namespace distkv::service::test {
+namespace {
+
+constexpr model::KeyspaceId kOfOnePartition{2};
+
+// A listener, and a partition whose answers a test writes.
+struct Listening : MemoryCluster, EventWatch::Listener {
+    explicit Listening(world::World& its_world) : MemoryCluster(its_world), world(its_world) {
+        watch.listen(kOfOnePartition);
+    }
+
+    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+        return {{{0}, {model::kSlots}}};
+    }
+    Task<Result<model::EventPage>> listen(model::EventQuery query) override {
+        asked_after = query.after.word;
+        co_return std::exchange(page, base::fail(Errc::kRetry, "silent"));
+    }
+    [[nodiscard]] bool wants(model::KeyspaceId /*keyspace*/) const override { return true; }
+    void hear(model::KeyspaceId /*keyspace*/, const model::Event& event) override {
+        heard += event.name;
+    }
+    void miss(model::KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) override { heard += "?"; }
+
+    // Returns the keys that the listener hears of. A question mark says that it may miss some.
+    Task<std::string> answer(model::EventPage next) {
+        page = std::move(next);
+        co_await world.sleep_for(1s);
+        co_return std::exchange(heard, "");
+    }
+
+    world::World& world;
+    Result<model::EventPage> page;
+    std::uint64_t asked_after = 0;
+    std::string heard;
+    EventWatch watch{world, *this, model::Topic::kChanges, *this};
+};
+
+TEST(EventWatch, TellsItsListenerWheneverChangesMayBeMissing) {
+    tell<Listening>([](Listening& it) -> Task<void> {
+        EXPECT_EQ(co_await it.answer({.until = {10}, .epoch = 1}), "?");
+        EXPECT_EQ(co_await it.answer({.until = {20}, .epoch = 1, .events = {{.name = "a"}}}), "a");
+        EXPECT_EQ(it.asked_after, 20U);
+        EXPECT_EQ(co_await it.answer({.until = {30}, .epoch = 1, .has_gap = true}), "?");
+        // A new home lacks the last changes, and may stamp below them.
+        EXPECT_EQ(co_await it.answer({.until = {30}, .epoch = 2, .coverage = {{.newest = {15}}}}),
+                  "?");
+        EXPECT_EQ(it.asked_after, 15U);
+        co_await it.world.sleep_for(3s);
+        EXPECT_EQ(it.heard, "?");
+    });
+}
+
+TEST(EventWatch, GrowsOlderWhileATransactionStillOwesItsEvents) {
+    tell<Listening>([](Listening& it) -> Task<void> {
+        co_await it.answer({.until = {10}, .coverage = {{.newest = {10}, .finished = {10}}}});
+        co_await it.answer({.until = {20}, .coverage = {{.newest = {20}, .finished = {10}}}});
+        EXPECT_GT(it.watch.age(kOfOnePartition), 1500ms);
+        co_await it.answer({.until = {30}, .coverage = {{.newest = {30}, .finished = {30}}}});
+        EXPECT_LT(it.watch.age(kOfOnePartition), 1500ms);
+    });
+}
+
+}  // namespace
+}  // namespace distkv::service::test

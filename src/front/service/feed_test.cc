@@ -1,0 +1,115 @@
+#include "service/feed.h"
+
+#include "service/story_test.h"
+
+namespace distkv::service::test {
+namespace {
+
+// Two partitions whose journals a test writes. The first has the keys b and c, the second d and a.
+struct TwoJournals : MemoryCluster {
+    explicit TwoJournals(world::World& its_world) : MemoryCluster(its_world), world(its_world) {}
+
+    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+        return {{{0}, {model::kSlots / 2}}, {{model::kSlots / 2}, {model::kSlots}}};
+    }
+    Result<Journal> journal_of(model::KeyspaceId keyspace) override {
+        return Journal{keyspace, "default", lost.latest};
+    }
+    // A page has the changes of one stamp.
+    Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
+        if (query.after >= fails_from) {
+            co_return base::fail(Errc::kRetry, "silent");
+        }
+        const model::JournalPage& all = journals.at(2 * query.slot.value / model::kSlots);
+        model::JournalPage page{.until = all.until};
+        for (const model::Change& change : all.changes) {
+            if (query.after < change.at && change.at <= page.until) {
+                page.changes.push_back(change);
+                page.until = change.at;
+                page.has_more = true;
+            }
+        }
+        co_return page;
+    }
+
+    void write(std::uint64_t stamp, const char* key) {
+        const model::SlotId slot = model::slot_of(key);
+        journals.at(2 * slot.value / model::kSlots).changes.push_back({{stamp}, slot, key});
+    }
+    // Each call opens a new feed at the cursor, as a consumer does that changes its node.
+    Task<std::string> next(std::size_t count = 100) {
+        Feed feed(world, *this, {.context = {.keyspace = {1}}});
+        EXPECT_TRUE(co_await feed.open(cursor.text()));
+        const auto items = co_await feed.next(count, 0s);
+        cursor = feed.cursor();
+        if (!items) {
+            co_return model::is_lost_in_failover(items.error()) ? "lost" : "refused";
+        }
+        std::string keys;
+        for (const Feed::Item& item : *items) {
+            keys += item.change.key;
+        }
+        co_return keys;
+    }
+
+    world::World& world;
+    std::vector<model::JournalPage> journals{2, {.until = {100}}};
+    time::Hlc fails_from = time::kHlcMax;
+    FeedCursor cursor{.cluster = own_id, .keyspace = {1}, .next = {{1}}};
+};
+
+TEST(Feed, MergesByStampAndWaitsForTheSlowestPartition) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.write(10, "a");
+        it.write(20, "b");
+        it.write(40, "d");
+        it.journals[0].until = {25};
+        EXPECT_EQ(co_await it.next(), "ab");
+        EXPECT_EQ(it.cursor.mark(), time::Hlc{25});
+        it.write(30, "c");
+        it.journals[0].until = {100};
+        EXPECT_EQ(co_await it.next(), "cd");
+    });
+}
+
+TEST(Feed, ACursorWithinATransactionSkipsAndRepeatsNothing) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        for (const char* const key : {"{b}1", "{b}2", "c", "a"}) {
+            it.write(10, key);
+        }
+        for (const char* const key : {"{b}1", "{b}2", "c", "a", ""}) {
+            EXPECT_EQ(co_await it.next(1), key);
+        }
+    });
+}
+
+TEST(Feed, AnErrorDoesNotSwallowWhatTheCursorHasPassed) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.write(10, "b");
+        it.write(20, "c");
+        it.fails_from = {10};
+        EXPECT_EQ(co_await it.next(), "b");
+        EXPECT_EQ(co_await it.next(), "refused");
+        it.fails_from = time::kHlcMax;
+        EXPECT_EQ(co_await it.next(), "c");
+    });
+}
+
+TEST(Feed, TellsOfALossOnceAndGoesBackToWhatWasKept) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.write(10, "a");
+        it.write(30, "b");
+        EXPECT_EQ(co_await it.next(), "ab");
+        it.journals[0].changes.clear();
+        it.write(25, "c");
+        it.lost = {.all = {{.revision = 5, .keyspace = "default", .kept_until = {20}}},
+                   .latest = 5};
+        EXPECT_EQ(co_await it.next(), "lost");
+        EXPECT_EQ(co_await it.next(), "c");
+        it.lost = {};  // A node that has not heard of the failover might show what was lost.
+        EXPECT_EQ(co_await it.next(), "refused");
+    });
+}
+
+}  // namespace
+}  // namespace distkv::service::test

@@ -1,0 +1,63 @@
+#include "service/logins.h"
+
+#include "service/story_test.h"
+
+namespace distkv::service::test {
+namespace {
+
+// A node with the user "app". A test can put its cluster's time forward.
+struct Entrance : MemoryCluster {
+    explicit Entrance(world::World& its_world) : MemoryCluster(its_world), world(its_world) {}
+
+    time::Hlc now() override { return MemoryCluster::now().ahead_by(skipped); }
+
+    Task<void> set_rules(std::vector<std::string> rules) {
+        const Login manager = logins.by_connection("", "host:1").value();
+        EXPECT_TRUE(co_await users.set(manager, "app", std::move(rules), budget()));
+    }
+    Task<Result<Login>> log_in(const char* password, const char* peer = "host:1") {
+        return logins.by_password({"app", password}, peer, budget());
+    }
+    time::Budget budget() { return time::Budget::starting(world.mono_now(), 5s); }
+
+    world::World& world;
+    time::Duration skipped{};
+    Users users{world, *this};
+    AuditLog audit{world};
+    Logins logins{world, *this, users, audit};
+};
+
+TEST(Logins, ATokenEndsWithItsTimeAndEverythingWithItsPassword) {
+    tell<Entrance>([](Entrance& it) -> Task<void> {
+        co_await it.set_rules({"on", ">old"});
+        const Login login = (co_await it.log_in("old")).value();
+        const std::string token = it.logins.token_for(login);
+        it.skipped = Logins::kTokenLasts + 1s;
+        EXPECT_FALSE(it.logins.by_token(token, "host:1"));
+        it.skipped = {};
+        EXPECT_TRUE(it.logins.by_token(token, "host:1"));
+        const KnownUsers before = it.users.known();
+        co_await it.set_rules({"resetpass", ">new"});
+        it.users.offer(before);  // Late news must not bring the password back.
+        co_await it.world.sleep_for(1ms);
+        EXPECT_FALSE(login.is_valid());
+        EXPECT_FALSE(it.logins.by_token(token, "host:1"));
+        EXPECT_FALSE(co_await it.log_in("old"));
+    });
+}
+
+// If the right password were answered at once, a guesser would not have to wait for a refusal.
+TEST(Logins, AWrongGuessDelaysEvenTheRightPasswordButOnlyFromItsHost) {
+    tell<Entrance>([](Entrance& it) -> Task<void> {
+        co_await it.set_rules({"on", ">right"});
+        const time::MonoTime began = it.world.mono_now();
+        EXPECT_FALSE(co_await it.log_in("wrong", "guesser:1"));
+        EXPECT_TRUE(co_await it.log_in("right"));
+        EXPECT_LT(it.world.mono_now() - began, Logins::kPause);
+        EXPECT_TRUE(co_await it.log_in("right", "guesser:2"));
+        EXPECT_GE(it.world.mono_now() - began, Logins::kPause);
+    });
+}
+
+}  // namespace
+}  // namespace distkv::service::test
