@@ -73,7 +73,13 @@ Result<const KnownScript*> ScriptCache::load(ByteView code, lua::Interpreter& in
     if (code.size() > kScriptBytesMax) {
         return refuse("ERR a script has at most " + std::to_string(kScriptBytesMax) + " bytes");
     }
+    // A client that sends the code each time mostly sends the same. Comparing costs less than
+    // hashing.
+    if (const KnownScript* const last = find(last_loaded_); last != nullptr && last->code == code) {
+        return last;
+    }
     KnownScript script{.sha = wire::sha1_hex(code)};
+    last_loaded_ = script.sha;
     if (const KnownScript* const known = find(script.sha)) {
         return known;
     }

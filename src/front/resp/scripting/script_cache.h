@@ -42,6 +42,7 @@ private:
     using Scripts = std::map<base::Bytes, KnownScript, std::less<>>;
     Scripts recent_;
     Scripts older_;
+    base::Bytes last_loaded_;  // Its SHA-1.
     std::size_t recent_bytes_ = 0;
     std::uint64_t loads_ = 0;
 };
