@@ -427,7 +427,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     clock::DurableClock clock(world, std::move(file), floor, kLeapBelieved);
     Knowledge knowledge(world);
     auto engine = CO_TRY(co_await options.open_engine(world));
-    ReactorStorage storage{world, clock, knowledge, {world, std::move(engine), options.tier_bytes}};
+    ReactorStorage storage{world, clock, knowledge, {world, std::move(engine), options.pool_bytes}};
 
     CO_TRY(co_await storage.open(options));
     co_await clock.catch_up();  // Opening stamps nothing, and has used up some of this wait.

@@ -47,7 +47,8 @@ struct AssemblyOptions {
 
     OpenEngine open_engine;
     multiraft::HostOptions host;
-    std::size_t tier_bytes = std::size_t{256} << 20;
+    std::size_t pool_bytes = std::size_t{256} << 20;
+    bool checks_promotions = false;  // See storage::BufferPool.
     std::uint64_t work_at_once = commands::kWorkAtOnce;
 
     double distance_share = 1;  // See coordinator::Coordinator::Parts.

@@ -98,7 +98,7 @@ void write_log(const Running& node, MetricsText& text) {
 
 void write_store(const Running& node, MetricsText& text) {
     const storage::EngineStats engine = node.store.engine().stats();
-    const storage::TierCounts& tier = node.store.tier().counts();
+    const storage::PoolCounts& pool = node.store.pool().counts();
     text.one("distkv_store_disk_bytes", Kind::kGauge, "Disk space used by the store.",
              engine.disk_bytes);
     text.one("distkv_disk_free_bytes", Kind::kPeak, "Free disk space.", node.room.free_bytes());
@@ -111,11 +111,11 @@ void write_store(const Running& node, MetricsText& text) {
     text.one("distkv_store_cache_bytes", Kind::kGauge, "Blocks of the store in memory.",
              engine.cache_bytes);
     text.one("distkv_keys_cached", Kind::kGauge, "Keys whose latest value is in memory.",
-             tier.parts);
-    text.one("distkv_keys_cached_bytes", Kind::kGauge, "Memory used by these keys.", tier.bytes);
+             pool.parts);
+    text.one("distkv_keys_cached_bytes", Kind::kGauge, "Memory used by these keys.", pool.bytes);
     text.family("distkv_key_lookups_total", Kind::kCounter, "Where keys were found.");
-    text.sample({{"in", "memory"}}, tier.hits);
-    text.sample({{"in", "store"}}, tier.misses);
+    text.sample({{"in", "memory"}}, pool.hits);
+    text.sample({{"in", "store"}}, pool.misses);
 }
 
 void write_keyspaces(const Running& node, MetricsText& text) {

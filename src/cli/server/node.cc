@@ -77,7 +77,7 @@ void share_memory(const ServerOptions& options, const World& world,
     buffer.write_bytes /= parts;
     buffer.bytes_max /= parts;
     assembly.open_engine = std::bind_front(open_store, rocks, buffer);
-    assembly.tier_bytes = std::max(settings.keys_bytes / reactors,
+    assembly.pool_bytes = std::max(settings.keys_bytes / reactors,
                                    std::min<std::size_t>(settings.keys_bytes, 1 << 20));
     multiraft::HostOptions& host = assembly.host;
     for (std::size_t* const bytes :

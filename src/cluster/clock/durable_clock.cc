@@ -166,11 +166,15 @@ Task<Result<void>> DurableClock::wait_until_wanted() {
 }
 
 Result<time::Hlc> DurableClock::stamp_now() {
+    return stamp_at(stamping_wall());
+}
+
+Result<time::Hlc> DurableClock::stamp_at(time::WallTime wall) {
     if (!may_stamp_) {
         return base::fail(Errc::kRetry,
                           "the clock has not been compared with those of other nodes");
     }
-    Result<time::Hlc> stamp = clock_.now(stamping_wall());
+    Result<time::Hlc> stamp = clock_.now(wall);
     if (!stamp && stamp.error().code == Errc::kRetry) {
         world_.mark(Mark::kHlcWaitedForCeiling);
         wanted_.wake_all();

@@ -77,7 +77,7 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
             }
             // read() refuses a write to the past.
             return request.writes() && !request.context.as_of
-                       ? parts_.partitions.writes.write(group, request)
+                       ? parts_.partitions.writes.submit(group, request)
                        : reads.read(group, request);
         },
         [&](const model::Scan& scan) { return reads.scan(group, scan); },

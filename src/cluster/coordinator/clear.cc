@@ -43,7 +43,7 @@ Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, base::G
         search.from = *page.next;
         page = CO_TRY(co_await partitions.reads.scan(group, search));
     }
-    co_return co_await partitions.writes.write(group, request);
+    co_return co_await partitions.writes.submit(group, request);
 }
 
 }  // namespace distkv::coordinator

@@ -1,9 +1,9 @@
 // Operations on many partitions, as a pipeline has them: one request for each partition.
 //
-// Where this node leads, the first attempt at a write runs inline, without a task of its own.
-// Otherwise a pipeline of sixteen writes would keep a hundred coroutine frames until the disk has
-// synced. If another reactor has the replica, that attempt goes there by a lane (lanes.h), and so
-// does that of a read. Everything else, and every retry, takes the path of a single request.
+// Where this node leads, the first attempt at a write goes by a lane (lanes.h), without a task of
+// its own. Otherwise a pipeline of sixteen writes would keep a hundred coroutine frames until the
+// disk has synced. So does that of a read, if another reactor has the replica. Everything else, and
+// every retry, takes the path of a single request.
 #include <algorithm>
 #include <utility>
 
@@ -37,8 +37,7 @@ struct Coordinator::Batch {
         std::span<const Place> places;
         model::ProposalId id;               // Set only if the write was tried on this node.
         std::optional<Route> in_lane = {};  // Set while its trip is under way.
-        std::optional<partition::PendingWrite> pending;
-        time::Hlc holds_until = {};  // Of its reply.
+        time::Hlc holds_until = {};         // Of its reply.
     };
 
     // Whether it may use a partition besides that of its key. Nothing tells what a script will use.
@@ -109,38 +108,13 @@ struct Coordinator::Batch {
 
     // Gives a write its id. Returns false if the clock has no stamp now.
     bool name(Part& part) {
-        const Result<time::Hlc> stamp = owner.parts_.clock.stamp_now();
+        const Result<time::Hlc> stamp =
+            first ? owner.parts_.clock.stamp_again() : owner.parts_.clock.stamp_now();
         if (stamp && !first) {
             first.emplace(owner.outstanding_, stamp->word);
         }
         part.id = stamp ? owner.id_of(*stamp) : model::ProposalId();
         return stamp.has_value();
-    }
-
-    // kRedirect: nothing has happened, and the part takes the path of a single request.
-    Result<partition::Attempt> try_here(Part& part) {
-        const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
-        if (group == nullptr || !group->leads || !is_plain() || !writes(part) || !name(part)) {
-            return base::fail(Errc::kRedirect, {});
-        }
-        Request& request = owner.asked_now_;
-        fill(part, request);
-        TRY(model::check(request));
-        return owner.parts_.partitions.writes.try_write(part.route().group, request);
-    }
-
-    void begin(Part& part) {
-        if (owner.parts_.world.reactor_count() > 1 && try_lane(part)) {
-            return;
-        }
-        Result<partition::Attempt> attempt = try_here(part);
-        if (auto* pending =
-                attempt ? std::get_if<partition::PendingWrite>(&attempt->result) : nullptr) {
-            owner.count_request(context.keyspace, owner.asked_now_.ops);
-            part.pending = std::move(*pending);
-        } else {
-            take_refusal(part, attempt ? base::Error{Errc::kRetry, {}} : attempt.error());
-        }
     }
 
     // Nothing has happened.
@@ -154,7 +128,7 @@ struct Coordinator::Batch {
         }
     }
 
-    void take_answer(Part& part, const Route& where, Reply reply) {
+    void take_answer(Part& part, const Route& where, Reply&& reply) {
         const bool has_written = part.id.sequence != 0;
         owner.retries_.succeeded();
         ++owner.counts_.local;
@@ -164,22 +138,30 @@ struct Coordinator::Batch {
         has_written ? settle(part, std::move(reply)) : settle_read(part, std::move(reply));
     }
 
-    void try_again(Part& part, Errc failure) {
+    // The attempt may have taken effect.
+    void try_again(Part& part) {
         ++owner.counts_.retries;
-        tasks.spawn("again", execute_alone(part, part.id.sequence != 0 && failure != Errc::kRetry));
+        tasks.spawn("again", execute_alone(part, part.id.sequence != 0));
     }
 
     // Returns whether a lane has taken the part.
     bool try_lane(Part& part) {
         world::World& world = owner.parts_.world;
         const bool is_write = writes(part);
+        const multiraft::GroupView* const here = owner.parts_.host.find(part.route().group);
+        const bool is_led_here = is_write && here != nullptr && here->leads;
+        if (!is_led_here && world.reactor_count() == 1) {
+            return false;
+        }
         const bool needs_home = is_write || consistency::need_of(context).needs_home();
         const Result<Route> where =
             needs_home ? part.route()
                        : owner.route_nearby(context, model::slot_of(ops[part.places[0].op].key));
-        const auto reactor = where ? owner.sibling_with(where->group) : std::nullopt;
+        const auto reactor = is_led_here ? world.reactor()
+                             : where     ? owner.sibling_with(where->group)
+                                         : std::nullopt;
         if (!reactor || !is_plain() ||
-            (needs_home && owner.likely_leader(where->group) != world.node()) ||
+            (needs_home && !is_led_here && owner.likely_leader(where->group) != world.node()) ||
             (is_write && !name(part))) {
             return false;
         }
@@ -189,10 +171,13 @@ struct Coordinator::Batch {
             return false;
         }
         if (!sender) {
+            due =
+                std::min(began + owner.timeout_for(part.route().group), context.budget.deadline());
             sender.emplace(world, [this](Lanes::Trip& back) { take_trip(back); });
         }
         trip->request.context.session = nullptr;
         trip->group = where->group;
+        trip->due = due;
         trip->sender = sender->number();
         trip->part = static_cast<std::size_t>(&part - parts.data());
         part.in_lane = *where;
@@ -204,13 +189,15 @@ struct Coordinator::Batch {
     void take_trip(Lanes::Trip& trip) {
         Part& part = parts[trip.part];
         const Route where = *std::exchange(part.in_lane, std::nullopt);
-        if (trip.reply || trip.is_proposed) {
+        const bool is_in_doubt = !trip.reply && (trip.reply.error().code == Errc::kUnknown ||
+                                                 trip.reply.error().code == Errc::kCorrupt);
+        if (trip.reply || is_in_doubt) {
             owner.count_request(context.keyspace, trip.request.ops);
         }
         if (trip.reply) {
             take_answer(part, where, *std::move(trip.reply));
-        } else if (trip.is_proposed) {
-            try_again(part, trip.reply.error().code);
+        } else if (is_in_doubt) {
+            try_again(part);
         } else {
             take_refusal(part, trip.reply.error());
         }
@@ -232,13 +219,9 @@ struct Coordinator::Batch {
         for (Part& part : parts) {
             if (part.in_lane) {
                 owner.forget_guess(part.in_lane->group, owner.parts_.world.node());
-                try_again(part, Errc::kUnknown);
+                try_again(part);
             }
         }
-    }
-
-    [[nodiscard]] time::MonoTime first_attempt_ends(const Part& part) const {
-        return std::min(began + owner.timeout_for(part.route().group), context.budget.deadline());
     }
 
     // A write that was tried here keeps its id, so it takes effect once.
@@ -364,7 +347,7 @@ struct Coordinator::Batch {
         }
     }
 
-    void settle(Part& part, Result<Reply> reply) {
+    void settle(Part& part, Result<Reply>&& reply) {
         part.holds_until = reply ? reply->holds_until : time::Hlc{};
         CHECK(!reply || reply->answers.size() == part.places.size());
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
@@ -393,7 +376,8 @@ struct Coordinator::Batch {
     std::size_t reply_bytes = 0;         // Of the parts that only read.
     std::optional<Outstanding> first{};  // The first write's number keeps all later answers, too.
     time::MonoTime began = owner.parts_.world.mono_now();
-    std::size_t trips = 0;  // Invariant: the number of parts in a lane.
+    time::MonoTime due = {};  // When the attempts in lanes are given up.
+    std::size_t trips = 0;    // Invariant: the number of parts in a lane.
     world::Signal all_back{owner.parts_.world.scheduler()};
     std::optional<Lanes::Sender> sender{};
     world::Scope tasks{
@@ -422,26 +406,12 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
         co_return std::move(batch.done);
     }
     for (Batch::Part& part : batch.parts) {
-        batch.begin(part);
-    }
-
-    for (Batch::Part& part : batch.parts) {
-        if (!part.pending) {
-            continue;
-        }
-        const base::GroupId group = part.route().group;
-        const Result<void> written = co_await world::with_deadline(
-            parts_.world.scheduler(), batch.first_attempt_ends(part),
-            parts_.partitions.writes.await_write(group, batch.context, *part.pending));
-        if (written) {
-            batch.take_answer(part, part.route(), std::move(part.pending->reply));
-        } else {
-            batch.try_again(part, written.error().code);
+        if (!batch.try_lane(part)) {
+            batch.take_refusal(part, {Errc::kRetry, {}});
         }
     }
-    if (batch.trips > 0 && !co_await world::with_deadline(parts_.world.scheduler(),
-                                                          batch.first_attempt_ends(batch.parts[0]),
-                                                          batch.await_trips())) {
+    if (batch.trips > 0 &&
+        !co_await world::with_deadline(parts_.world.scheduler(), batch.due, batch.await_trips())) {
         batch.give_up_trips();
     }
     co_await batch.tasks.join();

@@ -11,6 +11,7 @@ using world::Task;
 
 namespace {
 
+constexpr time::Duration kLookForLateEvery = std::chrono::milliseconds(100);
 constexpr std::size_t kSpareTripsMax = 1024;
 constexpr std::size_t kSpareOpsMax = 8;
 constexpr std::size_t kSpareOpBytesMax = 2048;
@@ -62,6 +63,7 @@ bool answer_plain_gets(partition::Reads& reads, Lanes::Trip& trip) {
 
 Lanes::Lanes(world::World& world, partition::Partitions& partitions)
     : world_(world), partitions_(partitions), lanes_(world.reactor_count()) {
+    tasks_.spawn("late_writes", end_late_writes());
     if (!others_.is_alone()) {
         tasks_.spawn("lanes", post_all());
     }
@@ -73,13 +75,16 @@ std::unique_ptr<Lanes::Trip> Lanes::new_trip() {
     }
     std::unique_ptr<Trip> trip = std::move(spare_.back());
     spare_.pop_back();
-    trip->is_proposed = false;
     return trip;
 }
 
 // A trip is refused here or not at all, so none can arrive after its sender has moved on to later
 // requests, unless its outcome was unknown.
 void Lanes::send(ReactorId to, std::unique_ptr<Trip> trip) {
+    if (to == world_.reactor()) {
+        serve(to, std::move(trip));
+        return;
+    }
     Lane& lane = lanes_.at(to.value);
     if (lane.under_way >= base::limits::kReactorInboxMax) {
         trip->reply = base::fail(Errc::kRetry, {});
@@ -122,42 +127,54 @@ void Lanes::arrive(ReactorId from, Trips asked, Trips answered) {
 }
 
 void Lanes::serve(ReactorId from, std::unique_ptr<Trip> trip) {
+    const bool writes = trip->request.id.sequence != 0;
+    if (writes && world_.pass_began() < trip->due) {
+        const auto writing = writing_.emplace(writing_.end(), from, std::move(trip));
+        partitions_.writes.enqueue(writing->write.emplace(
+            partitions_.replicas, writing->trip->group, writing->trip->request,
+            [this, writing](Result<model::Reply>&& reply) {
+                end_write(writing, std::move(reply));
+            }));
+        has_writes_.wake_all();
+        return;
+    }
     trip->reply = base::fail(Errc::kRetry, {});
-    if (trip->request.id.sequence == 0) {
-        auto read = answer_plain_gets(partitions_.reads, *trip)
-                        ? std::nullopt
-                        : partitions_.reads.read_now(trip->group, trip->request);
-        if (read && *read) {
+    if (!writes && !answer_plain_gets(partitions_.reads, *trip)) {
+        if (auto read = partitions_.reads.read_now(trip->group, trip->request); read && *read) {
             trip->reply = *std::move(read);
-        }
-    } else if (!trip->request.context.budget.spent(world_.pass_began())) {
-        auto attempt = partitions_.writes.try_write(trip->group, trip->request);
-        if (!attempt) {
-            trip->reply = std::unexpected(std::move(attempt).error());
-        } else if (auto* const pending = std::get_if<partition::PendingWrite>(&attempt->result)) {
-            trip->is_proposed = true;
-            tasks_.spawn("write", await_write(from, std::move(trip), std::move(*pending)));
-            return;
         }
     }
     send_back(from, std::move(trip));
 }
 
-Task<void> Lanes::await_write(ReactorId from, std::unique_ptr<Trip> trip,
-                              partition::PendingWrite pending) {
-    const model::Context& context = trip->request.context;
-    const Result<void> written = co_await world::with_deadline(
-        world_.scheduler(), context.budget.deadline(),
-        partitions_.writes.await_write(trip->group, context, pending));
-    if (written) {
-        trip->reply = std::move(pending.reply);
-    } else {
-        trip->reply = std::unexpected(written.error());
+void Lanes::end_write(std::list<Writing>::iterator writing, Result<model::Reply>&& reply) {
+    writing->trip->reply = std::move(reply);
+    writing->write.reset();
+    send_back(writing->from, std::move(writing->trip));
+    writing_.erase(writing);
+}
+
+// Each sender has its own timer. This only frees what it has left behind, so it need not be
+// punctual.
+Task<void> Lanes::end_late_writes() {
+    for (;; co_await world_.sleep_for(kLookForLateEvery)) {
+        const time::MonoTime now = world_.mono_now();
+        for (auto next = writing_.begin(); next != writing_.end();) {
+            if (const auto one = next++; one->trip->due <= now) {
+                end_write(one, base::fail(Errc::kUnknown, "the deadline passed before an answer"));
+            }
+        }
+        if (writing_.empty()) {
+            co_await has_writes_.wait();
+        }
     }
-    send_back(from, std::move(trip));
 }
 
 void Lanes::send_back(ReactorId to, std::unique_ptr<Trip> trip) {
+    if (to == world_.reactor()) {
+        end(std::move(trip));
+        return;
+    }
     lanes_[to.value].back.push_back(std::move(trip));
     has_trips_.wake_all();
 }

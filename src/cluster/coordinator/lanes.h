@@ -1,10 +1,11 @@
-// Carries the first attempts of pipelines to the other reactors of this node, without encoding
-// them. The tasks of a pass share one message to each reactor.
+// Carries the first attempts of pipelines to the reactor of this node that has their replica,
+// without encoding them. The tasks of a pass share one message to each other reactor.
 //
-// A lane tries only what can begin at once. Anything else comes back as kRetry, and then goes the
-// way of a request to another node.
+// A write joins the next batch there. A read that cannot be answered at once comes back as kRetry,
+// and then goes the way of a request to another node.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <vector>
 
@@ -20,7 +21,7 @@ public:
         base::GroupId group;
         model::Request request;  // Its context points to nothing.
         base::Result<model::Reply> reply;
-        bool is_proposed = false;  // If not, an error means that nothing has happened.
+        time::MonoTime due;        // The sender waits no longer.
         std::uint64_t sender = 0;  // Sender::number().
         std::size_t part = 0;      // For the sender.
     };
@@ -38,6 +39,7 @@ public:
     std::unique_ptr<Trip> new_trip();
     void send(base::ReactorId to, std::unique_ptr<Trip> trip);
 
+    // These two count only what goes to other reactors.
     [[nodiscard]] std::uint64_t trips() const { return trips_; }
     [[nodiscard]] std::uint64_t messages() const { return messages_; }
 
@@ -49,11 +51,17 @@ private:
         std::size_t under_way = 0;  // Sent there, and not back yet.
     };
 
+    struct Writing {
+        base::ReactorId from;
+        std::unique_ptr<Trip> trip;
+        std::optional<partition::QueuedWrite> write = {};
+    };
+
     world::Task<void> post_all();
     void arrive(base::ReactorId from, Trips asked, Trips answered);
     void serve(base::ReactorId from, std::unique_ptr<Trip> trip);
-    world::Task<void> await_write(base::ReactorId from, std::unique_ptr<Trip> trip,
-                                  partition::PendingWrite pending);
+    void end_write(std::list<Writing>::iterator writing, base::Result<model::Reply>&& reply);
+    world::Task<void> end_late_writes();
     void send_back(base::ReactorId to, std::unique_ptr<Trip> trip);
     void end(std::unique_ptr<Trip> trip);
 
@@ -61,6 +69,8 @@ private:
     partition::Partitions& partitions_;
     std::vector<Lane> lanes_;  // By reactor.
     Trips spare_;
+    std::list<Writing> writing_;  // The trips that this reactor has enqueued.
+    world::Signal has_writes_{world_.scheduler()};
     std::uint64_t trips_ = 0;
     std::uint64_t messages_ = 0;
     world::Signal has_trips_{world_.scheduler()};

@@ -49,7 +49,7 @@ struct WriteTimes {
     time::MonoTime appended;
 };
 
-// The write is evaluated and appended. The reply holds once Writes::await_write() has succeeded.
+// The write is evaluated and appended. The reply holds once it is applied and acknowledged.
 struct PendingWrite {
     model::Reply reply;
     raft::Position at;  // Index 0: it needs no entry.
@@ -100,15 +100,7 @@ private:
     int holders_ = 0;
 };
 
-// Attempts per request, with a wait between two. If more are needed, something is wrong with the
-// store or the network, and the client may retry.
-inline constexpr int kAttemptsMax = 1000;
-
 // The most keys that one attempt asks to bring into memory.
 inline constexpr std::size_t kLoadAtOnce = 1000;
-
-// Adds an answer to the reply. Returns kInvalid if the answers, `bytes` so far, exceed what a reply
-// holds: thousands of reads may each ask for the same large value.
-base::Result<void> add_answer(model::OpReply answer, std::size_t& bytes, model::Reply& reply);
 
 }  // namespace distkv::partition

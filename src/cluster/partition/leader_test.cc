@@ -35,33 +35,6 @@ TEST(Partitions, CommandsThatDoNotWaitForEachOtherSeeEachOther) {
     });
 }
 
-TEST(Partitions, TheRequestsOfOnePassShareAnEntryAndEachHasItsOwnOutcome) {
-    on_a_leader([](Leader& leader) -> Task<void> {
-        const std::uint64_t before = leader.core().commit();
-        const std::vector<Request> requests{request_of({op_of("INCR n")}, 1),
-                                            request_of({op_of("LPUSH n wrong-type")}, 2),
-                                            request_of({op_of("INCR n")}, 3)};
-        std::vector<PendingWrite> begun;
-        for (const Request& request : requests) {
-            Attempt attempt = leader.partitions.writes.try_write(kGroup, request).value();
-            begun.push_back(std::get<PendingWrite>(std::move(attempt.result)));
-        }
-        Request misled = requests[0];
-        misled.policy_version = 2;
-        EXPECT_FALSE(leader.partitions.writes.try_write(kGroup, misled).has_value());
-        std::vector<Result<Reply>> repeated;
-        for (std::size_t i = 0; i < requests.size(); ++i) {
-            EXPECT_TRUE(
-                (co_await leader.partitions.writes.await_write(kGroup, {}, begun[i])).has_value());
-            co_await ask(leader, requests[i], repeated);
-            EXPECT_EQ(repeated.back().value(), begun[i].reply);
-        }
-        EXPECT_EQ(leader.core().commit(), before + 1);
-        EXPECT_TRUE(std::holds_alternative<base::Error>(begun[1].reply.answers.at(0).answer));
-        EXPECT_EQ(std::get<MaybeBytes>(begun[2].reply.answers.at(0).answer), ":2\r\n");
-    });
-}
-
 TEST(Partitions, ARepetitionGetsTheFirstAnswer) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::set<std::int64_t> sums;
@@ -431,7 +404,7 @@ TEST(PartitionsMutants, ANewLeaderCountsToTheSameNumberAgain) {
 }
 
 TEST(PartitionsMutants, ACommandDoesNotSeeWhatIsOnTheWay) {
-    const base::PlantedBug bug("partition_ignores_overlay");
+    const base::PlantedBug bug("partition_ignores_pending");
     on_a_leader([](Leader& leader) -> Task<void> {
         std::set<std::int64_t> sums;
         co_await increments_at_once(leader, 10, false, sums);

@@ -64,12 +64,13 @@ inline Task<void> run_host(multiraft::Host& host) {
 // The story begins before there is a leader.
 inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
                         memory_engine::MemoryEngineOptions engine = {},
-                        std::size_t tier_bytes = std::size_t{64} << 10) {
+                        std::size_t pool_bytes = std::size_t{64} << 10) {
     clock::CeilingFile file(world, "clock");
     const auto floor = co_await file.load();
     clock::DurableClock clock(world, std::move(file), *floor, 500ms);
     co_await clock.catch_up();
-    const auto store = co_await open_store(world, std::move(engine), tier_bytes);
+    const auto store = co_await open_store(world, std::move(engine), pool_bytes);
+    store->pool().check_promotions();
     bool held_up = false;
     bool permitted = true;
     auto host = co_await multiraft::Host::open(
@@ -104,7 +105,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
 
 inline Task<void> lead(World& world, std::function<Task<void>(Leader&)> story,
                        memory_engine::MemoryEngineOptions engine = {},
-                       std::size_t tier_bytes = std::size_t{64} << 10) {
+                       std::size_t pool_bytes = std::size_t{64} << 10) {
     const auto when_it_leads = [&story](Leader& leader) -> Task<void> {
         Result<void> decided = base::fail(Errc::kRetry, "");
         for (int n = 0; n < 1000 && !decided; ++n) {
@@ -115,7 +116,7 @@ inline Task<void> lead(World& world, std::function<Task<void>(Leader&)> story,
         EXPECT_TRUE(decided.has_value());
         co_await story(leader);
     };
-    co_await start(world, when_it_leads, std::move(engine), tier_bytes);
+    co_await start(world, when_it_leads, std::move(engine), pool_bytes);
 }
 
 inline void on_a_leader(const std::function<Task<void>(Leader&)>& story,
@@ -132,7 +133,7 @@ inline Request request_of(std::vector<model::Op> ops, std::uint64_t sequence = 0
 }
 
 inline Task<Result<Reply>> run(Partitions& partitions, const Request& request) {
-    return request.writes() ? partitions.writes.write(kGroup, request)
+    return request.writes() ? partitions.writes.submit(kGroup, request)
                             : partitions.reads.read(kGroup, request);
 }
 

@@ -11,6 +11,27 @@ void Proposals::note_state(const GroupState& state, std::uint64_t index) {
     state_index_ = index;
 }
 
+// The retries of a request without an id cannot be recognised.
+void WritesInFlight::note_request(std::uint64_t index, const model::ProposalId& id) {
+    const Request last = requests_.empty() ? Request() : requests_.back();
+    CHECK(last.index <= index);
+    if (id.sequence != 0) {
+        requests_.push_back({id, index, std::max(id.sequence, last.sequence_max)});
+    }
+}
+
+// Requests are numbered by clocks, so the search for a new one ends after a few steps.
+std::optional<std::uint64_t> WritesInFlight::index_of(const model::ProposalId& id) const {
+    for (auto each = requests_.rbegin();
+         id.sequence != 0 && each != requests_.rend() && each->sequence_max >= id.sequence;
+         ++each) {
+        if (each->id == id) {
+            return each->index;
+        }
+    }
+    return std::nullopt;
+}
+
 void Following::inherit(const Following& before) {
     permitted_at_ = before.permitted_at_;
     heard_at_ = before.heard_at_;

@@ -6,20 +6,21 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
 
 #include "base/check.h"
 #include "consistency/backlog.h"
 #include "consistency/freshness.h"
+#include "model/entry_header.h"
 #include "partition/active/peering.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
 #include "partition/txn/locks.h"
 #include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
-#include "partition/write/overlay.h"
-#include "storage/version_key.h"
+#include "raft/entry.h"
 
 namespace distkv::partition {
 
@@ -73,18 +74,17 @@ public:
     // Like gone(), but reaping and a Clear count as writes too.
     [[nodiscard]] const LastWrites& removed() const { return removed_; }
 
-    // These three tell of entries that are not applied yet.
-    [[nodiscard]] bool is_pending(const model::KeyName& key) const {
-        return overlay_.find(storage::key_prefix(key)).has_value();
-    }
-    [[nodiscard]] std::optional<std::uint64_t> index_of(const model::ProposalId& id) const {
-        return overlay_.find(id);
-    }
+    // These two tell of entries that are not applied yet. Their keys are in the buffer pool.
+    [[nodiscard]] std::optional<std::uint64_t> index_of(const model::ProposalId& id) const;
     [[nodiscard]] std::optional<std::uint64_t> pending_clear(std::uint64_t applied) const {
         return clear_index_ > applied ? std::optional(clear_index_) : std::nullopt;
     }
 
-    void note_applied(std::uint64_t index) { overlay_.applied(index); }
+    void note_applied(std::uint64_t index) {
+        while (!requests_.empty() && requests_.front().index <= index) {
+            requests_.pop_front();
+        }
+    }
 
 private:
     friend class Writes;
@@ -93,7 +93,15 @@ private:
         std::size_t bytes = 0;
     };
 
-    Overlay overlay_;  // Has every key and request of a pending entry.
+    struct Request {
+        model::ProposalId id;
+        std::uint64_t index = 0;
+        std::uint64_t sequence_max = 0;  // Of this request and those before it.
+    };
+
+    void note_request(std::uint64_t index, const model::ProposalId& id);
+
+    std::deque<Request> requests_;  // Those of the pending entries, in their order.
     model::VersionVector seen_;
     LastWrites gone_;
     LastWrites removed_;

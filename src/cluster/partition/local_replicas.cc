@@ -103,6 +103,7 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     CHECK(core.role() == raft::Role::kLeader);
     CHECK(here.group.applied.at.term == core.term() || MUTANT(partition_leads_too_early),
           "a tenure builds on all that earlier leaders proposed");
+    store_.pool().drop_pending(here.group.id);
     const Leading before =
         std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
                                        .writes = WritesInFlight(record.seen),
@@ -341,6 +342,16 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         explain(id, context, began, {.kind = model::StepKind::kYielded});
     }
     co_return Result<void>();
+}
+
+Task<Result<void>> Attempts::wait(Attempt& attempt, const model::Context& context) {
+    constexpr int kAttemptsMax = 1000;
+    if (++failed_ == kAttemptsMax) {
+        co_return base::fail(Errc::kRetry, std::holds_alternative<NeedsRows>(attempt.result)
+                                               ? "the keys left the cache before they could be used"
+                                               : "the request could not start after many attempts");
+    }
+    co_return co_await replicas_.wait(group_, attempt, context);
 }
 
 Task<Result<void>> LocalReplicas::await_true_time(GroupId id, const model::Context& context,

@@ -175,4 +175,23 @@ private:
     world::Signal loaded_{world_.scheduler()};
 };
 
+// The attempts at one request, with a wait between two. If it needs very many, something is wrong
+// with the store or the network, and the client may retry.
+class Attempts {
+public:
+    Attempts(LocalReplicas& replicas, base::GroupId group) : replicas_(replicas), group_(group) {}
+
+    // Waits for what the attempt needs before the next one. kRetry: there were too many.
+    world::Task<base::Result<void>> wait(Attempt& attempt, const model::Context& context = {});
+
+    [[nodiscard]] int failed() const { return failed_; }
+    // For work in several steps: one is done, so the count begins again.
+    void note_progress() { failed_ = 0; }
+
+private:
+    LocalReplicas& replicas_;
+    base::GroupId group_;
+    int failed_ = 0;
+};
+
 }  // namespace distkv::partition

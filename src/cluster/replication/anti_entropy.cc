@@ -182,11 +182,8 @@ Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
         .policy_version = asked.policy_version,
         .watched = {{.key = asked.key, .version = read.answers[0].version}},
         .ops = {{asked.key, restore}}};
-    partition::Writes& writes = parts_.partitions.writes;
-    partition::PendingWrite pending =
-        CO_TRY(co_await writes.begin_write(round.branches[0], request));
-    CO_TRY(co_await writes.await_write(round.branches[0], request.context, pending));
-    const model::Reply& reply = pending.reply;
+    const model::Reply reply =
+        CO_TRY(co_await parts_.partitions.writes.submit(round.branches[0], request));
     if (reply.watched_changed ||
         std::holds_alternative<base::Error>(reply.answers.front().answer)) {
         co_return base::fail(Errc::kRetry, "the home has another version, or refuses the value");

@@ -42,6 +42,7 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
       primary_(partition_of(*convoy().front()->request.slot())),
       fetched_(parts.partitions.replicas.store().interpreter(), base::limits::kBytesReadMax) {
     for (Member* const member : convoy()) {
+        CHECK(member->primary == group_);
         if (const model::Context& context = member->request.context; member->request.writes()) {
             floor_ = std::max(floor_, context.seen);
             is_strong_ = is_strong_ || context.write_level == model::WriteLevel::kStrong;
@@ -197,6 +198,8 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
 }
 
 Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
+    CHECK(!failure_);
+    CHECK(!shares_locks_, "other readers may hold the same locks");
     partition::Participant& participant = parts_.partitions.participant;
     Share& own = shares[primary_];
     describe(own.changes);
@@ -233,6 +236,7 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
         decide.above = std::max(decide.above, owner->reply.at);
     }
     for (std::size_t i = 0; i < convoy().size(); ++i) {
+        CHECK(replies_[i].has_value(), "a request that has failed may have left half its changes");
         if (convoy()[i]->request.writes()) {
             decide.answers.push_back({&convoy()[i]->request, &*replies_[i]});
         }
@@ -257,7 +261,7 @@ Task<Result<void>> Attempt::await_decision() {
                                                              : WriteLevel::kKeyspace};
     const Result<void> decided = co_await world::with_deadline(
         parts_.world.scheduler(), began + kPrepareTimeout,
-        parts_.partitions.writes.await_write(group_, context, pending_));
+        parts_.partitions.writes.await_step(group_, context, pending_));
     if (!decided) {
         co_return base::fail(Errc::kUnknown, decided.error().detail);
     }

@@ -98,35 +98,39 @@ const FetchedKey& FetchedKeys::at(base::ByteView key) const {
     return found->second.cells;
 }
 
-Result<KeyState> FetchedKeys::core(model::KeyName& name) {
+Result<void> FetchedKeys::core(model::KeyName& name, KeyState& into) {
     name.slot = model::slot_of(name.key);
     if (waits_ != nullptr && !keys_.contains(name.key)) {
         TRY(waits_->miss(name, {}));
     }
     if (const FetchedKey* const key = want(name.key)) {
-        return *key->core;
+        into = *key->core;
+        return {};
     }
-    return missing_.contains(name.key) ? Result<KeyState>() : not_fetched();
+    return missing_.contains(name.key) ? Result<void>() : not_fetched();
 }
 
 // A workspace asks for elements only if the core says that there are some, so the key is fetched.
-Result<KeyState> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag,
-                                      base::ByteView element) {
+Result<void> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                                  KeyState& into) {
     const FetchedKey& key = at(name.key);
     partition::ElementName named{tag, element};
     if (const auto found = key.elements.find(named); found != key.elements.end()) {
-        return found->second;
+        into = found->second;
+        return {};
     }
     if (key.is_whole && tag != crdt::Tag::kIndex) {
-        return KeyState();
+        return {};
     }
     if (waits_ != nullptr) {
         if (std::optional<KeyState> cells = waits_->peek(name, named)) {
-            return *std::move(cells);
+            into = *std::move(cells);
+            return {};
         }
         TRY(waits_->miss(name, {.has_core = true, .elements = {named}}));
         if (const auto found = key.elements.find(named); found != key.elements.end()) {
-            return found->second;
+            into = found->second;
+            return {};
         }
     }
     if (has_room(name.key.size() + element.size())) {

@@ -52,7 +52,7 @@ public:
     [[nodiscard]] const partition::FetchedKey& at(base::ByteView key) const;
 
     // If elements were missed since the last call, their owners get this operation as a trial.
-    void note_trial(const model::Op& op);
+    void note_trial(const model::Op& op) override;
 
     [[nodiscard]] const WantedKeys& missing() const { return missing_; }
     WantedKeys take_missing();
@@ -65,9 +65,13 @@ public:
     [[nodiscard]] std::vector<base::Bytes> names() const;
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-    base::Result<crdt::KeyState> core(model::KeyName& name) override;
-    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                         base::ByteView element) override;
+    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               crdt::KeyState& into) override;
+    [[nodiscard]] bool is_complete() const override { return missing_.empty(); }
+    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
+        return at(key).last_gone;
+    }
     void note_spoiled(wire::RespArguments words) override;
     std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                           base::ByteView element) override;

@@ -3,12 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutant.h"
-#include "commands/coordination/guard.h"
-#include "commands/evaluate.h"
+#include "commands/request.h"
 #include "model/scan.h"
 #include "model/slot.h"
-#include "partition/attempt.h"
 #include "partition/write/gone_keys.h"
 
 namespace distkv::txn {
@@ -39,67 +36,25 @@ Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     }
 }
 
-// An earlier request of the convoy may have changed it too.
-Result<bool> Run::is_unchanged(const model::Watched& watched, bool is_replay) {
-    commands::OpenKey& open = *TRY(keys_.open(watched.key));
-    if (open.changed && !MUTANT(txn_convoy_ignores_watch)) {
-        return false;
-    }
-    const partition::FetchedKey& key = fetched_.at(watched.key);
-    if (is_replay && !model::is_absence(watched.version)) {
-        const model::Version version = commands::version_of(*key.core, keys_.now());
-        // A field expires without a write, so the version does not show it.
-        return version != model::Version() && version.hlc <= watched.version.hlc &&
-               !TRY(keys_.has_lost_fields_since(open, watched.version.hlc));
-    }
-    return partition::is_as_it_was(watched, *key.core, keys_.now(),
-                                   partition::LastWrites(key.last_gone));
-}
-
 Result<model::Reply> Run::add(const model::Request& request) {
     if (!fetched_.want_named_keys(request)) {
         return model::Reply();
     }
-    for (const model::Watched& watched : request.watched) {
-        if (!TRY(is_unchanged(watched, request.replay.has_value()))) {
-            // The client of a COMMIT has its replies already, and they rest on the watched keys.
-            if (!request.replay && TRY(commands::has_used_key(keys_, request.ops))) {
-                break;
-            }
-            return model::Reply{.watched_changed = true};
+    model::Reply reply;
+    TRY(commands::evaluate(keys_, request, request.id.sequence, reply));
+    if (request.replay && !reply.watched_changed) {
+        if (fetched_.is_complete() && digest_of(reply.answers, 0) != request.replay->digest) {
+            return model::conflict("a command would now give another reply than it did");
         }
-    }
-    if (!request.replay) {
-        return add(request.ops, request.id.sequence);
-    }
-    // All its keys are watched, so no key or field has expired since that time.
-    const time::Hlc now = keys_.now();
-    keys_.set_now(request.replay->as_of);
-    Result<model::Reply> reply = add(request.ops, request.replay->seed);
-    keys_.set_now(now);
-    if (reply && fetched_.missing().empty() &&
-        digest_of(reply->answers, 0) != request.replay->digest) {
-        return model::conflict("a command would now give another reply than it did");
-    }
-    if (reply) {  // The client has them already. Large ones could not be kept for a retry.
-        std::ranges::fill(reply->answers, model::OpReply());
+        // The client has them already. Large ones could not be kept for a retry.
+        std::ranges::fill(reply.answers, model::OpReply());
     }
     return reply;
 }
 
-// Goes on after an operation that misses cells, so that one round fetches for all of them.
 Result<model::Reply> Run::add(std::span<const model::Op> ops, std::uint64_t seed) {
     model::Reply reply;
-    std::size_t bytes = 0;
-    for (const model::Op& op : ops) {
-        keys_.set_seed(seed++);
-        Result<model::OpReply> answer = keys_.run(op);
-        fetched_.note_trial(op);
-        if (fetched_.missing().empty() ||
-            (!answer && answer.error().code == base::Errc::kInvalid)) {
-            TRY(partition::add_answer(TRY(std::move(answer)), bytes, reply));
-        }
-    }
+    TRY(commands::evaluate(keys_, ops, seed, reply));
     return reply;
 }
 
@@ -140,11 +95,15 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
     std::map<SlotId, std::pair<std::size_t, base::Encoder>> encoded;  // With a count of changes.
     auto summary = written.summaries.begin();
     auto increment = written.increments.begin();
-    for (std::size_t place = 0; place < written.changes.keys.size(); ++place) {
-        const storage::KeyChange change = std::move(written.changes.keys[place]);
-        TRY(keys_.spend(1 + change.effects.size()));
-        partition::Outcome& changes = shares[partition_of(change.name.slot)].changes;
-        auto& [count, out] = encoded[partition_of(change.name.slot)];
+    std::vector<storage::EncodedChange> all;
+    if (!storage::split_change_set(written.changes, all)) {
+        return commands::too_many_changes();  // One of them is larger than any entry.
+    }
+    for (std::size_t place = 0; place < all.size(); ++place) {
+        const storage::EncodedChange& change = all[place];
+        TRY(keys_.spend(1));
+        partition::Outcome& changes = shares[partition_of(change.slot)].changes;
+        auto& [count, out] = encoded[partition_of(change.slot)];
         if (change.summary) {
             changes.hints.summaries.push_back(std::move(*summary++));
         }

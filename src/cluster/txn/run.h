@@ -57,8 +57,6 @@ public:
                                                        model::SlotId primary);
 
 private:
-    base::Result<bool> is_unchanged(const model::Watched& watched, bool is_replay);
-
     FetchedKeys& fetched_;
     commands::Workspace keys_{fetched_};
 };

@@ -34,8 +34,10 @@ Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
         plan.say({.of = answers, .at = now_}, out);
     }
     const Written written = TRY(workspace.finish());
+    logged_ += written.changes;
     now_ = workspace.writer().dot.hlc;
-    for (const storage::KeyChange& change : written.changes.keys) {
+    const storage::ChangeSet changes = storage::decode_change_set(written.changes, {}).value();
+    for (const storage::KeyChange& change : changes.keys) {
         crdt::KeyState& state = keys_[change.name.key];
         const model::KeyName name{{1}, {0}, change.name.key};  // WholeKeys sets no space.
         for (const crdt::Effect& effect : change.effects) {

@@ -34,12 +34,15 @@ public:
     }
     // Counts the versions that a store would still have after trimming.
     [[nodiscard]] std::size_t rows() const { return rows_.size(); }
+    // The change sets of all requests so far, as entries have them.
+    [[nodiscard]] const base::Bytes& logged() const { return logged_; }
 
 private:
     base::Result<base::Bytes> evaluate(const std::vector<Words>& commands);
 
     std::map<base::Bytes, crdt::KeyState> keys_;
     std::set<base::Bytes> rows_;
+    base::Bytes logged_;
     model::VersionVector seen_;
     time::Hlc now_ = time::Hlc::at(time::WallTime(std::chrono::seconds(1'800'000'000)));
 };

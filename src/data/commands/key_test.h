@@ -11,6 +11,7 @@
 #include "commands/evaluate.h"
 #include "crdt/elements_test.h"
 #include "storage/change_set.h"
+#include "storage/key_change_test.h"
 
 namespace distkv::commands {
 

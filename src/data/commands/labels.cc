@@ -84,10 +84,10 @@ base::Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::E
     const Tag tag = crdt::tag_of(view.type);
     if (crdt::has_element(tag)) {
         for (const auto& [field, part] : key.parts) {
-            if (part.changed && field.first == tag) {
-                note(field.second, shown_value(part.cells, view.type, field.second, view.header));
+            if (part.changed && field.tag == tag) {
+                note(field.element, shown_value(part.cells, view.type, field.element, view.header));
                 if (const std::uint64_t ms = expiry_of_field(key, part)) {
-                    label.lifetimes.emplace(field.second, ms);
+                    label.lifetimes.emplace(field.element, ms);
                 }
             }
         }
@@ -110,7 +110,11 @@ void Workspace::note_event(ByteView event, ByteView key) {
 
 // A sweep changes rows, but has no event and is no client's write.
 base::Result<std::vector<Label>> Workspace::labels() {
-    EffectsByKey effects = effects_by_key(written_.changes);
+    const base::Result<storage::ChangeSet> set = storage::decode_change_set(written_.changes, {});
+    if (!set) {
+        return too_many_changes();
+    }
+    EffectsByKey effects = effects_by_key(*set);
     std::vector<Label> all;
     for (const auto& [name, key] : keys_) {
         Bytes& event = events_.value()[name];

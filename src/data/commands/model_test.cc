@@ -10,6 +10,7 @@
 #include "commands/key_test.h"
 #include "commands/redis_model_test.h"
 #include "crdt/elements_test.h"
+#include "storage/key_change_test.h"
 #include "storage/key_load.h"
 
 namespace distkv::commands {

@@ -64,8 +64,8 @@ Result<Page> page_of_leaves(Invocation& call, Collection& set, std::uint64_t cur
                             const ScanOptions& options) {
     Index index(call.keys, *TRY(call.keys.open(call.words[1])), crdt::Type::kSortedSet);
     const Index::Node& first = *TRY(index.read(cursor));
-    const bool goes_on = first.height == 0 && !first.entries.empty();
-    const std::uint64_t from = goes_on ? TRY(set.rank(first.entries.front().sort_key)) : 0;
+    const bool goes_on = first.height() == 0 && !first.empty();
+    const std::uint64_t from = goes_on ? TRY(set.rank(first.sort_key(0))) : 0;
     const std::uint64_t least =
         std::min(from + options.count.value_or(kCountByDefault), set.size());
     const std::uint64_t end = TRY(index.leaf_at(least - 1)).end;

@@ -27,30 +27,28 @@ base::Result<void> count_by_index(Source& source, const model::KeyName& name,
     return keys.check_unspoiled();
 }
 
-base::Result<crdt::KeyState> WholeKeys::core(model::KeyName& name) {
+base::Result<void> WholeKeys::core(model::KeyName& name, crdt::KeyState& into) {
     const crdt::KeyState& whole = *TRY(find_(name.key));
-    crdt::KeyState core;
-    core.summary = whole.summary;
-    core.whole = false;
+    into.summary = whole.summary;
+    into.whole = false;
     for (const crdt::Effect& cell : whole.all()) {
         if (crdt::has_element(cell.field.tag)) {
             break;
         }
-        core.put(cell);
+        into.put(cell);
     }
-    return core;
+    return {};
 }
 
-base::Result<crdt::KeyState> WholeKeys::element(const model::KeyName& name, crdt::Tag tag,
-                                                base::ByteView element) {
+base::Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag,
+                                      base::ByteView element, crdt::KeyState& into) {
     const crdt::KeyState& whole = *TRY(find_(name.key));
-    crdt::KeyState cells;
     for (std::optional each = tag; each; each = crdt::amount_tag(*each)) {
         for (const crdt::Effect& cell : whole.group(*each, element)) {
-            cells.put(cell);
+            into.put(cell);
         }
     }
-    return cells;
+    return {};
 }
 
 std::unexpected<base::Error> needs_one_partition() {

@@ -8,6 +8,7 @@
 #include "crdt/key_state.h"
 #include "lua/interpreter.h"
 #include "model/key_name.h"
+#include "model/op.h"
 
 namespace distkv::commands {
 
@@ -47,11 +48,16 @@ public:
     Source(const Source&) = delete;
     Source& operator=(const Source&) = delete;
 
-    // Returns the summary, and the cells that belong to no element. Sets the name's space and slot.
-    virtual base::Result<crdt::KeyState> core(model::KeyName& name) = 0;
-    // Returns the cells of one element: what was set under that tag, and what was added.
-    virtual base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                                 base::ByteView element) = 0;
+    // These two fill a new state. The core is the summary, and the cells that belong to no element;
+    // the source also sets the name's space and slot. The cells of an element are what was set
+    // under that tag, and what was added.
+    virtual base::Result<void> core(model::KeyName& name, crdt::KeyState& into) = 0;
+    virtual base::Result<void> element(const model::KeyName& name, crdt::Tag tag,
+                                       base::ByteView element, crdt::KeyState& into) = 0;
+    // Whether it has had all that it was asked for. If not, no answer and no error counts.
+    [[nodiscard]] virtual bool is_complete() const { return true; }
+    // For a key that is missing: returns a stamp that its last write was not above.
+    [[nodiscard]] virtual time::Hlc last_gone(base::ByteView /*key*/) const { return {}; }
     // Fast path: returns the element's value if that is in memory, and is its only cell.
     virtual std::optional<base::Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
                                                   base::ByteView /*element*/) {
@@ -74,6 +80,8 @@ public:
 
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
+    // Tells of an operation after which the source was not complete.
+    virtual void note_trial(const model::Op& /*op*/) {}
     // The longer the interpreter lives, the fewer scripts are compiled again.
     virtual lua::Interpreter& interpreter() = 0;
 };
@@ -89,9 +97,9 @@ public:
     explicit WholeKeys(Find find, lua::Interpreter::Clock clock = {})
         : find_(std::move(find)), interpreter_(std::move(clock)) {}
 
-    base::Result<crdt::KeyState> core(model::KeyName& name) override;
-    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                         base::ByteView element) override;
+    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               crdt::KeyState& into) override;
     lua::Interpreter& interpreter() override { return interpreter_; }
 
 private:

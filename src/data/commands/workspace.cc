@@ -30,11 +30,24 @@ constexpr std::uint64_t kWorkOfKey = 4;
 constexpr std::uint64_t kWorkOfPart = 3;
 constexpr std::uint64_t kWorkOfWrite = 4;
 
+PartOrder<ByteView> order_of(Tag tag, ByteView element) {
+    std::uint64_t head = std::uint64_t{std::to_underlying(tag)} << 56U;
+    for (unsigned shift = 56; const char byte : element.substr(0, sizeof head - 1)) {
+        head |= std::uint64_t{static_cast<std::uint8_t>(byte)} << (shift -= 8);
+    }
+    return {head, tag, element};
+}
+
 bool is_of_active_region(const storage::RowName& row) {
     return row.field.owner.is_active();
 }
 
 }  // namespace
+
+std::unexpected<base::Error> too_many_changes() {
+    return base::fail(Errc::kInvalid,
+                      "the request's changes do not fit in one log entry; split it");
+}
 
 bool OpenKey::is_gone() const {
     return crdt::type_at(core, header, {}) == crdt::Type::kNone;
@@ -137,8 +150,7 @@ Result<void> Workspace::count_written(std::size_t bytes) {
     }
     bytes_ += bytes;
     if (bytes_ > (is_large() ? kLargeWrittenBytesMax : base::limits::kFrameBytesMax)) {
-        return spoil(
-            {Errc::kInvalid, "the request's changes do not fit in one log entry; split it"});
+        return spoil(too_many_changes().error());
     }
     ++steps_;
     return {};
@@ -160,28 +172,31 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     if (!sees_hidden_ && model::is_hidden(name)) {
         return model::reserved_key();
     }
-    if (const auto found = keys_.find(name); found != keys_.end()) {
-        return &found->second;
+    if (last_opened_ != nullptr && last_opened_->name.key == name) {
+        return last_opened_;
+    }
+    auto place = keys_.lower_bound(name);
+    if (place != keys_.end() && place->first == name) {
+        return last_opened_ = &place->second;
     }
     if (name.size() > base::limits::kKeyBytesMax) {
         return refuse("ERR a key has at most " + std::to_string(base::limits::kKeyBytesMax) +
                       " bytes");
     }
     TRY(spend(kWorkOfKey));
-    model::KeyName full{.key = Bytes(name)};
-    Result<crdt::KeyState> core = source_.core(full);
-    if (!core) {
-        return spoil(std::move(core).error());
+    place = keys_.emplace_hint(place, std::piecewise_construct, std::tuple(name), std::tuple());
+    OpenKey& key = place->second;
+    key.name.key = name;
+    if (Result<void> loaded = source_.core(key.name, key.core); !loaded) {
+        keys_.erase(place);
+        return spoil(std::move(loaded).error());
     }
-    OpenKey& key = keys_[full.key];
-    key.name = std::move(full);
-    key.core = *std::move(core);
     key.header = crdt::header_of(key.core);
     key.stored = key.core.summary;
     key.opened_expires_ms = key.header.expires_ms.value_or(UINT64_MAX);
     key.had_elements = !key.stored.written.empty();
     key.is_active = is_active() && model::travels(name);
-    return &key;
+    return last_opened_ = &key;
 }
 
 Result<crdt::Type> Workspace::type_of(ByteView name) {
@@ -191,21 +206,27 @@ Result<crdt::Type> Workspace::type_of(ByteView name) {
 }
 
 Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_new) {
-    const auto [place, is_first] = key.parts.try_emplace({tag, Bytes(element)});
+    const PartOrder<ByteView> sought = order_of(tag, element);
+    auto place = key.parts.lower_bound(sought);
+    if (place != key.parts.end() && !(sought < place->first)) {
+        return &place->second;
+    }
+    place = key.parts.try_emplace(place, {sought.head, tag, Bytes(element)});
     Part& part = place->second;
-    if (is_first && !crdt::has_element(tag)) {
+    if (!crdt::has_element(tag)) {
         for (const crdt::Effect& cell : key.core.group(tag)) {
             part.cells.put(cell);
         }
-    } else if (is_first && key.had_elements && !is_new) {
+    } else if (is_new || !key.had_elements) {
+        part.may_lack_strays = key.stored.has_strays && tag != Tag::kIndex;
+    } else {
         Result<void> spent = source_.spend(kWorkOfPart);
-        Result<crdt::KeyState> cells = spent ? source_.element(key.name, tag, element)
-                                             : std::unexpected(std::move(spent).error());
-        if (!cells) {
+        Result<void> loaded =
+            spent ? source_.element(key.name, tag, element, part.cells) : std::move(spent);
+        if (!loaded) {
             key.parts.erase(place);
-            return spoil(std::move(cells).error());
+            return spoil(std::move(loaded).error());
         }
-        part.cells = *std::move(cells);
     }
     return &part;
 }
@@ -242,7 +263,7 @@ Result<bool> Workspace::has_lost_fields_since(OpenKey& key, time::Hlc then) {
 // ---- Writing
 
 // Only the last version of a cell leaves the workspace, so only that one counts.
-Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
+Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect&& effect) {
     TRY(spend(kWorkOfWrite));
     const auto bytes_of = [&](const crdt::Cell& cell) {
         return kBesideCellBytes + key.name.key.size() + effect.field.element.size() +
@@ -252,7 +273,7 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
     if (before != nullptr && part.changed && before->dot.hlc >= first_) {
         bytes_ -= bytes_of(*before);
     } else if (before != nullptr) {
-        part.replaced.push_back({effect.field, before->dot});
+        part.replaced.emplace_back(effect.field.tag, before->dot);
     }
     TRY(count_written(key, bytes_of(effect.cell)));
     if (!crdt::has_element(effect.field.tag)) {
@@ -290,7 +311,8 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
         notify('h', "hexpired", key.name.key);
         notify('g', "del", key.name.key);
     }
-    note(key, merge_core(key, std::move(effects)));
+    merge_core(key, std::move(effects));
+    end_change(key);
     key.written = dot_.hlc;
     if (lag_ms_ > 0 && key.is_gone()) {
         key.opened_expires_ms = UINT64_MAX;
@@ -298,30 +320,31 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     return before ? sweep_deleted(key, *before) : Result<void>();
 }
 
-storage::KeyChange Workspace::merge_core(OpenKey& key, crdt::Effects effects) {
+// Adds to the change that is being made. Returns whether anything is superseded.
+bool Workspace::merge_core(OpenKey& key, crdt::Effects effects) {
     const model::VersionVector nothing;
-    storage::KeyChange change = storage::merge_and_trim(
-        key.core, key.name, std::move(effects), key.is_active ? nothing : std::as_const(seen_));
-    if (!key.is_active && std::ranges::any_of(change.superseded, is_of_active_region)) {
-        std::vector<storage::RowName> dead = change.superseded;
+    std::vector<storage::RowName> dead =
+        storage::merge_and_trim(key.core, effects, key.is_active ? nothing : std::as_const(seen_));
+    change_.add(effects, dead);
+    const bool supersedes = !dead.empty();
+    if (!key.is_active && std::ranges::any_of(dead, is_of_active_region)) {
         std::erase_if(dead, [&](const storage::RowName& row) {
-            return std::ranges::count(change.effects, row.field, &crdt::Effect::field) > 0;
+            return std::ranges::count(effects, row.field, &crdt::Effect::field) > 0;
         });
-        overwrite_dead(dead, change);
+        overwrite_dead(dead);
     }
-    return change;
+    return supersedes;
 }
 
 // A dead row stays until it is trimmed, and later writes no longer hide it. That does no harm if it
 // is a removal. But the cells of a key that has been active hide each other, so each gets a last,
 // empty version. The past still shows the one before.
-void Workspace::overwrite_dead(std::span<const storage::RowName> dead,
-                               storage::KeyChange& change) const {
+void Workspace::overwrite_dead(std::span<const storage::RowName> dead) {
     for (const auto& [field, dot] : dead) {
         if (dot.hlc < first_) {
             const model::Dot last{dot_.hlc, dot.origin};
-            change.effects.push_back(crdt::empty_cell(field, last));
-            change.superseded.push_back({field, last});
+            change_.add(crdt::empty_cell(field, last));
+            change_.supersede(field.tag, field.element, last);
         }
     }
 }
@@ -339,65 +362,67 @@ Result<void> Workspace::sweep_deleted(OpenKey& key, const crdt::Summary& before)
     return {};
 }
 
-Result<void> Workspace::store(OpenKey& key, storage::KeyChange change) {
+Result<void> Workspace::store(OpenKey& key, const storage::KeyChange& change) {
     std::size_t bytes = key.name.key.size();
     for (const auto& [field, cell] : change.effects) {
         bytes += kBesideCellBytes + 2 * field.element.size() + cell.value.size();
     }
     TRY(count_written(key, bytes));
-    note(key, std::move(change));
+    change_.add(change.effects, change.superseded);
+    end_change(key);
     return {};
 }
 
-void Workspace::note(OpenKey& key, storage::KeyChange change) {
-    change.summary.reset();
-    if (key.core.summary != key.stored) {
-        change.summary = key.core.summary;
-        written_.summaries.push_back(std::exchange(key.stored, key.core.summary));
+void Workspace::end_change(OpenKey& key) {
+    const bool has_summary = key.core.summary != key.stored;
+    if (has_summary) {
+        written_.summaries.push_back(std::move(key.stored));
+        key.stored = key.core.summary;
     }
     key.header = crdt::header_of(key.core);
-    written_.changes.keys.push_back(std::move(change));
+    change_.end(key.name, has_summary ? &key.stored : nullptr, changes_);
+    ++change_count_;
 }
 
 // A removal is stored, and superseded at once: it hides the value until both are trimmed.
-void Workspace::finish(OpenKey& key, Part& part, storage::KeyChange& change) const {
-    std::ranges::move(part.replaced, std::back_inserter(change.superseded));
+void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
+    for (const auto& [tag, dot] : part.replaced) {
+        change_.supersede(tag, element, dot);
+    }
     std::vector<storage::RowName> dead;
     for (const crdt::Effect& cell : part.cells.all()) {
         if (cell.cell.dot.hlc >= first_) {
-            change.effects.push_back(cell);
+            change_.add(cell);
         }
         const bool is_settled = !key.is_active || cell.cell.dot.origin == model::kLocalOrigin;
-        if (is_settled && !crdt::shows(part.cells.group(cell.field.tag, cell.field.element), {})) {
+        if (is_settled && !crdt::shows(part.cells.all(cell.field.tag), {})) {
             dead.push_back({cell.field, cell.cell.dot});
         }
     }
     if (std::ranges::any_of(dead, is_of_active_region)) {
-        overwrite_dead(dead, change);
+        overwrite_dead(dead);
     }
-    for (storage::RowName& row : dead) {
+    for (const storage::RowName& row : dead) {
         part.cells.erase(row.field);
         key.core.erase(row.field);
-        change.superseded.push_back(std::move(row));
+        change_.supersede(row.field.tag, element, row.dot);
     }
 }
 
-// Returns the key's last change, which is not noted yet.
-Result<storage::KeyChange> Workspace::finish_parts(OpenKey& key) {
+// The key's last change is not ended yet.
+Result<void> Workspace::finish_parts(OpenKey& key) {
     TRY(Index::write_nodes(*this, key));
-    storage::KeyChange change{.name = key.name};
     for (auto& [field, part] : key.parts) {
         if (!part.changed) {
             continue;
         }
         TRY(spend(1));
-        if (is_large() && change.effects.size() >= kCellsOfChangeMax) {
-            note(key, std::exchange(change, {.name = key.name}));
+        if (is_large() && change_.cells() >= kCellsOfChangeMax) {
+            end_change(key);
         }
-        change.effects.reserve(std::min(key.parts.size(), kCellsOfChangeMax));
-        finish(key, part, change);
+        finish(key, field.element, part);
     }
-    return change;
+    return {};
 }
 
 // If the key has expired by the true time, an element that is added to it vanishes when the lag
@@ -434,18 +459,15 @@ Result<Written> Workspace::finish() {
         if (decides && key.header.any_setting_lives && !key.header.is_inherited && key.is_gone()) {
             TRY(merge(key, crdt::end_life(key.core, next_writer())));
         }
-        storage::KeyChange change = TRY(finish_parts(key));
+        TRY(finish_parts(key));
         summary.has_strays = summary.has_strays || key.is_active;
         if (!summary.has_strays && summary.nothing_lives() && !crdt::has_debris(key.core)) {
             summary.written = {};  // No element is left, so the header has nothing to hide.
-            storage::KeyChange rest = merge_core(key, {});
-            std::ranges::move(rest.effects, std::back_inserter(change.effects));
-            std::ranges::move(rest.superseded, std::back_inserter(change.superseded));
+            merge_core(key, {});
         }
-        if (!change.effects.empty() || summary != key.stored) {
-            note(key, std::move(change));
-        }
+        change_.cells() > 0 || summary != key.stored ? end_change(key) : change_.clear();
     }
+    written_.changes = std::move(changes_).take();
     if (events_) {
         written_.labels = TRY(labels());
     }

@@ -6,14 +6,15 @@
 // its owner throws it away, so nothing has happened.
 #pragma once
 
-#include <forward_list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/rng.h"
 #include "commands/active/branch.h"
+#include "commands/collections/node_bytes.h"
 #include "commands/labels.h"
 #include "commands/source.h"
 #include "commands/table.h"
@@ -26,30 +27,37 @@ namespace distkv::commands {
 // The cells of one element, or of one node of an index.
 struct Part {
     crdt::KeyState cells;
-    std::vector<storage::RowName> replaced;  // Versions in the store.
+    std::vector<std::pair<crdt::Tag, model::Dot>> replaced;  // Versions in the store.
+    // An index works on this, and finish() makes the cell of it if it has changed.
+    std::unique_ptr<NodeBytes> node;
+    bool is_node_changed = false;
     bool changed = false;
+    bool may_lack_strays = false;  // It was not loaded, though the store may have dead cells of it.
 };
 
-// A node of an index (collections/index.h). It is decoded once, and encoded by finish().
-struct IndexNode {
-    struct Entry {
-        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
-        std::uint64_t child = 0;
-        std::uint64_t count = 1;
-    };
-    std::uint8_t height = 0;
-    std::uint64_t last_number = 0;
-    std::vector<Entry> entries;  // Their sort keys point into parts, or into OpenKey::sort_keys.
-    bool changed = false;
+// Parts sort by tag and element. `head` has the tag and the first seven bytes, and so decides most
+// comparisons alone.
+template <class Element>
+struct PartOrder {
+    std::uint64_t head = 0;
+    crdt::Tag tag{};
+    Element element;
+
+    template <class Other>
+    bool operator<(const PartOrder<Other>& other) const {
+        if (head != other.head) {
+            return head < other.head;
+        }
+        return element.size() < sizeof head ? element.size() < other.element.size()
+                                            : element < other.element;
+    }
 };
 
 struct OpenKey {
     model::KeyName name;
     crdt::KeyState core;
     crdt::Header header;  // Decoded from the core.
-    std::map<std::pair<crdt::Tag, base::Bytes>, Part> parts;
-    std::map<std::pair<crdt::Type, std::uint64_t>, IndexNode> nodes;
-    std::forward_list<base::Bytes> sort_keys;  // Those that were added to `nodes`.
+    std::map<PartOrder<base::Bytes>, Part, std::less<>> parts;
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;
@@ -65,7 +73,7 @@ struct OpenKey {
 };
 
 struct Written {
-    storage::ChangeSet changes;
+    base::Bytes changes;                   // An encoded storage::ChangeSet.
     std::vector<crdt::Summary> summaries;  // What each change that has a summary replaces.
     struct Increment {
         std::size_t place = 0;  // Index into the changes.
@@ -78,9 +86,12 @@ struct Written {
     std::uint64_t expired = 0;  // Keys that were removed or replaced after their expiry.
 };
 
+// The kInvalid of a request whose changes do not fit in one log entry.
+std::unexpected<base::Error> too_many_changes();
+
 class Workspace {
 public:
-    explicit Workspace(Source& source) : source_(source) {}
+    explicit Workspace(Source& source) : source_(source) { changes_.raw(storage::kChangeSetHead); }
 
     // ---- For the owner
 
@@ -104,8 +115,7 @@ public:
     // A client's mistake is in the reply. An error means that the workspace is spoiled.
     base::Result<model::OpReply> run(const model::Op& op);
 
-    // Give all attempts of a request the same seed. Otherwise each draws other elements, and finds
-    // those missing from memory in turn. Without a seed, the time is used.
+    // For the random choices of the next commands. Without a seed, the time is used.
     void set_seed(std::uint64_t seed) {
         seed_ = seed;
         rng_.reset();
@@ -178,7 +188,7 @@ public:
     // `is_new`: the caller knows that the store has nothing of it that matters.
     base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
                              bool is_new = false);
-    base::Result<void> write(OpenKey& key, Part& part, crdt::Effect effect);
+    base::Result<void> write(OpenKey& key, Part& part, crdt::Effect&& effect);
     // Notes that the key changes, by about that many bytes of an entry.
     base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     // Returns the writer of the key's index and debris.
@@ -188,29 +198,30 @@ public:
     // Begins to sweep each collection that `before` counts, and the key's summary does not.
     base::Result<void> sweep_deleted(OpenKey& key, const crdt::Summary& before);
     // Stores cells with earlier dots, which the caller has put into the key or its parts.
-    base::Result<void> store(OpenKey& key, storage::KeyChange change);
+    base::Result<void> store(OpenKey& key, const storage::KeyChange& change);
 
 private:
     base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& asked);
     [[nodiscard]] model::Action with_lag(model::Action action) const;
     base::Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
     base::Result<void> reap_strays(OpenKey& key, const model::Reap& what);
-    storage::KeyChange merge_core(OpenKey& key, crdt::Effects effects);
-    void overwrite_dead(std::span<const storage::RowName> dead, storage::KeyChange& change) const;
+    bool merge_core(OpenKey& key, crdt::Effects effects);
+    void overwrite_dead(std::span<const storage::RowName> dead);
     base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);
     base::Result<void> count_written(std::size_t bytes);
     base::Result<void> check_surely_lives(const OpenKey& key);
-    base::Result<storage::KeyChange> finish_parts(OpenKey& key);
-    void note(OpenKey& key, storage::KeyChange change);
-    void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
+    base::Result<void> finish_parts(OpenKey& key);
+    void end_change(OpenKey& key);
+    void finish(OpenKey& key, base::ByteView element, Part& part);
     void notify_if_new(base::ByteView name);
     void note_event(base::ByteView event, base::ByteView key);  // labels.cc
     base::Result<std::vector<Label>> labels();
 
     Source& source_;
     std::map<base::Bytes, OpenKey, std::less<>> keys_;
+    OpenKey* last_opened_ = nullptr;  // A command asks for its key several times.
     time::Hlc now_;
     std::int64_t lag_ms_ = 0;
     time::Hlc first_;
@@ -219,6 +230,9 @@ private:
     base::ByteView notified_;
     std::optional<std::map<base::Bytes, base::Bytes>> events_;  // Label::event, by key.
     Written written_;
+    storage::ChangeEncoder change_;  // The change that is being made.
+    base::Encoder changes_;          // Those before it,
+    std::size_t change_count_ = 0;   // and their number.
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;

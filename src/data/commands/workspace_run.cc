@@ -73,10 +73,10 @@ Result<OpReply> Workspace::run(const model::Op& op) {
 Result<void> Workspace::reap_strays(OpenKey& key, const model::Reap& what) {
     if (what.ends_strays) {
         key.core.summary.has_strays = false;
-        storage::KeyChange change = merge_core(key, {});
-        return key.core.summary != key.stored || !change.superseded.empty()
-                   ? store(key, std::move(change))
-                   : Result<void>();
+        if (merge_core(key, {}) || key.core.summary != key.stored) {
+            return store(key, {});
+        }
+        return {};
     }
     const auto tag = static_cast<Tag>(what.stray_tag);
     Part& stray = *TRY(part(key, tag, what.stray));
@@ -136,9 +136,9 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
     }
     const auto* const increment = std::get_if<model::Increment>(&action);
     if (key.is_active && !branch().merge.empty()) {
-        const std::size_t place = written_.changes.keys.size();
+        const std::size_t place = change_count_;
         OpReply reply = TRY(act_on_siblings(*this, key, action));
-        if (increment != nullptr && written_.changes.keys.size() > place) {
+        if (increment != nullptr && change_count_ > place) {
             written_.increments.push_back(
                 {.place = place, .by = increment->by, .sum = std::get<std::int64_t>(reply.answer)});
         }
@@ -149,7 +149,7 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
     }
     Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
     if (increment != nullptr && !done.effects.empty()) {
-        written_.increments.push_back({.place = written_.changes.keys.size(),
+        written_.increments.push_back({.place = change_count_,
                                        .by = increment->by,
                                        .sum = std::get<std::int64_t>(done.reply.answer)});
     }

@@ -1,7 +1,8 @@
 #include "base/codec.h"
 
-#include <array>
+#include <algorithm>
 
+#include "base/check.h"
 #include "base/format.h"
 
 namespace distkv::base {
@@ -11,77 +12,69 @@ constexpr std::uint64_t kMore = kVarintHasMore;
 constexpr unsigned kVarintBits = 7;
 constexpr std::size_t kKeptBytesMax = std::size_t{64} << 10;
 
-using Varint = std::array<char, 10>;
+constexpr std::size_t kAllocatedBytesMin = 63;
 
-ByteView to_varint(std::uint64_t value, Varint& into) {
-    std::size_t size = 0;
+void put_varint(std::uint64_t value, char* into) {
     for (; value >= kMore; value >>= kVarintBits) {
-        into[size++] = static_cast<char>(value | kMore);
+        *into++ = static_cast<char>(value | kMore);
     }
-    into[size++] = static_cast<char>(value);
-    return {into.data(), size};
+    *into = static_cast<char>(value);
 }
 
 }  // namespace
 
-void Encoder::long_varint(std::uint64_t value) {
-    Varint room;
-    raw(to_varint(value, room));
+// A short encoding stays inside the string object.
+void Encoder::grow(std::size_t size) {
+    size = size <= buffer_.capacity()
+               ? buffer_.capacity()
+               : std::max({size, 2 * buffer_.capacity(), kAllocatedBytesMin});
+    buffer_.erase(size_).resize_and_overwrite(size, [size](char*, std::size_t) { return size; });
 }
 
-// One byte is reserved at `at` for the length of all that follows.
-void Encoder::put_length(std::size_t at) {
-    const std::size_t size = out_.size() - at - 1;
-    if (size < kMore) {
-        out_[at] = static_cast<char>(size);
-        return;
+void Encoder::long_varint(std::uint64_t value) {
+    put_varint(value, extend(varint_bytes(value)));
+}
+
+// Some bytes are reserved at `at` for the length of all that follows them.
+void Encoder::put_length(std::size_t at, std::size_t reserved) {
+    const std::size_t length = size_ - at - reserved;
+    if (const std::size_t needed = varint_bytes(length); needed != reserved) {
+        CHECK(needed > reserved);
+        extend(needed - reserved);
+        std::memmove(&buffer_[at + needed], &buffer_[at + reserved], length);
     }
-    Varint room;
-    out_.replace(at, 1, to_varint(size, room));
+    put_varint(length, &buffer_[at]);
 }
 
 void Encoder::clear() {
-    out_.clear();
-    if (out_.capacity() > kKeptBytesMax) {
-        out_.shrink_to_fit();
+    size_ = 0;
+    if (buffer_.size() > kKeptBytesMax) {
+        Bytes().swap(buffer_);
     }
-}
-
-void Encoder::signed_varint(std::int64_t value) {
-    const auto bits = static_cast<std::uint64_t>(value);
-    varint((bits << 1U) ^ (value < 0 ? ~std::uint64_t{0} : 0));
-}
-
-void Encoder::bytes(ByteView value) {
-    varint(value.size());
-    raw(value);
 }
 
 Result<std::uint64_t> Decoder::long_varint() {
     std::uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64; shift += kVarintBits) {
-        if (left_.empty()) {
+#pragma unroll
+    for (std::size_t at = 0; at < kVarintBytesMax; ++at) {
+        if (at == left_.size()) {
+            take(at);
             return truncated(1);
         }
-        const std::uint64_t byte = static_cast<std::uint8_t>(take(1)[0]);
-        const std::uint64_t bits = byte & ~kMore;
-        if (shift == 63 && bits > 1) {
+        const std::uint64_t byte = static_cast<std::uint8_t>(left_[at]);
+        if (at + 1 == kVarintBytesMax && (byte & ~kMore) > 1) {
             return fail(Errc::kCorrupt, "a varint above 64 bits");
         }
-        value |= bits << shift;
-        if ((byte & kMore) == 0) {
-            if (byte == 0 && shift > 0) {
+        value |= (byte & ~kMore) << (at * kVarintBits);
+        if (byte < kMore) {
+            take(at + 1);
+            if (byte == 0 && at > 0) {
                 return fail(Errc::kCorrupt, "a varint that is not in its shortest form");
             }
             return value;
         }
     }
     return fail(Errc::kCorrupt, "a varint above 10 bytes");
-}
-
-Result<std::int64_t> Decoder::signed_varint() {
-    const std::uint64_t zigzag = TRY(varint());
-    return static_cast<std::int64_t>((zigzag >> 1U) ^ (0 - (zigzag & 1U)));
 }
 
 std::unexpected<Error> Decoder::too_long(std::size_t size, std::size_t bytes_max) const {

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -18,42 +19,83 @@ namespace distkv::base {
 static_assert(std::endian::native == std::endian::little, "the codec copies little-endian words");
 
 inline constexpr std::uint8_t kVarintHasMore = 0x80;
+inline constexpr std::size_t kVarintBytesMax = 10;
+
+constexpr std::size_t varint_bytes(std::uint64_t value) {
+    return value < kVarintHasMore ? 1 : (std::bit_width(value) + 6) / 7;
+}
 
 class Encoder {
 public:
     Encoder() = default;
-    explicit Encoder(std::size_t expected_bytes) { out_.reserve(expected_bytes); }
+    explicit Encoder(std::size_t expected_bytes) { reserve(expected_bytes); }
+    Encoder(const Encoder& other) = default;
+    Encoder(Encoder&& other) noexcept
+        : buffer_(std::move(other.buffer_)), size_(std::exchange(other.size_, 0)) {}
+    Encoder& operator=(Encoder other) noexcept {
+        buffer_.swap(other.buffer_);
+        size_ = other.size_;
+        return *this;
+    }
+    ~Encoder() = default;
 
     template <std::unsigned_integral T>
     void fixed(T value) {
-        out_.append(reinterpret_cast<const char*>(&value), sizeof value);
+        std::memcpy(extend(sizeof value), &value, sizeof value);
     }
     void varint(std::uint64_t value) {
-        value < kVarintHasMore ? out_.push_back(static_cast<char>(value)) : long_varint(value);
+        value < kVarintHasMore ? fixed(static_cast<std::uint8_t>(value)) : long_varint(value);
     }
-    void signed_varint(std::int64_t value);  // zigzag: small magnitudes are short.
-    void bytes(ByteView value);
-    void raw(ByteView value) { out_.append(value); }
+    // Zigzag: small magnitudes are short.
+    void signed_varint(std::int64_t value) {
+        varint((static_cast<std::uint64_t>(value) << 1U) ^ (value < 0 ? UINT64_MAX : 0));
+    }
+    void bytes(ByteView value) {
+        varint(value.size());
+        raw(value);
+    }
+    // The value must not be a view of this encoder.
+    void raw(ByteView value) {
+        if (!value.empty()) {
+            std::memcpy(extend(value.size()), value.data(), value.size());
+        }
+    }
 
-    // Like bytes() for the output of `write`, which writes into this encoder: no second buffer.
-    void nested(std::invocable auto write) {
-        const std::size_t at = out_.size();
-        out_.push_back('\0');
+    // Like bytes() for the output of `write`, which writes into this encoder: no second buffer. The
+    // output is moved if its length takes more bytes than that of `bytes_min` does.
+    void nested(std::invocable auto write, std::size_t bytes_min = 0) {
+        const std::size_t at = size_;
+        extend(varint_bytes(bytes_min));
         write();
-        put_length(at);
+        put_length(at, varint_bytes(bytes_min));
     }
 
+    // Makes room for that many more bytes.
+    void reserve(std::size_t more) {
+        if (size_ + more > buffer_.size()) [[unlikely]] {
+            grow(size_ + more);
+        }
+    }
     // Empties the encoder. Keeps its buffer, unless that has grown large.
     void clear();
 
-    [[nodiscard]] const Bytes& view() const { return out_; }
-    [[nodiscard]] Bytes take() && { return std::move(out_); }
+    [[nodiscard]] ByteView view() const { return {buffer_.data(), size_}; }
+    [[nodiscard]] Bytes take() && { return std::move(buffer_.erase(std::exchange(size_, 0))); }
 
 private:
+    // Returns the place of that many new bytes.
+    char* extend(std::size_t more) {
+        reserve(more);
+        return buffer_.data() + std::exchange(size_, size_ + more);
+    }
+    void grow(std::size_t size);
     void long_varint(std::uint64_t value);
-    void put_length(std::size_t at);
+    void put_length(std::size_t at, std::size_t reserved);
 
-    Bytes out_;
+    // Appending to a string costs several times as much as a store. So the string always has the
+    // size of its memory, and only its first `size_` bytes count.
+    Bytes buffer_;
+    std::size_t size_ = 0;
 };
 
 // Reads what Encoder wrote. The input is untrusted: every read checks the bounds, and fails with a
@@ -73,12 +115,25 @@ public:
         return value;
     }
     Result<std::uint64_t> varint() {
-        if (left_.empty() || static_cast<std::uint8_t>(left_[0]) >= kVarintHasMore) {
+        const auto byte = [this](std::size_t at) -> std::uint64_t {
+            return at < left_.size() ? static_cast<std::uint8_t>(left_[at]) : kVarintHasMore;
+        };
+        const std::uint64_t first = byte(0);
+        if (first < kVarintHasMore) {
+            take(1);
+            return first;
+        }
+        const std::uint64_t second = byte(1);
+        if (second == 0 || second >= kVarintHasMore) {
             return long_varint();
         }
-        return static_cast<std::uint64_t>(take(1)[0]);
+        take(2);
+        return first - kVarintHasMore + (second * kVarintHasMore);
     }
-    Result<std::int64_t> signed_varint();
+    Result<std::int64_t> signed_varint() { return from_zigzag(TRY(varint())); }
+    static std::int64_t from_zigzag(std::uint64_t word) {
+        return static_cast<std::int64_t>((word >> 1U) ^ (0 - (word & 1U)));
+    }
     // Returns a view into the input.
     Result<ByteView> bytes(std::size_t bytes_max) {
         const std::uint64_t size = TRY(varint());

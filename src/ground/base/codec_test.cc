@@ -103,7 +103,7 @@ TEST(Codec, RandomSequencesComeBack) {
         ASSERT_EQ(in.fixed<std::uint64_t>().value(), word);
         ASSERT_TRUE(in.finish().has_value());
         // Decoding any shorter prefix must fail.
-        const Bytes whole = out.view();
+        const Bytes whole(out.view());
         Decoder cut(ByteView(whole).substr(0, rng.below(whole.size())));
         const bool all_there =
             cut.varint() && cut.signed_varint() && cut.bytes(300) && cut.fixed<std::uint64_t>();

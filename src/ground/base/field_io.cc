@@ -13,10 +13,6 @@ void FieldReader::any_varint(std::uint64_t& value, std::uint64_t max, std::strin
     take(std::move(read), value, name);
 }
 
-void FieldReader::signed_varint(std::int64_t& value) {
-    take(in_.signed_varint(), value);
-}
-
 void FieldReader::refuse_byte(std::uint8_t first, std::uint8_t last, std::string_view name) {
     Result<std::uint8_t> read = in_.fixed<std::uint8_t>();
     read ? out_of_range(*read, first, last, name) : fail(std::move(read).error(), name);

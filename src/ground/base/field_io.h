@@ -80,7 +80,11 @@ protected:
     void varint(std::uint64_t& value, std::uint64_t max, std::string_view name) {
         next_is(0, std::min(max, kOneByteMax)) ? void(value = pop()) : any_varint(value, max, name);
     }
-    void signed_varint(std::int64_t& value);
+    void signed_varint(std::int64_t& value) {
+        std::uint64_t word = 0;
+        varint(word, UINT64_MAX, {});
+        value = ok() ? Decoder::from_zigzag(word) : value;
+    }
     void byte(std::uint8_t& code, std::uint8_t first, std::uint8_t last, std::string_view name) {
         next_is(first, last) ? void(code = pop()) : refuse_byte(first, last, name);
     }

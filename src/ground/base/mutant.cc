@@ -78,7 +78,7 @@
     X(partition_forgets_proposals, "a request that is sent again takes effect again")              \
     X(partition_answers_the_neighbour, "a request is remembered with its neighbour's answer")      \
     X(partition_gets_without_lease, "a plain GET is answered by whoever has the key")              \
-    X(partition_ignores_overlay, "a command does not see what is on the way")                      \
+    X(partition_ignores_pending, "a command does not see what is on the way")                      \
     X(partition_leads_too_early, "a leader evaluates before it has applied what came before it")   \
     X(partition_time_stays_ahead, "a new leader's lead over the wall is never made up for")        \
     X(partition_expires_beyond_ceiling, "a key is found expired where a later leader may not")     \
@@ -161,7 +161,7 @@
     X(partition_takes_ceded_keys, "a parent writes keys that belong to one of its children")       \
     X(resp_sessions_forget_reads, "a session goes on without what it has read")                    \
     X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")        \
-    X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \
+    X(partition_ignores_pending_elements, "elements are read from the store, though pending")      \
     X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")    \
     X(listener_is_not_told_of_gaps, "a listener is not told that events are missing")              \
     X(partition_safe_time_passes_locks, "a snapshot is read where a transaction may yet write")    \

@@ -12,6 +12,9 @@ namespace distkv::base {
 #if DISTKV_MUTANTS
 
 bool mutant_is_on(std::string_view marked_name);
+inline bool any_mutant_is_on() {
+    return !mutant_is_on("mutant:");
+}
 
 // For tests: switches one planted bug on for as long as this object lives.
 class PlantedBug {
@@ -25,6 +28,10 @@ public:
 #define MUTANT(name) (::distkv::base::mutant_is_on("mutant:" #name))
 
 #else
+
+inline bool any_mutant_is_on() {
+    return false;
+}
 
 #define MUTANT(name) false
 

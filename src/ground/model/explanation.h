@@ -25,7 +25,7 @@ enum class StepKind : std::uint8_t {
     kConfirmedLeader,
     kAskedMajority,
     kCaughtUp,
-    kFoundInMemory,  // The memory tier had all keys of a read.
+    kFoundInMemory,  // The buffer pool had all keys of a read.
     kFoundInStore,
     kChecked,  // These five are the steps of a write to one partition.
     kStamped,

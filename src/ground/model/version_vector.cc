@@ -7,7 +7,7 @@
 
 namespace distkv::model {
 
-time::Hlc VersionVector::of(const Origin& origin) const {
+time::Hlc VersionVector::of_several(const Origin& origin) const {
     const auto found = std::ranges::lower_bound(entries(), origin, {}, &Entry::origin);
     return found != entries().end() && found->origin == origin ? found->stamp : time::Hlc{};
 }

@@ -25,7 +25,11 @@ public:
 
     VersionVector() = default;
 
-    [[nodiscard]] time::Hlc of(const Origin& origin) const;
+    [[nodiscard]] time::Hlc of(const Origin& origin) const {
+        return !several_.empty()       ? of_several(origin)
+               : one_.origin == origin ? one_.stamp
+                                       : time::Hlc{};
+    }
     [[nodiscard]] bool covers(const Dot& dot) const { return dot.hlc <= of(dot.origin); }
     [[nodiscard]] bool covers(const VersionVector& other) const;
 
@@ -54,6 +58,8 @@ public:
     static base::Result<VersionVector> decode(base::Decoder& in);
 
 private:
+    [[nodiscard]] time::Hlc of_several(const Origin& origin) const;
+
     // Nearly all vectors have one origin or none, and need no allocation then.
     Entry one_;                   // All zero unless there is exactly one.
     std::vector<Entry> several_;  // Empty unless there are two or more.

@@ -32,8 +32,8 @@ Bytes prefix_for(std::size_t message_bytes) {
     return prefix;
 }
 
-Bytes with_prefix(const Bytes& message) {
-    return prefix_for(message.size()) + message;
+Bytes with_prefix(base::ByteView message) {
+    return prefix_for(message.size()).append(message);
 }
 
 struct Field {

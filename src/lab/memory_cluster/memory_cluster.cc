@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "commands/evaluate.h"
+#include "commands/request.h"
 #include "commands/workspace.h"
 #include "consistency/certify.h"
 #include "storage/change_set.h"
@@ -69,10 +70,8 @@ Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<c
     const model::Dot first = writes ? next_dot() : model::Dot();
     workspace.begin(now(), first, seen_);
     workspace.set_notified(settings_.text_of(model::kNotifiedSetting));
-    std::vector<OpReply> answers;
-    for (const Op& op : ops) {
-        answers.push_back(TRY(workspace.run(op)));
-    }
+    model::Reply reply;
+    TRY(commands::evaluate(workspace, ops, now().word + first.hlc.word, reply));
     const commands::Written written = TRY(workspace.finish());
     last_ = std::max(last_, workspace.writer().dot.hlc);
     for (const model::Event& message : written.messages) {
@@ -85,7 +84,8 @@ Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<c
         }
     }
     happened_.wake_all();
-    for (const storage::KeyChange& change : written.changes.keys) {
+    const storage::ChangeSet changes = storage::decode_change_set(written.changes, {}).value();
+    for (const storage::KeyChange& change : changes.keys) {
         crdt::KeyState& state = keys[change.name.key];
         for (const crdt::Effect& effect : change.effects) {
             state.put(effect);
@@ -99,7 +99,7 @@ Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<c
         state.summary = change.summary.value_or(state.summary);
         written_[change.name.key] = last_;
     }
-    return answers;
+    return std::move(reply.answers);
 }
 
 bool MemoryCluster::is_as_it_was(Keys& keys, const model::Watched& watched) {

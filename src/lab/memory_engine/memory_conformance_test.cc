@@ -183,7 +183,7 @@ TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     auto done = run_seeds(0, base::seeds_here(500),
                           [](std::uint64_t seed) { return versions(seed, seed % 2 == 1); });
     for (const char* what :
-         {"applied", "arrivals lost", "would block", "flushed", "keys checked", "tier checked",
+         {"applied", "arrivals lost", "would block", "flushed", "keys checked", "pool checked",
           "pasts checked", "scans", "histories checked", "sums checked"}) {
         EXPECT_GT(done[what], base::seeds_here(300)) << what;
     }

@@ -117,6 +117,9 @@ std::function<const directory::State&()> directory_in(const Knowledge& knowledge
 }  // namespace
 
 world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
+    if (options.checks_promotions) {
+        store.pool().check_promotions();
+    }
     const std::uint64_t level_known = options.enrolment.info.feature_level;
     knowledge.addresses.learn(options.contacts);
     multiraft::HostOptions own = options.host;

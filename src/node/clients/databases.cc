@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/keyspaces/new_keyspace.h"
+#include "commands/request.h"
 #include "commands/workspace.h"
 #include "service/database.h"
 #include "world/deadline.h"
@@ -110,15 +111,9 @@ std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
     model::Reply reply{.at = kBeginning};
     reply.watched_changed = std::ranges::any_of(
         watched, [](const model::Watched& each) { return kBeginning < each.version.hlc; });
-    for (const model::Op& op : ops) {
-        if (reply.watched_changed) {
-            break;
-        }
-        auto done = keys.run(op);
-        if (!done || keys.has_changes()) {
-            return std::nullopt;
-        }
-        reply.answers.push_back(*std::move(done));
+    if (!reply.watched_changed &&
+        (!commands::evaluate(keys, ops, keys.now().word, reply) || keys.has_changes())) {
+        return std::nullopt;
     }
     return reply;
 }

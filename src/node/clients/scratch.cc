@@ -1,6 +1,6 @@
 #include "node/clients/scratch.h"
 
-#include "base/limits.h"
+#include "commands/request.h"
 #include "consistency/certify.h"
 #include "consistency/need.h"
 #include "crdt/liveness.h"
@@ -30,35 +30,37 @@ Scratch::Scratch(world::World& world)
       rng_(world.rng().fork("scratch")),
       last_{time::Hlc{1 + rng_.below(std::uint64_t{1} << 48)}, {model::RegionId{1}, 1}} {}
 
-Result<crdt::KeyState> Scratch::core(model::KeyName& name) {
+Result<void> Scratch::core(model::KeyName& name, crdt::KeyState& into) {
     if (model::is_hidden(name.key)) {
         return needs_replicas("a lock, reservation, saga or idempotency key");
     }
     name.slot = model::slot_of(name.key);
     const auto found = entries_.find({keyspace_, name.slot, name.key});
     if (found == entries_.end()) {
-        crdt::KeyState nothing;
-        nothing.whole = false;
-        return nothing;
+        into.whole = false;
+        return {};
     }
     by_use_.splice(by_use_.end(), by_use_, found->second.place);
-    return found->second.core;
+    into = found->second.core;
+    return {};
 }
 
-Result<crdt::KeyState> Scratch::element(const model::KeyName& name, crdt::Tag tag,
-                                        base::ByteView element) {
+Result<void> Scratch::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                              crdt::KeyState& into) {
     if (const auto key = entries_.find({keyspace_, name.slot, name.key}); key != entries_.end()) {
         const auto& parts = key->second.parts;
         if (const auto part = parts.find({tag, base::Bytes(element)}); part != parts.end()) {
-            return part->second;
+            into = part->second;
         }
     }
-    return crdt::KeyState();
+    return {};
 }
 
 Result<model::Reply> Scratch::run(const model::Context& context, std::span<const model::Op> ops,
                                   std::span<const model::Watched> watched) {
-    const model::Request request{.context = {.keyspace = {1}}, .ops = {ops.begin(), ops.end()}};
+    const model::Request request{.context = {.keyspace = {1}},
+                                 .watched = {watched.begin(), watched.end()},
+                                 .ops = {ops.begin(), ops.end()}};
     TRY(model::check(request));
     if (context.as_of) {
         return needs_replicas("a read of the past");
@@ -68,11 +70,11 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
     }
     keyspace_ = context.keyspace;
     std::vector<base::Bytes> unswept;
-    model::Reply reply = TRY(evaluate(ops, watched, unswept));
+    model::Reply reply = TRY(evaluate(request, unswept));
     while (!unswept.empty()) {
         const model::Op reap{std::move(unswept.back()), model::Reap{}};
         unswept.pop_back();
-        static_cast<void>(evaluate({&reap, 1}, {}, unswept));  // What is left only takes room.
+        static_cast<void>(evaluate({.ops = {reap}}, unswept));  // What is left only takes room.
     }
     for (; bytes_ > kBytesMax; ++evicted_) {
         erase(entries_.find(*by_use_.front()));
@@ -93,29 +95,17 @@ void Scratch::vouch(const model::Context& context) const {
     }
 }
 
-Result<model::Reply> Scratch::evaluate(std::span<const model::Op> ops,
-                                       std::span<const model::Watched> watched,
+Result<model::Reply> Scratch::evaluate(const model::Request& request,
                                        std::vector<base::Bytes>& unswept) {
     const time::Hlc now = time::Hlc::at(world_.wall_now());
     model::VersionVector seen;
     seen.raise(last_);
     commands::Workspace keys(*this);
     keys.begin(now, {time::Hlc{last_.hlc.word + 1}, last_.origin}, std::move(seen));
-    keys.set_seed(rng_.next());
     model::Reply reply{.at = last_.hlc};
-    for (const model::Watched& each : watched) {
-        if (!partition::is_as_it_was(each, TRY(keys.open(each.key))->core, now, gone_)) {
-            reply.watched_changed = true;
-            return reply;
-        }
-    }
-    std::size_t bytes = 0;
-    for (const model::Op& op : ops) {
-        bytes += model::bytes_max_of(reply.answers.emplace_back(TRY(keys.run(op))));
-        if (bytes > base::limits::kRequestBytesMax) {
-            return base::fail(base::Errc::kInvalid,
-                              model::reply_too_large(base::limits::kRequestBytesMax));
-        }
+    TRY(commands::evaluate(keys, request, rng_.next(), reply));
+    if (reply.watched_changed) {
+        return reply;
     }
     const commands::Written written = TRY(keys.finish());
     if (!written.messages.empty()) {
@@ -152,8 +142,8 @@ void Scratch::store(commands::OpenKey& key) {
     bytes_ -= entry.bytes;
     replace(entry.core, key.core);
     for (auto& [field, part] : key.parts) {
-        if (part.changed && crdt::has_element(field.first)) {
-            const auto stored = entry.parts.try_emplace(field).first;
+        if (part.changed && crdt::has_element(field.tag)) {
+            const auto stored = entry.parts.try_emplace({field.tag, field.element}).first;
             replace(stored->second, part.cells);
             if (stored->second.empty()) {
                 entry.parts.erase(stored);

@@ -46,14 +46,16 @@ private:
     };
     using Entries = std::map<Name, Entry>;
 
-    base::Result<crdt::KeyState> core(model::KeyName& name) override;
-    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                         base::ByteView element) override;
+    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               crdt::KeyState& into) override;
+    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
+        return gone_.last_written(key);
+    }
     lua::Interpreter& interpreter() override { return interpreter_; }
 
     // Adds to `unswept` the keys that still hold elements of a former value.
-    base::Result<model::Reply> evaluate(std::span<const model::Op> ops,
-                                        std::span<const model::Watched> watched,
+    base::Result<model::Reply> evaluate(const model::Request& request,
                                         std::vector<base::Bytes>& unswept);
     void store(commands::OpenKey& key);
     void erase(Entries::iterator entry);

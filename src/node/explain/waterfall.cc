@@ -72,7 +72,7 @@ WaterfallStep words_for(const Step& step) {
         case StepKind::kFoundInMemory:
             return {"store", "found the keys in memory"};
         case StepKind::kFoundInStore:
-            return {"store", "read the keys from the store", "the memory tier did not have them"};
+            return {"store", "read the keys from the store", "the buffer pool did not have them"};
         case StepKind::kChecked:
             return {"conflict", "found none", "no lock and no earlier attempt is in its way"};
         case StepKind::kStamped:

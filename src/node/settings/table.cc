@@ -29,7 +29,7 @@ constexpr std::uint64_t kGiB = 1024 * kMiB;
 constexpr std::uint64_t kTiB = 1024 * kGiB;
 constexpr std::uint64_t kSizeMax = 64 * kTiB;  // More than any machine has: a wrong unit.
 
-// The tier keeps nothing above an eighth of its budget (storage/memory_tier.h).
+// The pool keeps nothing above an eighth of its budget (storage/buffer_pool.h).
 constexpr std::uint64_t kTierBytesMin = 8 * limits::kKeyBytesMax;
 
 // The store's memtable must be written before the log can be cut. Without room for it, a full disk

@@ -89,13 +89,20 @@ base::Bytes encode_cell(const Cell& cell) {
 }
 
 Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
-    return base::from_bytes<Cell>(bytes, "a cell", [&dot](auto& f, Cell& cell) {
-        cell.dot = dot;
-        fields(f, cell);
-    });
+    Cell cell{.dot = dot};
+    TRY(read_cell(bytes, cell));
+    return cell;
 }
 
-std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVector* clears) {
+Result<void> read_cell(base::ByteView bytes, Cell& cell) {
+    base::Decoder in(bytes);
+    base::FromBytes f(in);
+    fields(f, cell);
+    f.end();
+    return f.ok() ? Result<void>() : std::move(f).error("a cell");
+}
+
+std::optional<base::ByteView> plain_value(base::ByteView bytes) {
     if (bytes.size() < 2 || bytes[0] != kCellVersion ||
         (bytes[1] & ~kHasClears) != static_cast<char>(Kind::kValue)) {
         return std::nullopt;
@@ -104,12 +111,9 @@ std::optional<base::ByteView> plain_value(base::ByteView bytes, model::VersionVe
         return bytes.substr(2);
     }
     base::Decoder in(bytes.substr(2));
-    Result<model::VersionVector> named = model::VersionVector::decode(in);
+    const Result<model::VersionVector> named = model::VersionVector::decode(in);
     if (!named || named->empty()) {
         return std::nullopt;
-    }
-    if (clears != nullptr) {
-        *clears = *std::move(named);
     }
     return in.rest();
 }

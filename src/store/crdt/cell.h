@@ -85,11 +85,11 @@ using Effects = std::vector<Effect>;
 void encode_cell(const Cell& cell, base::Encoder& out);
 base::Bytes encode_cell(const Cell& cell);
 base::Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot);
+// The same into a new cell, which gets no dot.
+base::Result<void> read_cell(base::ByteView bytes, Cell& cell);
 
 // Returns the value of an encoded cell that holds nothing else but its `clears`; otherwise nullopt.
-// A caller that wants those passes an empty vector.
-std::optional<base::ByteView> plain_value(base::ByteView bytes,
-                                          model::VersionVector* clears = nullptr);
+std::optional<base::ByteView> plain_value(base::ByteView bytes);
 
 // Keeps the newer of both for each origin.
 void join(Absorptions& into, const Absorptions& other);

@@ -115,27 +115,9 @@ void join_expiry(Header& header, std::span<const OwnedSetting> settings, const K
     }
 }
 
-}  // namespace
-
-bool Header::expired(time::Hlc now) const {
-    return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
-}
-
-// A stream hides the hash that another region has made of its key (field.h).
-FieldExpiry field_expiry_of(const Summary& summary) {
-    const auto& [count, first_ms, last_ms] = summary.expiring;
-    if (count == 0 || summary.of(Type::kStream) > 0) {
-        return {};
-    }
-    return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
-}
-
-Header header_of(const KeyState& state) {
-    Header header{.fields = field_expiry_of(state.summary)};
+Header decode_header(const KeyState& state) {
+    Header header;
     const KeyState::Group cells = state.group(Tag::kHeader);
-    if (cells.empty()) {
-        return header;
-    }
     if (cells.size() == 1 &&
         (!cells[0].field.owner.is_active() || state.group(Tag::kRegister).empty())) {
         // No other cell can replace its setting, so `seen` need not be decoded. This is the header
@@ -153,6 +135,30 @@ Header header_of(const KeyState& state) {
         header.cleared.join(effect.cell.clears);
     }
     join_expiry(header, settings_of(state), state);
+    return header;
+}
+
+}  // namespace
+
+bool Header::expired(time::Hlc now) const {
+    return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
+}
+
+// A stream hides the hash that another region has made of its key (field.h).
+FieldExpiry field_expiry_of(const Summary& summary) {
+    const auto& [count, first_ms, last_ms] = summary.expiring;
+    if (count == 0 || summary.of(Type::kStream) > 0) {
+        return {};
+    }
+    return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
+}
+
+Header header_of(const KeyState& state) {
+    if (!state.header_ && !state.group(Tag::kHeader).empty()) {
+        state.header_ = std::make_shared<const Header>(decode_header(state));
+    }
+    Header header = state.header_ ? *state.header_ : Header();
+    header.fields = field_expiry_of(state.summary);
     return header;
 }
 

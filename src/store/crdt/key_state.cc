@@ -3,73 +3,59 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::crdt {
 
 namespace {
 
-struct Place {
-    Tag tag;
-    base::ByteView element;
-    const model::Origin* owner;  // Null: before or behind all of them.
-};
-
-// Commands call these often, so they compare the tag first.
-bool is_at(const Effect& cell, const Place& place) {
-    return cell.field.tag == place.tag && cell.field.element == place.element;
-}
-
-bool below(const Effect& cell, const Place& place) {
-    if (cell.field.tag != place.tag) {
-        return cell.field.tag < place.tag;
+int compare(const Effect& cell, Tag tag, base::ByteView element) {
+    if (cell.field.tag != tag) {
+        return cell.field.tag < tag ? -1 : 1;
     }
-    const int order = cell.field.element.compare(place.element);
-    return order < 0 || (order == 0 && place.owner != nullptr && cell.field.owner < *place.owner);
-}
-
-template <class Cells>
-auto lower_bound(Cells& cells, const Place& place) {
-    constexpr std::size_t kFew = 4;  // Most keys are one or two cells,
-    if (cells.size() <= kFew) {
-        auto at = cells.begin();
-        while (at != cells.end() && below(*at, place)) {
-            ++at;
-        }
-        return at;
-    }
-    if (below(cells.back(), place)) {  // and most of what is loaded comes in order.
-        return cells.end();
-    }
-    return std::lower_bound(cells.begin(), cells.end(), place, below);
+    return cell.field.element.compare(element);
 }
 
 }  // namespace
 
-const Cell* KeyState::find(Tag tag, base::ByteView element, const model::Origin& owner) const {
-    const Place place{tag, element, &owner};
-    const auto at = lower_bound(cells_, place);
-    return at != cells_.end() && is_at(*at, place) && at->field.owner == owner ? &at->cell
-                                                                               : nullptr;
-}
-
-KeyState::Group KeyState::group(Tag tag, base::ByteView element) const {
-    const Place place{tag, element, nullptr};
-    const auto first = lower_bound(cells_, place);
+// If the element has no cells, the empty result is at the place where they would be.
+KeyState::Group KeyState::find_group(Tag tag, base::ByteView element) const {
+    constexpr std::size_t kFew = 4;  // Most keys are one or two cells.
+    auto first = cells_.begin();
+    if (cells_.size() > kFew) {
+        first = std::ranges::partition_point(
+            cells_, [&](const Effect& cell) { return compare(cell, tag, element) < 0; });
+    }
     auto last = first;
-    while (last != cells_.end() && is_at(*last, place)) {
-        ++last;
+    for (; last != cells_.end(); ++last) {
+        const int order = compare(*last, tag, element);
+        if (order > 0) {
+            break;
+        }
+        first += order < 0 ? 1 : 0;
     }
     return {first, last};
 }
 
+const Cell* KeyState::find(Tag tag, base::ByteView element, const model::Origin& owner) const {
+    for (const Effect& each : group(tag, element)) {
+        if (each.field.owner == owner) {
+            return &each.cell;
+        }
+    }
+    return nullptr;
+}
+
 KeyState::Group KeyState::all(Tag tag) const {
-    const auto first = lower_bound(cells_, {tag, {}, nullptr});
+    const auto first = std::ranges::partition_point(
+        cells_, [&](const Effect& cell) { return cell.field.tag < tag; });
     const auto last = std::partition_point(
         first, cells_.end(), [&](const Effect& cell) { return cell.field.tag == tag; });
     return {first, last};
 }
 
 KeyState::Group first_group(KeyState::Group cells) {
-    std::size_t size = 0;
+    std::size_t size = cells.empty() ? 0 : 1;
     while (size < cells.size() && cells[size].field.tag == cells[0].field.tag &&
            cells[size].field.element == cells[0].field.element) {
         ++size;
@@ -85,20 +71,39 @@ void KeyState::for_each_group(Tag tag, const std::function<void(Group)>& each) c
     }
 }
 
-void KeyState::put(Effect effect) {
-    const auto at =
-        lower_bound(cells_, {effect.field.tag, effect.field.element, &effect.field.owner});
-    if (at != cells_.end() && at->field == effect.field) {
-        at->cell = std::move(effect.cell);
-    } else {
-        cells_.insert(at, std::move(effect));
+void KeyState::put(Effect&& effect) {
+    header_.reset();
+    tags_ |= bit_of(effect.field.tag);
+    const Group its = find_group(effect.field.tag, effect.field.element);
+    auto at = cells_.begin() + (its.data() - cells_.data());
+    for (const auto end = at + std::ssize(its); at != end && at->field.owner <= effect.field.owner;
+         ++at) {
+        if (at->field.owner == effect.field.owner) {
+            at->cell = std::move(effect.cell);
+            return;
+        }
     }
+    cells_.insert(at, std::move(effect));
+}
+
+Cell& KeyState::append(Tag tag, base::ByteView element, const model::Origin& owner) {
+    header_.reset();
+    tags_ |= bit_of(tag);
+    auto& [field, cell] = cells_.emplace_back();
+    field.tag = tag;
+    field.element.append(element);
+    field.owner = owner;
+    CHECK(cells_.size() == 1 || cells_[cells_.size() - 2].field < field);
+    return cell;
 }
 
 void KeyState::erase(const Field& field) {
-    const auto at = lower_bound(cells_, {field.tag, field.element, &field.owner});
-    if (at != cells_.end() && at->field == field) {
-        cells_.erase(at);
+    for (const Effect& each : group(field.tag, field.element)) {
+        if (each.field.owner == field.owner) {
+            header_.reset();
+            cells_.erase(cells_.begin() + (&each - cells_.data()));
+            return;
+        }
     }
 }
 

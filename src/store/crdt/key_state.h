@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -11,6 +12,8 @@
 #include "crdt/summary.h"
 
 namespace distkv::crdt {
+
+struct Header;
 
 class KeyState {
 public:
@@ -22,12 +25,16 @@ public:
     [[nodiscard]] const Cell* find(const Field& field) const {
         return find(field.tag, field.element, field.owner);
     }
-    [[nodiscard]] Cell* find(const Field& field) {
-        return const_cast<Cell*>(std::as_const(*this).find(field));
+    // The caller may change the cell, until its next call.
+    [[nodiscard]] Cell* edit(const Field& field) {
+        header_.reset();
+        return const_cast<Cell*>(find(field));
     }
 
     // The cells of one element, owners ascending.
-    [[nodiscard]] Group group(Tag tag, base::ByteView element = {}) const;
+    [[nodiscard]] Group group(Tag tag, base::ByteView element = {}) const {
+        return (tags_ & bit_of(tag)) == 0 ? Group() : find_group(tag, element);
+    }
     // The cells of all elements.
     [[nodiscard]] Group all(Tag tag) const;
     [[nodiscard]] Group all() const { return cells_; }
@@ -36,7 +43,11 @@ public:
     void for_each_group(Tag tag, const std::function<void(Group)>& each) const;
 
     // Replaces the cell of that field. Use merge() for effects that came from elsewhere.
-    void put(Effect effect);
+    void put(Effect&& effect);
+    void put(const Effect& effect) { put(Effect(effect)); }
+    // Adds an empty cell, for the caller to fill in. Its field must sort behind all others.
+    Cell& append(Tag tag, base::ByteView element, const model::Origin& owner);
+    void reserve(std::size_t cells) { cells_.reserve(cells); }
     void erase(const Field& field);
 
     [[nodiscard]] bool empty() const { return cells_.empty(); }
@@ -47,10 +58,22 @@ public:
     // Whether every cell of the key is loaded. A merge that must recount requires it.
     bool whole = true;
 
-    bool operator==(const KeyState&) const = default;
+    bool operator==(const KeyState& other) const {
+        return summary == other.summary && whole == other.whole && cells_ == other.cells_;
+    }
 
 private:
+    friend Header header_of(const KeyState& state);
+
+    static std::uint64_t bit_of(Tag tag) {
+        return std::uint64_t{1} << ((std::to_underlying(tag) + 1U) / 2 % 64);
+    }
+    [[nodiscard]] Group find_group(Tag tag, base::ByteView element) const;
+
     std::vector<Effect> cells_;
+    std::uint64_t tags_ = 0;  // Has the bit of each cell's tag. Most lookups are for other tags.
+    // What header_of() has decoded since the last change. A command asks for it about ten times.
+    mutable std::shared_ptr<const Header> header_;
 };
 
 // The run of cells of one element that `cells` begins with.

@@ -148,7 +148,7 @@ Type type_at(const KeyState& state, const Header& header, time::Hlc now) {
     if (header.expired(now)) {
         return Type::kNone;
     }
-    for (std::size_t type = kTypes; type-- > 0;) {
+    for (std::size_t type = state.summary.nothing_lives() ? 0 : kTypes; type-- > 0;) {
         if (state.summary.live[type] > 0) {
             return static_cast<Type>(type);
         }

@@ -97,7 +97,7 @@ void keep_knowledge(Cell& stays, const Cell& goes) {
 
 // Returns whether the cell of that field has changed.
 bool put_if_newer(KeyState& state, const Effect& effect) {
-    Cell* const before = state.find(effect.field);
+    Cell* const before = state.edit(effect.field);
     if (before == nullptr) {
         state.put(effect);
         return true;
@@ -211,13 +211,16 @@ std::vector<Field> garbage(Group group, const Header& header, const model::Versi
             going.push_back(cell.field);
         }
     }
-    return MUTANT(crdt_drops_removal_early) || same_without(group, going, header)
+    return going.empty() || MUTANT(crdt_drops_removal_early) || same_without(group, going, header)
                ? going
                : std::vector<Field>{};
 }
 
 std::vector<Field> header_garbage(const KeyState& state, const model::VersionVector& settled) {
     std::vector<Field> fields;
+    if (state.group(Tag::kHeader).empty()) {
+        return fields;
+    }
     const Header header = header_of(state);
     if (header.newest_setting != model::Dot{} ||
         hides_siblings(state.group(Tag::kSiblings), header)) {

@@ -17,6 +17,11 @@ constexpr std::uint8_t kHasExpiring = 16;
 
 base::Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
+    write_summary(summary, out);
+    return std::move(out).take();
+}
+
+void write_summary(const Summary& summary, base::Encoder& out) {
     out.fixed(kSummaryVersion);
     out.fixed(static_cast<std::uint8_t>(
         (summary.uncounted ? kUncounted : 0) | (summary.bytes > 0 ? kHasBytes : 0) |
@@ -41,12 +46,16 @@ base::Bytes encode_summary(const Summary& summary) {
         out.varint(first_ms);
         out.varint(last_ms);
     }
-    return std::move(out).take();
 }
 
 base::Result<Summary> decode_summary(base::ByteView bytes) {
-    base::Decoder in(bytes);
     Summary summary;
+    TRY(read_summary(bytes, summary));
+    return summary;
+}
+
+base::Result<void> read_summary(base::ByteView bytes, Summary& summary) {
+    base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kSummaryVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
     if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays | kHasExpiring)) {
@@ -85,7 +94,7 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
         }
     }
     TRY(in.finish());
-    return summary;
+    return {};
 }
 
 }  // namespace distkv::crdt

@@ -14,6 +14,8 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <numeric>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -50,11 +52,20 @@ struct Summary {
     }
 
     [[nodiscard]] std::uint64_t of(Type type) const { return live[static_cast<std::size_t>(type)]; }
-    [[nodiscard]] bool nothing_lives() const { return live == decltype(live){}; }
+    [[nodiscard]] bool nothing_lives() const {
+        return std::reduce(live.begin(), live.end(), std::uint64_t{0}, std::bit_or()) == 0;
+    }
+    [[nodiscard]] bool empty() const {
+        return !uncounted && written.empty() && nothing_lives() && bytes == 0 &&
+               merged == time::Hlc{} && !has_strays && expiring == ExpiringFields{};
+    }
     bool operator==(const Summary&) const = default;
 };
 
 base::Bytes encode_summary(const Summary& summary);
 base::Result<Summary> decode_summary(base::ByteView bytes);
+// The same without a copy. `summary` must be empty before it is read.
+void write_summary(const Summary& summary, base::Encoder& out);
+base::Result<void> read_summary(base::ByteView bytes, Summary& summary);
 
 }  // namespace distkv::crdt

@@ -22,7 +22,7 @@ void Batch::reserve_at_first() {
 }
 
 void Batch::add(const Change& change) {
-    add(change.kind, [&](base::Bytes& into) { into.append(change.key); }, change.value);
+    add(change.kind, [&](base::Encoder& into) { into.raw(change.key); }, change.value);
 }
 
 void Batch::add_folded(std::shared_ptr<const FoldedRows> rows) {
@@ -34,7 +34,7 @@ std::vector<Batch::Change> Batch::changes() const {
     CHECK(folded_.empty());
     std::vector<Change> changes;
     changes.reserve(sizes_.size());
-    for_each(bytes_, [&changes](const Change& change) { changes.push_back(change); });
+    for_each(all_bytes(), [&changes](const Change& change) { changes.push_back(change); });
     return changes;
 }
 

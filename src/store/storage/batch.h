@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/bytes.h"
+#include "base/codec.h"
 
 namespace distkv::storage {
 
@@ -45,19 +45,19 @@ public:
     void add(const Change& change);
 
     // As add(), but `write_key` appends the key to the batch's own bytes. That saves a buffer.
-    void add(Kind kind, std::invocable<base::Bytes&> auto write_key, base::ByteView value) {
+    void add(Kind kind, std::invocable<base::Encoder&> auto write_key, base::ByteView value) {
         reserve_at_first();
-        const std::size_t before = bytes_.size();
+        const std::size_t before = bytes();
         write_key(bytes_);
-        sizes_.push_back({kind, bytes_.size() - before, value.size()});
-        bytes_.append(value);
+        sizes_.push_back({kind, bytes() - before, value.size()});
+        bytes_.raw(value);
     }
 
     // Makes room for that many more bytes of keys and values.
-    void reserve(std::size_t bytes) { bytes_.reserve(bytes_.size() + bytes); }
+    void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
 
     // Calls `take` with each change. Its views point into `copy`, which must equal all_bytes().
-    [[nodiscard]] base::ByteView all_bytes() const { return bytes_; }
+    [[nodiscard]] base::ByteView all_bytes() const { return bytes_.view(); }
     void for_each(base::ByteView copy, std::invocable<Change> auto take) const {
         const char* at = copy.data();
         for (const Sizes& sizes : sizes_) {
@@ -69,7 +69,7 @@ public:
     // The views are valid until the batch changes or moves. Nothing must be folded.
     [[nodiscard]] std::vector<Change> changes() const;
     [[nodiscard]] std::size_t size() const { return sizes_.size(); }
-    [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
+    [[nodiscard]] std::size_t bytes() const { return all_bytes().size(); }
     [[nodiscard]] bool empty() const { return sizes_.empty(); }
     void clear() {
         sizes_.clear();
@@ -87,7 +87,7 @@ private:
     void reserve_at_first();
 
     std::vector<Sizes> sizes_;
-    base::Bytes bytes_;  // Key, value, key, value, ...
+    base::Encoder bytes_;  // Key, value, key, value, ...
     std::vector<Folded> folded_;
     std::size_t rows_at_once_ = SIZE_MAX;
 };

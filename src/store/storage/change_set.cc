@@ -18,57 +18,35 @@ namespace {
 
 enum WhichDot : std::uint8_t { kLastDot, kEarlierDot, kNewDot };
 constexpr unsigned kWhichDotBits = 2;
-constexpr std::size_t kSharedBytesMax = UINT8_MAX >> kWhichDotBits;
-
-class RowWriter {
-public:
-    explicit RowWriter(base::Encoder& out) : out_(out) {}
-
-    void name(const crdt::Field& field, const model::Dot& dot) {
-        const ByteView element = field.element;
-        const ByteView last = std::exchange(element_, element).substr(0, kSharedBytesMax);
-        const std::size_t shared = std::ranges::mismatch(last, element).in1 - last.begin();
-        const WhichDot which = dot == last_ ? kLastDot : dot == earlier_ ? kEarlierDot : kNewDot;
-        out_.fixed(std::to_underlying(field.tag));
-        out_.fixed(static_cast<std::uint8_t>(shared << kWhichDotBits | which));
-        out_.bytes(element.substr(shared));
-        if (which == kNewDot) {
-            dot.encode(out_);
-        }
-        if (which != kLastDot) {
-            earlier_ = std::exchange(last_, dot);
-        }
-    }
-
-private:
-    base::Encoder& out_;
-    ByteView element_;
-    model::Dot last_;
-    model::Dot earlier_;
-};
+constexpr std::size_t kRestOfRowBytes = 64;  // Usually enough for all but key, element and value.
 
 void slot_and_key_fields(auto& f, auto& name) {
     f.number(name.slot, model::kSlots - 1, "slot");
     f.bytes(name.key, limits::kKeyBytesMax);
 }
 
-Result<crdt::Summary> summary_in(ByteView bytes) {
+Result<void> read_checked(ByteView bytes, crdt::Summary& summary) {
     if (bytes.empty()) {
-        return crdt::Summary();
+        return {};
     }
-    crdt::Summary summary = TRY(crdt::decode_summary(bytes));
-    if (summary == crdt::Summary{}) {
+    TRY(crdt::read_summary(bytes, summary));
+    if (summary.empty()) {
         return base::fail(base::Errc::kCorrupt, "an empty summary must be written as a removal");
     }
-    return summary;
+    return {};
 }
 
-Result<crdt::Cell> checked_cell(const RowName& name, ByteView bytes) {
-    Result<crdt::Cell> cell = crdt::decode_cell(bytes, name.dot);
-    if (cell) {
-        TRY(crdt::check_cell(name.field, *cell));
-    }
-    return cell;
+Result<void> read_checked(const RowName& name, ByteView bytes, crdt::Cell& cell) {
+    cell.dot = name.dot;
+    TRY(crdt::read_cell(bytes, cell));
+    return crdt::check_cell(name.field, cell);
+}
+
+void change_fields(auto& f, auto& change) {
+    slot_and_key_fields(f, change);
+    f.maybe(change.summary, "changes the summary", base::BytesUpTo{limits::kFrameBytesMax});
+    f.bytes(change.cells, limits::kFrameBytesMax);
+    f.bytes(change.superseded, limits::kFrameBytesMax);
 }
 
 }  // namespace
@@ -101,30 +79,77 @@ Result<ByteView> RowReader::next_cell() {
     return in_.bytes(limits::kFrameBytesMax);
 }
 
-void encode_change(const KeyChange& change, base::Encoder& out) {
-    base::ToBytes f(out);
-    slot_and_key_fields(f, change.name);
-    out.varint(change.summary ? 1 : 0);
-    if (change.summary) {
-        out.bytes(change.summary == crdt::Summary{} ? Bytes() : encode_summary(*change.summary));
+void ChangeEncoder::List::add_name(crdt::Tag tag, ByteView element, const model::Dot& dot) {
+    static_assert(sizeof shareable == UINT8_MAX >> kWhichDotBits);
+    const ByteView before(shareable.data(), shareable_bytes);
+    const std::size_t shared = std::ranges::mismatch(before, element).in1 - before.begin();
+    shareable_bytes = element.copy(shareable.data(), shareable.size());
+    const WhichDot which = dot == last ? kLastDot : dot == earlier ? kEarlierDot : kNewDot;
+    out.fixed(std::to_underlying(tag));
+    out.fixed(static_cast<std::uint8_t>(shared << kWhichDotBits | which));
+    out.bytes(element.substr(shared));
+    if (which == kNewDot) {
+        dot.encode(out);
     }
-    out.nested([&] {
-        for (RowWriter rows(out); const auto& [field, cell] : change.effects) {
-            rows.name(field, cell.dot);
-            out.nested([&] { crdt::encode_cell(cell, out); });
-        }
-    });
-    out.nested([&] {
-        for (RowWriter rows(out); const auto& [field, dot] : change.superseded) {
-            rows.name(field, dot);
-        }
-    });
+    if (which != kLastDot) {
+        earlier = std::exchange(last, dot);
+    }
+    ++count;
+}
+
+void ChangeEncoder::add(const crdt::Effect& effect) {
+    const auto& [field, cell] = effect;
+    const std::size_t value_bytes = cell.kind == crdt::Kind::kValue ? cell.value.size() : 0;
+    cells_.out.reserve(kRestOfRowBytes + field.element.size() + value_bytes);
+    cells_.add_name(field.tag, field.element, cell.dot);
+    cells_.out.nested([&] { crdt::encode_cell(cell, cells_.out); }, value_bytes);
+}
+
+void ChangeEncoder::add(std::span<const crdt::Effect> effects,
+                        std::span<const RowName> superseded) {
+    for (const crdt::Effect& effect : effects) {
+        add(effect);
+    }
+    for (const auto& [field, dot] : superseded) {
+        supersede(field.tag, field.element, dot);
+    }
+}
+
+void ChangeEncoder::end(const model::KeyName& name, const crdt::Summary* summary,
+                        base::Encoder& set) {
+    if (summary != nullptr && !summary->empty()) {
+        crdt::write_summary(*summary, summary_);
+    }
+    encode_change({.slot = name.slot,
+                   .key = name.key,
+                   .summary = summary != nullptr ? std::optional(summary_.view()) : std::nullopt,
+                   .cells = cells_.out.view(),
+                   .superseded = superseded_.out.view()},
+                  set);
+    clear();
+}
+
+void ChangeEncoder::clear() {
+    for (List* const list : {&cells_, &superseded_}) {
+        list->out.clear();
+        list->count = list->shareable_bytes = 0;
+        list->last = list->earlier = {};
+    }
+    summary_.clear();
+}
+
+void encode_change(const EncodedChange& change, base::Encoder& out) {
+    out.reserve(kRestOfRowBytes + change.key.size() + change.cells.size() +
+                change.superseded.size());
+    base::ToBytes f(out);
+    change_fields(f, change);
 }
 
 void encode_change_set(const ChangeSet& changes, base::Encoder& out) {
     out.raw(kChangeSetHead);
-    for (const KeyChange& change : changes.keys) {
-        encode_change(change, out);
+    for (ChangeEncoder rows; const KeyChange& change : changes.keys) {
+        rows.add(change.effects, change.superseded);
+        rows.end(change.name, change.summary ? &*change.summary : nullptr, out);
     }
 }
 
@@ -139,11 +164,7 @@ Result<void> split_change_set(ByteView bytes, std::vector<EncodedChange>& into) 
     base::FromBytes f(in);
     f.check(f.marker(kChangeSetHead[0], true), "it is of an unknown version");
     while (!in.rest().empty()) {
-        EncodedChange& change = into.emplace_back();
-        slot_and_key_fields(f, change);
-        f.maybe(change.summary, "changes the summary", base::BytesUpTo{limits::kFrameBytesMax});
-        f.bytes(change.cells, limits::kFrameBytesMax);
-        f.bytes(change.superseded, limits::kFrameBytesMax);
+        change_fields(f, into.emplace_back());
     }
     return f.ok() ? Result<void>() : std::move(f).error("a change set");
 }
@@ -156,11 +177,12 @@ Result<ChangeSet> decode_change_set(ByteView bytes, model::SpaceId space) {
         KeyChange& change = set.keys.emplace_back();
         change.name = {space, encoded.slot, Bytes(encoded.key)};
         if (encoded.summary) {
-            change.summary = TRY(summary_in(*encoded.summary));
+            TRY(read_checked(*encoded.summary, change.summary.emplace()));
         }
         for (RowReader rows(encoded.cells); rows.has_more();) {
             const ByteView cell = TRY(rows.next_cell());
-            change.effects.emplace_back(rows.name().field, TRY(checked_cell(rows.name(), cell)));
+            change.effects.push_back({.field = rows.name().field});
+            TRY(read_checked(rows.name(), cell, change.effects.back().cell));
         }
         for (RowReader rows(encoded.superseded); rows.has_more();) {
             TRY(rows.next_name());
@@ -168,35 +190,6 @@ Result<ChangeSet> decode_change_set(ByteView bytes, model::SpaceId space) {
         }
     }
     return set;
-}
-
-KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects) {
-    KeyChange change{.name = name, .effects = {}, .summary = {}, .superseded = {}};
-    change.effects.reserve(effects.size());
-    const crdt::Summary before = state.summary;
-    for (crdt::Effect& effect : effects) {
-        const bool changed = crdt::merge(state, effect);
-        const crdt::Cell& newest = *std::as_const(state).find(effect.field);
-        const bool lost = newest.dot != effect.cell.dot;
-        if (lost && crdt::is_shared(effect.field.tag)) {
-            // The losing cell is still a version: it is stored below the newest in the history.
-            change.effects.push_back(effect);
-        }
-        if (changed) {
-            // Store the merged cell, not the incoming one: it keeps what earlier versions knew.
-            if (lost) {
-                effect.cell = newest;
-            } else {
-                effect.cell.clears = newest.clears;
-                effect.cell.absorbed = newest.absorbed;
-            }
-            change.effects.push_back(std::move(effect));
-        }
-    }
-    if (state.summary != before) {
-        change.summary = state.summary;
-    }
-    return change;
 }
 
 namespace {
@@ -207,38 +200,23 @@ bool is_plainly_valid(crdt::Tag tag, ByteView cell) {
     if (cell == ByteView("\1\0", 2)) {
         return !crdt::is_amount(tag);
     }
-    return (tag == kRegister || tag == kIndex || tag == kMapField || tag == kMember) &&
+    return (tag == kRegister || tag == kIndex || tag == kMapField || tag == kMember ||
+            tag == kScore || tag == kStreamPart) &&
            crdt::plain_value(cell);
 }
 
-// Adds the rows of one key to a batch. They share a prefix, which is made once.
-class KeyRows {
-public:
-    KeyRows(Batch* batch, model::SpaceId space, const EncodedChange& change) : batch_(batch) {
-        if (batch != nullptr) {
-            put_key_prefix(space, change.slot, change.key, prefix_);
-        }
+// Adds a version of a cell, or without a name the summary. An empty value removes the row.
+void add_row(Batch* batch, model::SpaceId space, const EncodedChange& change, const RowName* name,
+             ByteView value) {
+    const auto write_key = [&](base::Encoder& into) {
+        put_key_prefix(space, change.slot, change.key, into);
+        name != nullptr ? put_version_suffix(name->field, name->dot, into)
+                        : into.fixed(std::to_underlying(crdt::Tag::kSummary));
+    };
+    if (batch != nullptr) {
+        batch->add(value.empty() ? Batch::Kind::kRemove : Batch::Kind::kPut, write_key, value);
     }
-
-    // An empty value removes the row.
-    void add_version(const RowName& row, ByteView value) {
-        add(value, [&](Bytes& into) { put_version_suffix(row.field, row.dot, into += prefix_); });
-    }
-    void add_summary(ByteView value) {
-        add(value,
-            [&](Bytes& into) { (into += prefix_) += static_cast<char>(crdt::Tag::kSummary); });
-    }
-
-private:
-    void add(ByteView value, const auto& write_key) {
-        if (batch_ != nullptr) {
-            batch_->add(value.empty() ? Batch::Kind::kRemove : Batch::Kind::kPut, write_key, value);
-        }
-    }
-
-    Batch* batch_;
-    Bytes prefix_;
-};
+}
 
 // Counts the rows of a list, up to `most`. One that is malformed counts as short.
 std::size_t count_rows(ByteView list, auto next, std::size_t most) {
@@ -272,17 +250,18 @@ void add_to(Batch& batch, const KeyChange& change) {
 }
 
 Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
-    KeyRows key(batch, space, change);
     for (RowReader rows(change.cells); rows.has_more();) {
         const ByteView cell = TRY(rows.next_cell());
         if (!is_plainly_valid(rows.name().field.tag, cell)) {
-            static_cast<void>(TRY(checked_cell(rows.name(), cell)));
+            crdt::Cell unused;
+            TRY(read_checked(rows.name(), cell, unused));
         }
-        key.add_version(rows.name(), cell);
+        add_row(batch, space, change, &rows.name(), cell);
     }
     if (change.summary) {
-        static_cast<void>(TRY(summary_in(*change.summary)));
-        key.add_summary(*change.summary);
+        crdt::Summary unused;
+        TRY(read_checked(*change.summary, unused));
+        add_row(batch, space, change, nullptr, *change.summary);
     }
     for (RowReader rows(change.superseded); rows.has_more();) {
         TRY(rows.next_name());
@@ -332,10 +311,9 @@ Result<void> remove_superseded(ByteView names, model::SpaceId space, Batch& batc
                                              }));
             continue;
         }
-        KeyRows key(&batch, space, change);
         for (RowReader rows(change.superseded); rows.has_more();) {
             TRY(rows.next_name());
-            key.add_version(rows.name(), {});
+            add_row(&batch, space, change, &rows.name(), {});
         }
     }
     return f.ok() ? Result<void>() : std::move(f).error();

@@ -17,6 +17,7 @@
 //     dot     if it is new
 #pragma once
 
+#include <array>
 #include <optional>
 #include <span>
 #include <vector>
@@ -54,7 +55,6 @@ struct ChangeSet {
 
 // The encoding omits the space of the keys: each replica keeps them in its own.
 inline constexpr base::ByteView kChangeSetHead = "\2";
-void encode_change(const KeyChange& change, base::Encoder& out);
 void encode_change_set(const ChangeSet& changes, base::Encoder& out);
 base::Bytes encode_change_set(const ChangeSet& changes);
 base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
@@ -70,6 +70,38 @@ struct EncodedChange {
 };
 // Adds the changes of an encoded set. Their summaries, cells and names are not checked yet.
 base::Result<void> split_change_set(base::ByteView bytes, std::vector<EncodedChange>& into);
+void encode_change(const EncodedChange& change, base::Encoder& out);
+
+// Encodes changes while they are made, so that no KeyChange need be built. It can be used again
+// after each end() and clear().
+class ChangeEncoder {
+public:
+    void add(const crdt::Effect& effect);
+    void supersede(crdt::Tag tag, base::ByteView element, const model::Dot& dot) {
+        superseded_.add_name(tag, element, dot);
+    }
+    void add(std::span<const crdt::Effect> effects, std::span<const RowName> superseded);
+    [[nodiscard]] std::size_t cells() const { return cells_.count; }
+
+    // Appends the change to a set. `summary` is null unless it has changed.
+    void end(const model::KeyName& name, const crdt::Summary* summary, base::Encoder& set);
+    void clear();
+
+private:
+    struct List {
+        void add_name(crdt::Tag tag, base::ByteView element, const model::Dot& dot);
+
+        base::Encoder out;
+        std::size_t count = 0;
+        std::array<char, 63> shareable{};  // The beginning of the last element.
+        std::size_t shareable_bytes = 0;
+        model::Dot last;
+        model::Dot earlier;
+    };
+    List cells_;
+    List superseded_;
+    base::Encoder summary_;
+};
 
 // Reads `cells` or `superseded` of an EncodedChange.
 class RowReader {
@@ -86,10 +118,6 @@ private:
     RowName name_;
     model::Dot earlier_;  // The last dot that differs from that of `name_`.
 };
-
-// Merges the effects into the loaded state of the key, and returns what changes in the store. Cells
-// that are not new there change nothing.
-KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects);
 
 // These keep the past: superseded versions stay until they are removed later. The last one checks
 // all of the change; without a batch it does only that.

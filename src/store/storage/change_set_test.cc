@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "crdt/writer.h"
+#include "storage/key_change_test.h"
 #include "storage/version_key.h"
 
 namespace distkv::storage {

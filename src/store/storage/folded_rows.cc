@@ -18,8 +18,8 @@ FoldedRows::FoldedRows(model::SpaceId space, std::span<const EncodedChange> chan
     : bytes_(std::move(bytes)), unfold_(std::move(unfold)) {
     keys_.reserve(changes.size());
     base::Bytes last;
-    for (base::Bytes prefix; const EncodedChange& change : changes) {
-        put_key_prefix(space, change.slot, change.key, prefix.erase());
+    for (const EncodedChange& change : changes) {
+        const base::Bytes prefix = key_prefix({space, change.slot, base::Bytes(change.key)});
         span_.from = keys_.empty() ? prefix : std::min(span_.from, prefix);
         last = std::max(last, prefix);
         keys_.push_back(XXH3_64bits(prefix.data(), prefix.size()));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/change_set.h"
+#include "storage/key_change_test.h"
 #include "storage/threshold.h"
 #include "storage/versions_model_test.h"
 

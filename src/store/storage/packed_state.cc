@@ -6,7 +6,7 @@
 #include "base/limits.h"
 
 //     bytes   summary, empty if it is
-//     of each cell, in any order: byte tag, bytes element if the tag has any, dot, bytes cell
+//     of each cell, in the order of the fields: byte tag, dot, bytes cell
 namespace distkv::storage {
 
 using base::ByteView;
@@ -24,7 +24,6 @@ T sure(Result<T> decoded) {
 
 struct PackedCell {
     crdt::Tag tag{};
-    ByteView element;
     model::Dot dot;
     ByteView cell;
 
@@ -35,32 +34,17 @@ struct PackedCell {
 
 PackedCell take_cell(base::Decoder& in) {
     PackedCell next{.tag = static_cast<crdt::Tag>(sure(in.fixed<std::uint8_t>()))};
-    if (crdt::has_element(next.tag)) {
-        next.element = sure(in.bytes(kFrameBytesMax));
-    }
     next.dot = {{sure(in.fixed<std::uint64_t>())}, {{sure(in.varint())}, sure(in.varint())}};
     next.cell = sure(in.bytes(kFrameBytesMax));
     return next;
 }
 
-void put(const crdt::Summary& summary, base::Encoder& out) {
-    out.bytes(summary == crdt::Summary{} ? base::Bytes() : crdt::encode_summary(summary));
-}
-
 void put_name(const crdt::Field& field, const model::Dot& dot, base::Encoder& out) {
     out.fixed(static_cast<std::uint8_t>(field.tag));
-    if (crdt::has_element(field.tag)) {
-        out.bytes(field.element);
-    }
     dot.encode(out);
 }
 
-void put(const crdt::Effect& effect, base::Encoder& out) {
-    put_name(effect.field, effect.cell.dot, out);
-    out.nested([&] { crdt::encode_cell(effect.cell, out); });
-}
-
-// The bytes around the cell of a field. If there is no such cell, all are in `before`.
+// The bytes around the cell of a field, or around the place where it would be.
 struct Around {
     ByteView before;
     std::optional<model::Dot> dot;
@@ -73,8 +57,10 @@ Around find(ByteView packed, const crdt::Field& field) {
     while (!in.rest().empty()) {
         const ByteView before = packed.substr(0, packed.size() - in.rest().size());
         const PackedCell next = take_cell(in);
-        if (next.tag == field.tag && next.element == field.element && next.owner() == field.owner) {
-            return {before, next.dot, in.rest()};
+        const auto order = std::pair(next.tag, next.owner()) <=> std::pair(field.tag, field.owner);
+        if (order >= 0) {
+            return order == 0 ? Around{before, next.dot, in.rest()}
+                              : Around{before, {}, packed.substr(before.size())};
         }
     }
     return {.before = packed};
@@ -83,26 +69,26 @@ Around find(ByteView packed, const crdt::Field& field) {
 }  // namespace
 
 void pack(const crdt::KeyState& state, base::Encoder& out) {
-    put(state.summary, out);
-    for (const crdt::Effect& effect : state.all()) {
-        put(effect, out);
+    state.summary.empty() ? out.bytes({})
+                          : out.nested([&] { crdt::write_summary(state.summary, out); });
+    for (const auto& [field, cell] : state.all()) {
+        put_name(field, cell.dot, out);
+        out.nested([&] { crdt::encode_cell(cell, out); },
+                   cell.kind == crdt::Kind::kValue ? cell.value.size() : 0);
     }
 }
 
-void pack(const crdt::Effect& only_cell, base::Encoder& out) {
-    out.bytes({});
-    put(only_cell, out);
-}
-
-void unpack(ByteView packed, crdt::KeyState& into) {
+void unpack(ByteView packed, ByteView element, crdt::KeyState& into) {
     base::Decoder in(packed);
     if (const ByteView summary = sure(in.bytes(kFrameBytesMax)); !summary.empty()) {
-        into.summary = sure(crdt::decode_summary(summary));
+        CHECK(crdt::read_summary(summary, into.summary));
     }
     while (!in.rest().empty()) {
         const PackedCell next = take_cell(in);
-        into.put({.field = {next.tag, base::Bytes(next.element), next.owner()},
-                  .cell = sure(crdt::decode_cell(next.cell, next.dot))});
+        into.reserve(in.rest().empty() ? 1 : 2);
+        crdt::Cell& cell = into.append(next.tag, element, next.owner());
+        cell.dot = next.dot;
+        CHECK(crdt::read_cell(next.cell, cell));
     }
 }
 
@@ -135,7 +121,7 @@ void put_summary(ByteView packed, ByteView summary, base::Encoder& out) {
     out.raw(in.rest());
 }
 
-std::optional<model::ValueView> lone_value(ByteView packed, model::VersionVector* clears) {
+std::optional<model::ValueView> lone_value(ByteView packed) {
     base::Decoder in(packed);
     if (!sure(in.bytes(kFrameBytesMax)).empty() || in.rest().empty()) {
         return std::nullopt;
@@ -143,7 +129,7 @@ std::optional<model::ValueView> lone_value(ByteView packed, model::VersionVector
     const PackedCell first = take_cell(in);
     const bool is_alone =
         in.rest().empty() && (first.tag == crdt::Tag::kRegister || crdt::has_element(first.tag));
-    const auto value = is_alone ? crdt::plain_value(first.cell, clears) : std::nullopt;
+    const auto value = is_alone ? crdt::plain_value(first.cell) : std::nullopt;
     return value ? std::optional(model::ValueView{*value, first.dot}) : std::nullopt;
 }
 

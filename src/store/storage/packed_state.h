@@ -1,5 +1,6 @@
-// Cells of a key as the memory tier and the overlay keep them: packed into bytes, a third of the
-// size of a KeyState. The format never leaves the process, so it has no versions.
+// The cells of a part as the buffer pool keeps them: packed into bytes, a third of the size of a
+// KeyState. All cells of a part have the same element, which is left out. The format never leaves
+// the process, so it has no versions. Equal cells have equal bytes.
 #pragma once
 
 #include <optional>
@@ -14,12 +15,9 @@ namespace distkv::storage {
 
 inline constexpr base::ByteView kNoCells{"\0", 1};
 
-// Packs the summary too, but not `whole`.
+// These two take the summary along, but not `whole`. `into` must be new.
 void pack(const crdt::KeyState& state, base::Encoder& out);
-void pack(const crdt::Effect& only_cell, base::Encoder& out);
-
-// Adds the cells to a state. A packed summary, if there is one, replaces the state's.
-void unpack(base::ByteView packed, crdt::KeyState& into);
+void unpack(base::ByteView packed, base::ByteView element, crdt::KeyState& into);
 
 // These three write the cells as they are after a change. The first two return false, and write
 // nothing, if the change leaves them as they are.
@@ -29,8 +27,7 @@ bool drop(base::ByteView packed, const RowName& row, base::Encoder& out);
 void put_summary(base::ByteView packed, base::ByteView summary, base::Encoder& out);
 
 // Returns the value if its cell is the only one, as in most strings and elements; else nullopt.
-// Such a string is visible at any time. `clears` is as in crdt::plain_value().
-std::optional<model::ValueView> lone_value(base::ByteView packed,
-                                           model::VersionVector* clears = nullptr);
+// Such a string is visible at any time.
+std::optional<model::ValueView> lone_value(base::ByteView packed);
 
 }  // namespace distkv::storage

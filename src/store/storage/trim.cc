@@ -19,21 +19,22 @@ std::vector<RowName> present_versions(const KeyState& state, const crdt::Effects
     for (const Effect& effect : effects) {
         const crdt::Cell* const now = state.find(effect.field);
         if (now != nullptr && now->dot != effect.cell.dot) {
+            present.reserve(effects.size());
             present.push_back({effect.field, now->dot});
         }
     }
     return present;
 }
 
-void drop(KeyState& state, const std::vector<crdt::Field>& fields, KeyChange& change) {
+void drop(KeyState& state, const std::vector<crdt::Field>& fields, std::vector<RowName>& dead) {
     for (const crdt::Field& field : fields) {
-        change.superseded.push_back({field, std::as_const(state).find(field)->dot});
+        dead.push_back({field, state.find(field)->dot});
         state.erase(field);
     }
 }
 
 // For a key that never had elements, so that all its cells are in `state`.
-void drop_garbage(KeyState& state, const VersionVector& settled, KeyChange& change) {
+void drop_garbage(KeyState& state, const VersionVector& settled, std::vector<RowName>& dead) {
     const crdt::Header header = crdt::header_of(state);
     std::vector<crdt::Field> going;
     for (KeyState::Group rest = state.all(); !rest.empty();) {
@@ -43,12 +44,12 @@ void drop_garbage(KeyState& state, const VersionVector& settled, KeyChange& chan
             std::ranges::move(crdt::garbage(group, header, settled), std::back_inserter(going));
         }
     }
-    drop(state, going, change);
+    drop(state, going, dead);
     const bool covers_any = std::ranges::any_of(state.all(), [&](const Effect& cell) {
         return cell.field.tag != Tag::kHeader && header.cleared.covers(cell.cell.dot);
     });
     if (!covers_any) {
-        drop(state, crdt::header_garbage(state, settled), change);
+        drop(state, crdt::header_garbage(state, settled), dead);
     }
     // A removal that an active branch has derived is never settled, but it is trimmed anyway.
     const bool plain = std::ranges::all_of(state.all(), [](const Effect& each) {
@@ -67,23 +68,37 @@ bool is_one_value(const KeyState& state) {
 
 }  // namespace
 
-KeyChange merge_and_trim(KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                         const VersionVector& settled) {
-    const crdt::Summary before = state.summary;
-    std::vector<RowName> present = present_versions(state, effects);
-    KeyChange change = merge_into(state, name, std::move(effects));
-    for (RowName& row : present) {
-        const crdt::Cell& newest = *std::as_const(state).find(row.field);
-        if (newest.dot != row.dot && !MUTANT(trim_keeps_what_was_replaced)) {
-            change.superseded.push_back(std::move(row));
+void merge_effects(KeyState& state, crdt::Effects& effects) {
+    for (auto effect = effects.begin(); effect != effects.end();) {
+        const bool changed = crdt::merge(state, *effect);
+        const crdt::Cell& newest = *state.find(effect->field);
+        const bool lost = newest.dot != effect->cell.dot;
+        if (lost && crdt::is_shared(effect->field.tag)) {
+            // The losing cell is still a version: it is stored below the newest in the history.
+            effect = effects.insert(effect, *effect) + 1;
         }
+        // Store the merged cell, not the incoming one: it keeps what earlier versions knew.
+        if (lost) {
+            effect->cell = newest;
+        } else if (!newest.clears.empty() || !newest.absorbed.empty()) {
+            effect->cell.clears = newest.clears;
+            effect->cell.absorbed = newest.absorbed;
+        }
+        effect = changed ? effect + 1 : effects.erase(effect);
     }
-    const bool has_no_elements = state.summary.nothing_lives() && state.summary.written.empty();
-    if (has_no_elements && !is_one_value(state)) {
-        drop_garbage(state, settled, change);
-        change.summary = state.summary == before ? std::nullopt : std::optional(state.summary);
+}
+
+std::vector<RowName> merge_and_trim(KeyState& state, crdt::Effects& effects,
+                                    const VersionVector& settled) {
+    std::vector<RowName> superseded = present_versions(state, effects);
+    merge_effects(state, effects);
+    std::erase_if(superseded, [&state](const RowName& row) {
+        return state.find(row.field)->dot == row.dot || MUTANT(trim_keeps_what_was_replaced);
+    });
+    if (!is_one_value(state) && state.summary.nothing_lives() && state.summary.written.empty()) {
+        drop_garbage(state, settled, superseded);
     }
-    return change;
+    return superseded;
 }
 
 }  // namespace distkv::storage

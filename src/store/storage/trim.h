@@ -13,10 +13,14 @@
 
 namespace distkv::storage {
 
-// Calls merge_into(), then fills `superseded` with the versions that the effects replaced and the
-// cells that no longer show anything; those also leave `state`. `settled` is as in crdt::garbage().
-// It must cover the state and the effects, so this is for keys that only one region writes.
-KeyChange merge_and_trim(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
-                         const model::VersionVector& settled);
+// Merges the effects into the loaded state of a key. Afterwards `effects` has the cells that the
+// store must get: those that are not new there are left out.
+void merge_effects(crdt::KeyState& state, crdt::Effects& effects);
+
+// Does the same, and returns the versions that the effects replaced and the cells that no longer
+// show anything; those also leave `state`. `settled` is as in crdt::garbage(). It must cover the
+// state and the effects, so this is for keys that only one region writes.
+std::vector<RowName> merge_and_trim(crdt::KeyState& state, crdt::Effects& effects,
+                                    const model::VersionVector& settled);
 
 }  // namespace distkv::storage

@@ -10,6 +10,7 @@
 #include "crdt/elements_test.h"
 #include "crdt/expiry.h"
 #include "crdt/types/string.h"
+#include "storage/key_change_test.h"
 #include "storage/version_key.h"
 #include "storage/version_walk.h"
 #include "storage/versions_model_test.h"
@@ -31,7 +32,7 @@ class Key {
 public:
     void write(const Effects& effects) {
         merge_into(whole_, kTrimmedKey, effects);
-        const KeyChange change = merge_and_trim(trimmed_, kTrimmedKey, effects, seen_);
+        const KeyChange change = merge_into(trimmed_, kTrimmedKey, effects, &seen_);
         Batch kept;
         add_to(kept, change);
         conformance::apply_to(with_past_, kept);

@@ -1,6 +1,7 @@
 #include "storage/version_key.h"
 
-#include <array>
+#include <algorithm>
+#include <bit>
 #include <concepts>
 #include <utility>
 
@@ -10,6 +11,7 @@ namespace distkv::storage {
 
 using base::Bytes;
 using base::ByteView;
+using base::Encoder;
 using base::Errc;
 using base::fail;
 using base::Result;
@@ -25,41 +27,47 @@ constexpr std::uint8_t kVersionFollows = 2;
 constexpr std::size_t kRestOfNameBytes = 48;  // Room for all but the key and the element.
 
 template <std::unsigned_integral T>
-void put_big_endian(Bytes& out, T value) {
-    std::array<char, sizeof(T)> bytes;
-    for (std::size_t i = sizeof(T); i-- > 0; value = static_cast<T>(std::uint64_t{value} >> 8U)) {
-        bytes[i] = static_cast<char>(static_cast<std::uint8_t>(value));
-    }
-    out.append(bytes.data(), bytes.size());
+void put_big_endian(Encoder& out, T value) {
+    out.fixed(std::byteswap(value));
 }
 
-void put_escaped(Bytes& out, ByteView bytes) {
-    if (!bytes.contains('\0')) {
-        out.append(bytes).append("\0\0", 2);
-        return;
+void put_escaped(Encoder& out, ByteView bytes) {
+    const std::size_t zero = std::min(bytes.find('\0'), bytes.size());
+    out.raw(bytes.substr(0, zero));
+    for (const char byte : bytes.substr(zero)) {
+        byte == '\0' ? out.raw({"\0\xff", 2}) : out.fixed(static_cast<std::uint8_t>(byte));
     }
-    const std::size_t before = out.size();
-    const std::size_t size = before + bytes.size() + std::ranges::count(bytes, '\0') + 2;
-    out.resize_and_overwrite(size, [&](char* all, std::size_t) {
-        char* next = all + before;
-        for (const char byte : bytes) {
-            *next++ = byte;
-            if (byte == '\0') {
-                *next++ = '\xff';
-            }
-        }
-        next[0] = next[1] = '\0';
-        return size;
-    });
+    out.fixed(std::uint16_t{0});
 }
 
-void put_origin(Bytes& out, const Origin& origin, std::uint8_t flip) {
+void put_element_suffix(Tag tag, ByteView element, Encoder& into) {
+    into.fixed(std::to_underlying(tag));
+    if (crdt::has_element(tag)) {
+        put_escaped(into, element);
+    }
+}
+
+Encoder begin_name(const KeyName& name, ByteView element = {}) {
+    Encoder out(name.key.size() + element.size() + kRestOfNameBytes);
+    put_key_prefix(name.space, name.slot, name.key, out);
+    return out;
+}
+
+// Returns the prefix, followed by the numbers.
+Bytes with_numbers(ByteView prefix, std::unsigned_integral auto... numbers) {
+    Encoder out;
+    out.raw(prefix);
+    (put_big_endian(out, numbers), ...);
+    return std::move(out).take();
+}
+
+void put_origin(Encoder& out, const Origin& origin, std::uint8_t flip) {
     const auto mask = static_cast<std::uint32_t>(flip) * 0x01010101U;
     put_big_endian(out, static_cast<std::uint16_t>(origin.region.value ^ mask));
     put_big_endian(out, static_cast<std::uint32_t>(origin.incarnation ^ mask));
 }
 
-void put_field(Bytes& out, const Field& field) {
+void put_field(Encoder& out, const Field& field) {
     put_element_suffix(field.tag, field.element, out);
     if (!crdt::is_shared(field.tag)) {
         put_origin(out, field.owner, 0);
@@ -144,15 +152,11 @@ private:
 
 Bytes space_prefix(model::SpaceId space) {
     CHECK(space.value >= 1 && space.value <= model::kSpaceIdMax);
-    Bytes out;
-    put_big_endian(out, static_cast<std::uint32_t>(space.value));
-    return out;
+    return with_numbers({}, static_cast<std::uint32_t>(space.value));
 }
 
 Bytes slot_prefix(model::SpaceId space, model::SlotId slot) {
-    Bytes out = space_prefix(space);
-    put_big_endian(out, static_cast<std::uint16_t>(slot.value));
-    return out;
+    return with_numbers(space_prefix(space), static_cast<std::uint16_t>(slot.value));
 }
 
 model::SlotId slot_of(ByteView bytes) {
@@ -161,13 +165,10 @@ model::SlotId slot_of(ByteView bytes) {
 }
 
 Bytes key_prefix(const KeyName& name) {
-    Bytes out;
-    out.reserve(name.key.size() + kRestOfNameBytes);
-    put_key_prefix(name.space, name.slot, name.key, out);
-    return out;
+    return begin_name(name).take();
 }
 
-void put_key_prefix(model::SpaceId space, model::SlotId slot, ByteView key, Bytes& into) {
+void put_key_prefix(model::SpaceId space, model::SlotId slot, ByteView key, Encoder& into) {
     CHECK(space.value >= 1 && space.value <= model::kSpaceIdMax);
     put_big_endian(into, static_cast<std::uint32_t>(space.value));
     put_big_endian(into, static_cast<std::uint16_t>(slot.value));
@@ -181,35 +182,26 @@ Bytes tag_prefix(const KeyName& name, Tag tag) {
 }
 
 Bytes element_prefix(const KeyName& name, Tag tag, ByteView element) {
-    Bytes out = key_prefix(name);
+    Encoder out = begin_name(name, element);
     put_element_suffix(tag, element, out);
-    return out;
-}
-
-void put_element_suffix(Tag tag, ByteView element, Bytes& into) {
-    into += static_cast<char>(tag);
-    if (crdt::has_element(tag)) {
-        put_escaped(into, element);
-    }
+    return std::move(out).take();
 }
 
 Bytes field_prefix(const KeyName& name, const Field& field) {
-    Bytes out = key_prefix(name);
+    Encoder out = begin_name(name, field.element);
     put_field(out, field);
-    return out;
+    return std::move(out).take();
 }
 
 Bytes version_key(const KeyName& name, const Field& field, const model::Dot& dot) {
-    Bytes out;
-    out.reserve(name.key.size() + field.element.size() + kRestOfNameBytes);
-    put_key_prefix(name.space, name.slot, name.key, out);
+    Encoder out = begin_name(name, field.element);
     put_version_suffix(field, dot, out);
-    return out;
+    return std::move(out).take();
 }
 
-void put_version_suffix(const Field& field, const model::Dot& dot, Bytes& into) {
+void put_version_suffix(const Field& field, const model::Dot& dot, Encoder& into) {
     put_field(into, field);
-    into += static_cast<char>(kVersionFollows);
+    into.fixed(kVersionFollows);
     put_big_endian(into, ~dot.hlc.word);
     if (crdt::is_shared(field.tag)) {
         put_origin(into, dot.origin, 0xff);
@@ -291,10 +283,8 @@ std::optional<std::size_t> key_extent(ByteView bytes) {
     return ends ? std::optional(zero + 2) : std::nullopt;
 }
 
-Bytes versions_from(Bytes field_prefix, time::Hlc stamp) {
-    field_prefix += static_cast<char>(kVersionFollows);
-    put_big_endian(field_prefix, ~stamp.word);
-    return field_prefix;
+Bytes versions_from(ByteView field_prefix, time::Hlc stamp) {
+    return with_numbers(field_prefix, kVersionFollows, ~stamp.word);
 }
 
 Bytes behind(Bytes prefix) {
@@ -320,19 +310,13 @@ Range slots(model::SpaceId space, model::SlotRange range) {
 namespace {
 
 Bytes own_key(std::uint8_t kind, std::uint64_t id) {
-    Bytes out(4, '\0');
-    out += static_cast<char>(kind);
-    put_big_endian(out, id);
-    return out;
+    return with_numbers({}, std::uint32_t{0}, kind, id);
 }
 
 using TwoStamps = std::pair<time::Hlc, time::Hlc>;
 
 Bytes stamped_key(std::uint8_t kind, GroupId group, TwoStamps stamps) {
-    Bytes out = own_key(kind, group.value);
-    put_big_endian(out, stamps.first.word);
-    put_big_endian(out, stamps.second.word);
-    return out;
+    return with_numbers(own_key(kind, group.value), stamps.first.word, stamps.second.word);
 }
 
 Result<TwoStamps> stamps_of(char kind, ByteView key) {

@@ -48,9 +48,8 @@ struct VersionKey {
 
 base::Bytes version_key(const model::KeyName& name, const crdt::Field& field,
                         const model::Dot& dot);
-// These append what follows the key's prefix.
-void put_element_suffix(crdt::Tag tag, base::ByteView element, base::Bytes& into);
-void put_version_suffix(const crdt::Field& field, const model::Dot& dot, base::Bytes& into);
+// Appends what follows the key's prefix.
+void put_version_suffix(const crdt::Field& field, const model::Dot& dot, base::Encoder& into);
 base::Bytes summary_key(const model::KeyName& name);
 
 // Returns kCorrupt if the bytes are not a valid name.
@@ -64,7 +63,7 @@ base::Bytes space_prefix(model::SpaceId space);
 base::Bytes slot_prefix(model::SpaceId space, model::SlotId slot);
 base::Bytes key_prefix(const model::KeyName& name);
 void put_key_prefix(model::SpaceId space, model::SlotId slot, base::ByteView key,
-                    base::Bytes& into);
+                    base::Encoder& into);
 base::Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
 base::Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, base::ByteView element);
 base::Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
@@ -84,7 +83,7 @@ std::optional<std::size_t> key_extent(base::ByteView bytes);
 model::SlotId slot_of(base::ByteView bytes);
 
 // Extends a field's prefix to the name at which its versions up to that stamp begin.
-base::Bytes versions_from(base::Bytes field_prefix, time::Hlc stamp);
+base::Bytes versions_from(base::ByteView field_prefix, time::Hlc stamp);
 
 // Returns the first name after all that begin with `prefix`. `prefix` must not be all ff.
 base::Bytes behind(base::Bytes prefix);

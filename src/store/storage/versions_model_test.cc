@@ -7,10 +7,11 @@
 #include <utility>
 
 #include "base/digits.h"
+#include "storage/buffer_pool.h"
 #include "storage/change_set.h"
 #include "storage/checksum.h"
+#include "storage/key_change_test.h"
 #include "storage/key_load.h"
-#include "storage/memory_tier.h"
 #include "storage/scan.h"
 
 namespace distkv::storage::versions {
@@ -72,7 +73,7 @@ private:
         } else if (drawn < 500) {
             co_await check_key(name);
         } else if (drawn < 600) {
-            co_await check_tier(name);
+            co_await check_pool(name);
         } else if (drawn < 700) {
             co_await check_as_of(name);
         } else if (drawn < 740) {
@@ -165,7 +166,7 @@ private:
         }
         count(*index < applied_ ? "arrivals lost" : "opened");
         applied_ = *index;
-        tier_ = std::make_unique<MemoryTier>(rng_.chance(500'000) ? 4000 : 1 << 20);
+        pool_ = std::make_unique<BufferPool>(rng_.chance(500'000) ? 4000 : 1 << 20);
         for (const KeyName& name : names_) {
             truth_[name] = plan_.key_after(applied_, name, nullptr);
         }
@@ -184,6 +185,42 @@ private:
         co_return value;
     }
 
+    std::optional<KeyState> find_in_pool(const KeyName& name, const Want& want) {
+        const auto has = [this](const PartName& part, KeyState& into) {
+            return pool_->find(part, BufferPool::Which::kApplied, into) ==
+                   BufferPool::Found::kApplied;
+        };
+        KeyState state;
+        bool has_all = !want.whole && has(PartName::of(name), state);
+        for (const auto& [tag, element] : want.elements) {
+            KeyState part;
+            has_all = has_all && has(PartName::of(name, tag, element), part);
+            std::ranges::for_each(part.all(), [&](const crdt::Effect& cell) { state.put(cell); });
+        }
+        return has_all ? std::optional(state) : std::nullopt;
+    }
+
+    void keep_in_pool(const KeyName& name, const Want& want, const KeyState& loaded) {
+        const auto keep = [&](const PartName& part) {
+            KeyState cells;
+            cells.summary = part.tag == PartName::kCore ? loaded.summary : crdt::Summary();
+            for (const crdt::Effect& cell : loaded.all()) {
+                const auto& [tag, element, owner] = cell.field;
+                if (part ==
+                    PartName::of(name,
+                                 crdt::has_element(tag) ? crdt::value_tag(tag) : PartName::kCore,
+                                 element)) {
+                    cells.put(cell);
+                }
+            }
+            pool_->keep(part, cells);
+        };
+        keep(PartName::of(name));
+        for (const auto& [tag, element] : want.elements) {
+            keep(PartName::of(name, tag, element));
+        }
+    }
+
     Task<void> apply() {
         if (applied_ == plan_.arrivals.size()) {
             co_return;
@@ -196,10 +233,10 @@ private:
                 want.elements.push_back({crdt::value_tag(effect.field.tag), effect.field.element});
             }
         }
-        auto cached = tier_->find(arrival.name, want);
+        auto cached = find_in_pool(arrival.name, want);
         KeyState state = cached ? std::move(*cached) : co_await load(arrival.name, want, nullptr);
         if (!cached && !want.whole) {
-            tier_->keep(arrival.name, want, state);
+            keep_in_pool(arrival.name, want, state);
         }
         ChangeSet changes;
         changes.keys.push_back(merge_into(state, arrival.name, arrival.effects));
@@ -213,7 +250,7 @@ private:
         const base::Bytes encoded = encode_change_set(changes);
         std::vector<EncodedChange> split;
         EXPECT_TRUE(split_change_set(encoded, split));
-        tier_->apply(changes.keys.front().name.space, split.at(0));
+        pool_->apply({}, {}, changes.keys.front().name.space, split);
         for (const crdt::Effect& effect : arrival.effects) {
             static_cast<void>(crdt::merge(truth_[arrival.name], effect));
         }
@@ -274,22 +311,22 @@ private:
         count("keys checked");
     }
 
-    Task<void> check_tier(KeyName name) {
+    Task<void> check_pool(KeyName name) {
         Want want;
         if (rng_.chance(500'000)) {
             want.elements.push_back({Tag::kMapField, Bytes()});
         }
         const KeyState loaded = co_await load(name, want, nullptr);
-        const auto cached = tier_->find(name, want);
+        const auto cached = find_in_pool(name, want);
         if (!well() || !cached) {
-            tier_->keep(name, want, loaded);
+            keep_in_pool(name, want, loaded);
             co_return;
         }
         if (content_of(*cached) != content_of(loaded) ||
             cached->summary.live != loaded.summary.live) {
-            problem("the memory tier has another content than the engine");
+            problem("the buffer pool has another content than the engine");
         }
-        count("tier checked");
+        count("pool checked");
     }
 
     Task<void> check_as_of(KeyName name) {
@@ -383,7 +420,7 @@ private:
     std::unique_ptr<Engine> engine_;
     std::size_t applied_ = 0;
     std::map<KeyName, KeyState> truth_;
-    std::unique_ptr<MemoryTier> tier_;
+    std::unique_ptr<BufferPool> pool_;
 };
 
 }  // namespace

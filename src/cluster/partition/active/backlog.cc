@@ -184,7 +184,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, Write write
 }
 
 Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiece piece) {
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         ActiveLead& lead = leading.active;
         Peering next = lead.proposed;
@@ -214,15 +214,14 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
             counts_.backlogs += piece.is_last ? 1 : 0;
             co_return co_await await_commit(id);
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(Errc::kRetry, "the piece could not be stored after many attempts");
 }
 
 // A limit must never refuse a merge, so a step that fits neither entry nor cache is halved.
 Task<Result<void>> Merger::drain(GroupId id) {
     std::size_t cells_max = kCellsOfDrainStep;
-    for (int loads = 0; loads < kAttemptsMax;) {
+    for (Attempts attempts(replicas_, id);;) {
         DrainStep step{*CO_TRY(replicas_.lead_now(id)), cells_max};
         if (!step.leading.active.proposed.needs_draining()) {
             co_return Result<void>();
@@ -234,17 +233,17 @@ Task<Result<void>> Merger::drain(GroupId id) {
         }
         Attempt attempt = CO_TRY(std::move(tried));
         if (!std::holds_alternative<PendingWrite>(attempt.result)) {
-            cells_max = ++loads % kLoadsOfDrainStep == 0 ? (cells_max + 1) / 2 : cells_max;
-            CO_TRY(co_await replicas_.wait(id, attempt, {}));
+            cells_max =
+                (attempts.failed() + 1) % kLoadsOfDrainStep == 0 ? (cells_max + 1) / 2 : cells_max;
+            CO_TRY(co_await attempts.wait(attempt));
             continue;
         }
-        loads = 0;
+        attempts.note_progress();
         cells_max = std::min(2 * cells_max, kCellsOfDrainStep);
         CO_TRY(co_await upkeep_.remove_keys(id, store_.find(id)->now().state,
                                             std::move(step.unswept)));
         CO_TRY(co_await await_commit(id));
     }
-    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be merged");
 }
 
 }  // namespace distkv::partition

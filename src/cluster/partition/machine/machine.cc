@@ -20,9 +20,18 @@ using world::Task;
 namespace {
 
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
-constexpr std::size_t kTierAppliesBytesMax = std::size_t{256} << 10;
-constexpr std::size_t kTierForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
+constexpr std::size_t kPoolAppliesBytesMax = std::size_t{256} << 10;
+constexpr std::size_t kPoolForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
 constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
+
+// A guess. Rows have longer names than the cells of an entry.
+std::size_t row_bytes_of(std::span<const raft::Entry> entries) {
+    std::size_t bytes = 0;
+    for (const raft::Entry& entry : entries) {
+        bytes += entry.body.size() * 3 / 2;
+    }
+    return std::min(bytes, std::size_t{1} << 20);
+}
 
 }  // namespace
 
@@ -82,8 +91,8 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
         return {};
     }
     const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
+    staged.position = entry.position();
     if (staged.done.empty()) {  // Most batches are one entry.
-        staged.batch.reserve(std::min(entry.body.size(), kTierAppliesBytesMax));
         staged.done.reserve(bundled.size());
         staged.sets.reserve(bundled.size());
     }
@@ -103,13 +112,15 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
 }
 
 // Stages an entry of this group's own log. stage_followed() does it for those of the home's log.
-Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& staged) const {
+Result<void> StoreMachine::stage(Entry&& entry, std::uint64_t index, Staged& staged) const {
     const base::Overloaded by_kind{
         [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
         [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
         [&](const Configure& configure) { return stage(configure, index, staged); },
         [&](const Joined& joined) { return stage(joined, staged); },
-        [&](const Followed& followed) { return stage(followed, staged); },
+        [&](Followed& followed) {
+            return stage(staged.received.emplace_front(std::move(followed)), staged);
+        },
         [&](Copied& copied) { return stage(std::move(copied), staged); },
         [&](const TakenBack& back) { return stage(back, index, staged); },
         [&](Merged& merged) {
@@ -134,7 +145,7 @@ Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& stage
     return std::visit(by_kind, entry.what);
 }
 
-Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& staged) const {
+Result<void> StoreMachine::stage(Changes&& changes, const Entry& entry, Staged& staged) const {
     // A snapshot that began shortly before the first write must find the partition empty.
     if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
         const time::Hlc before = time::Hlc::at(entry.header.hlc.physical() - kEmptyPast);
@@ -146,13 +157,14 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     for (Outcome& outcome : changes.outcomes) {
         Staged::Set set{.at = entry.header.hlc,
                         .space = state.space(),
-                        .encoded = std::make_unique<base::Bytes>(std::move(outcome.encoded_set)),
+                        .in = staged.position,
+                        .encoded = outcome.skimmed_set,
                         .epoch = state.is_home() ? std::nullopt : std::optional(entry.header.epoch),
                         .writer = std::move(outcome.client.name),
                         .is_transacted = outcome.commits()};
-        TRY(storage::split_change_set(*set.encoded, set.changes));
+        TRY(storage::split_change_set(set.encoded, set.changes));
         set.is_folded = set.is_transacted &&
-                        storage::add_folded(staged.batch, set.space, *set.encoded, set.changes);
+                        storage::add_folded(staged.batch, set.space, set.encoded, set.changes);
         if (!set.is_folded) {
             for (const storage::EncodedChange& change : set.changes) {
                 TRY(storage::add_to(&staged.batch, set.space, change));
@@ -299,7 +311,7 @@ void StoreMachine::note_past(const Staged& staged, Past& past) {
 // Brings what memory holds about keys up to date with a batch that the engine has taken.
 void StoreMachine::note_keys(const Staged& staged) {
     if (staged.clears) {
-        store_.tier().forget(staged.state.value_or(now_.state).slots);
+        store_.pool().forget(staged.state.value_or(now_.state).slots);
         past_.forget();
     }
     const bool by_key = (now_.state.has_standbys || now_.state.commit_wait) && !staged.clears;
@@ -308,14 +320,16 @@ void StoreMachine::note_keys(const Staged& staged) {
     }
     for (const Staged::Set& set : staged.sets) {
         const bool is_large =
-            set.is_folded || (set.is_transacted && set.encoded->size() > kTierAppliesBytesMax);
+            set.is_folded || (set.is_transacted && set.encoded.size() > kPoolAppliesBytesMax);
+        if (!is_large) {
+            store_.pool().apply(group_, {set.in.term, set.in.index, set.at}, set.space,
+                                set.changes);
+        }
         for (const storage::EncodedChange& change : set.changes) {
-            if (!is_large) {
-                store_.tier().apply(set.space, change);
-            } else if (set.changes.size() <= kTierForgetsKeysMax) {
-                store_.tier().forget(set.space, change);
-            } else {
-                store_.tier().forget({change.slot, {change.slot.value + 1}});
+            if (is_large && set.changes.size() <= kPoolForgetsKeysMax) {
+                store_.pool().forget(storage::PartName{set.space, change.slot, change.key});
+            } else if (is_large) {
+                store_.pool().forget(model::SlotRange{change.slot, {change.slot.value + 1}});
             }
             if (by_key) {
                 written_.add(change.key, set.at);
@@ -323,7 +337,7 @@ void StoreMachine::note_keys(const Staged& staged) {
         }
     }
     if (staged.takes_back) {
-        store_.tier().forget(now_.state.slots);
+        store_.pool().forget(now_.state.slots);
         written_ = LastWrites(staged.seen.newest());
     }
 }
@@ -337,6 +351,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     staged.counts = now_.counts;
     staged.seen = now_.seen;
     staged.cuts = now_.cuts;
+    staged.batch.reserve(row_bytes_of(entries));
     for (const raft::Entry& entry : entries) {
         TRY(stage(entry, staged));
     }
@@ -358,6 +373,8 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         }
     }
     note_keys(staged);
+    // A Clear has passed these by, or another leader has replaced their entries.
+    store_.pool().drop_pending(group_, {after.at.term, after.at.index, time::kHlcMax});
     note_events(staged);
     past_kept_from_ = staged.past_from.value_or(past_kept_from_);
     if (next) {

@@ -13,6 +13,7 @@
 #include "partition/machine/machine.h"
 #include "partition/machine/pieces_test.h"
 #include "storage/checksum.h"
+#include "storage/key_change_test.h"
 #include "storage/trim.h"
 
 namespace distkv::partition::test {
@@ -84,7 +85,7 @@ private:
         adds -= counted(name.key, state);
         crdt::Effects effects = command(state, {dot, seen_});
         seen_.raise(dot);
-        storage::ChangeSet set{{storage::merge_and_trim(state, name, std::move(effects), seen_)}};
+        storage::ChangeSet set{{storage::merge_into(state, name, std::move(effects), &seen_)}};
         adds += counted(name.key, state);
         Outcome outcome{.request = {1, 1, sequence},
                         .needs_from = 0,
@@ -104,10 +105,10 @@ private:
 // Opens a store. Destroying it acts as a crash: what the engine has not flushed is lost.
 inline world::Task<std::unique_ptr<Store>> open_store(
     world::World& world, memory_engine::MemoryEngineOptions options = {},
-    std::size_t tier_bytes = std::size_t{64} << 10) {
+    std::size_t pool_bytes = std::size_t{64} << 10) {
     auto engine = co_await memory_engine::MemoryEngine::open(world, std::move(options));
     EXPECT_TRUE(engine.has_value());
-    co_return std::make_unique<Store>(world, *std::move(engine), tier_bytes);
+    co_return std::make_unique<Store>(world, *std::move(engine), pool_bytes);
 }
 
 // A machine with a store of its own.

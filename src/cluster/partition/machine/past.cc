@@ -7,8 +7,6 @@
 
 namespace distkv::partition {
 
-using base::Bytes;
-
 namespace {
 
 // A chunk is removed as a whole, once its last version may go. So it must span little time.
@@ -33,7 +31,7 @@ void Past::note(time::Hlc at, std::span<const storage::EncodedChange> changes,
 
 // The chunks of one entry need names that ascend, so `first` counts their pieces.
 void Past::take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
-    const Bytes& names = noted_.view();
+    const base::ByteView names = noted_.view();
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
         chunks_.back().has_epochs != epoch.has_value()) {

@@ -76,7 +76,7 @@ TEST(SavedState, AnEndInTheMiddleIsCorrupt) {
     base::Encoder out;
     out.bytes("abc");
     out.bytes(Bytes(200, 'x'));
-    const Bytes whole = out.view();
+    const Bytes whole(out.view());
     test::on_one_node([&](World&) -> Task<void> {
         for (std::size_t size = 0; size < whole.size(); ++size) {
             Pieces pieces;
@@ -100,7 +100,7 @@ TEST(SavedState, ALengthBeyondTheLimitIsNotWaitedForForever) {
         Pieces pieces;
         base::Encoder out;
         out.varint(base::limits::kFrameBytesMax + 1);
-        pieces.pieces.push_back(out.view());
+        pieces.pieces.emplace_back(out.view());
         pieces.endless = true;
         std::vector<Bytes> rows;
         Result<void> outcome;

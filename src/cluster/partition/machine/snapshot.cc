@@ -149,7 +149,7 @@ Task<Result<void>> StoreMachine::begin_load(const Record& saved) {
     now_.copying = saved.copying;
     add_record(batch);
     CO_TRY(co_await store_.apply(std::move(batch)));
-    store_.tier().forget(saved.state.slots);
+    store_.pool().forget(saved.state.slots);
     co_return Result<void>();
 }
 
@@ -213,7 +213,8 @@ Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
 }
 
 void StoreMachine::reset() {
-    store_.tier().forget(now_.state.slots);
+    store_.pool().drop_pending(group_);
+    store_.pool().forget(now_.state.slots);
     life_ = store_.next_life();
     now_ = Record();
     written_ = transacted_ = LastWrites();

@@ -158,7 +158,7 @@ TEST(PartitionSnapshot, ForeignRowsAndAnotherMarkAreRefused) {
             out.bytes(row);
         }
         Pieces pieces;
-        pieces.cut(out.view(), 1000);
+        pieces.cut(std::move(out).take(), 1000);
         std::string outcome;
         on_a_machine([&](TestMachine& machine) -> Task<void> {
             const auto loaded = co_await machine->load(pieces, mark);

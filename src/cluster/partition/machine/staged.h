@@ -1,6 +1,7 @@
 // What machine.cc, branch.cc, cut.cc and listen.cc share.
 #pragma once
 
+#include <forward_list>
 #include <optional>
 #include <vector>
 
@@ -14,7 +15,8 @@ struct StoreMachine::Staged {
     struct Set {
         time::Hlc at;
         model::SpaceId space;
-        std::unique_ptr<base::Bytes> encoded;
+        raft::Position in;
+        base::ByteView encoded;  // It points into that entry, or into `received`.
         std::vector<storage::EncodedChange> changes;  // They point into `encoded`.
         std::optional<std::uint64_t> epoch;           // Set at a branch, which may take it back.
         base::Bytes writer = {};
@@ -22,6 +24,8 @@ struct StoreMachine::Staged {
         bool is_folded = false;  // Its cells are not checked.
     };
     std::vector<Set> sets;
+    raft::Position position;  // Of the entry that is being staged.
+    std::forward_list<Followed> received;
     std::vector<std::pair<time::Hlc, model::Event>> messages;
     struct Done {
         model::ProposalId id;
@@ -35,7 +39,7 @@ struct StoreMachine::Staged {
     std::vector<Span> spans;
     model::VersionVector seen;  // As it will be after the run.
     Cuts cuts;                  // As it will be after the run.
-    bool takes_back = false;    // What the memory tier has is outdated.
+    bool takes_back = false;    // What the buffer pool has is outdated.
     std::optional<Reigns> reigns;
     std::optional<Tenures> tenures;      // Replaces the current ones.
     std::vector<Tenures::Start> starts;  // For Tenures::go_on(), after that.
@@ -49,7 +53,7 @@ struct StoreMachine::Staged {
     std::optional<Retries> retries;            // From a copy; replaces the current one.
     std::optional<Transactions> transactions;  // From a copy; replaces the current ones.
     KeyCounts counts;                          // As they will be after the run.
-    bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
+    bool clears = false;  // What the buffer pool has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;
 

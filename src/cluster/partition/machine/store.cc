@@ -22,10 +22,10 @@ constexpr std::size_t kKeyLoadBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes)
+Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes)
     : world_(world),
       engine_(std::move(engine)),
-      tier_(tier_bytes),
+      pool_(pool_bytes),
       interpreter_([&world] { return world.mono_now(); }),
       flushed_(world.scheduler()),
       applied_(world.scheduler()) {}
@@ -34,13 +34,16 @@ Store::~Store() {
     CHECK(machines_.empty());
 }
 
-Result<storage::Load> Store::load(const model::KeyName& name, const storage::Want& want) {
-    if (auto known = tier_.find(name, want)) {
-        return storage::Load{.state = std::move(known), .missing = {}};
+Result<storage::Load> Store::load(const model::KeyName& name) {
+    const auto core = storage::PartName::of(name);
+    storage::Load load;
+    if (pool_.find(core, storage::BufferPool::Which::kApplied, load.state.emplace()) !=
+        storage::BufferPool::Found::kNothing) {
+        return load;
     }
-    storage::Load load = TRY(storage::load_key(*engine_, name, want));
+    load = TRY(storage::load_key(*engine_, name, {}));
     if (load.state) {
-        tier_.keep(name, want, *load.state);
+        pool_.keep(core, *load.state);
     }
     return load;
 }
@@ -145,6 +148,7 @@ void Store::enter(GroupId group, StoreMachine& machine) {
 
 void Store::leave(GroupId group) {
     CHECK(machines_.erase(group));
+    pool_.drop_pending(group);
 }
 
 StoreMachine* Store::find(GroupId group) {

@@ -1,4 +1,4 @@
-// What the partitions of one reactor share: an engine, a memory tier, and flushes. Everything in
+// What the partitions of one reactor share: an engine, a buffer pool, and flushes. Everything in
 // one engine becomes durable together, so one flush serves all partitions.
 //
 // What an engine keeps of a partition:
@@ -22,8 +22,8 @@
 #include "partition/machine/long_replies.h"
 #include "partition/machine/recent_events.h"
 #include "partition/txn/key_waits.h"
+#include "storage/buffer_pool.h"
 #include "storage/key_load.h"
-#include "storage/memory_tier.h"
 #include "storage/version_key.h"
 #include "world/signal.h"
 #include "world/world.h"
@@ -34,18 +34,18 @@ class StoreMachine;
 
 class Store {
 public:
-    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes);
+    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes);
     ~Store();
     Store(const Store&) = delete;
     Store& operator=(const Store&) = delete;
 
     [[nodiscard]] world::World& world() { return world_; }
     [[nodiscard]] storage::Engine& engine() { return *engine_; }
-    [[nodiscard]] storage::MemoryTier& tier() { return tier_; }
+    [[nodiscard]] storage::BufferPool& pool() { return pool_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
 
-    // Returns a key's newest state from the tier or the engine, or what must be brought in first.
-    base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
+    // Returns a key's applied core from the pool or the engine, or what must be brought in first.
+    base::Result<storage::Load> load(const model::KeyName& name);
     world::Task<base::Result<void>> load_rows(std::vector<storage::Range> missing);
 
     // Applies a batch that must not be dropped: waits out a write stall or a full disk.
@@ -84,7 +84,7 @@ private:
 
     world::World& world_;
     std::unique_ptr<storage::Engine> engine_;
-    storage::MemoryTier tier_;
+    storage::BufferPool pool_;
     lua::Interpreter interpreter_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> being_removed_;

@@ -23,7 +23,7 @@ PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& 
       machine_(machine),
       removed_(removed),
       as_of_(as_of),
-      present_(store, machine.now().state, nullptr),
+      present_(store, machine.now().state),
       whole_([this](base::ByteView key) -> Result<const KeyState*> {
           return &*changed_.find(key)->second;
       }),
@@ -37,16 +37,20 @@ Attempt PastKeys::needs() {
     return present_.is_complete() ? Attempt{NeedsRows{std::move(missing_)}} : present_.needs();
 }
 
-Result<KeyState> PastKeys::take(storage::Load load) {
+Result<void> PastKeys::take(storage::Load load, KeyState& into) {
     if (!load.state) {
-        missing_.push_back(std::move(load.missing));
+        if (missing_.size() < kLoadAtOnce) {
+            missing_.push_back(std::move(load.missing));
+        }
         return base::fail(base::Errc::kRetry, "not in memory");
     }
-    return *std::move(load.state);
+    into = *std::move(load.state);
+    return {};
 }
 
-Result<KeyState> PastKeys::core(model::KeyName& name) {
-    KeyState now = TRY(present_.workspace().source().core(name));
+Result<void> PastKeys::core(model::KeyName& name, KeyState& into) {
+    KeyState now;
+    TRY(present_.workspace().source().core(name, now));
     const crdt::Header header = crdt::header_of(now);
     const bool is_gone = crdt::type_at(now, header, {}) == crdt::Type::kNone;
     const time::Hlc written =
@@ -55,36 +59,37 @@ Result<KeyState> PastKeys::core(model::KeyName& name) {
     const time::Hlc changed = model::is_hidden(name.key) ? as_of_ : gone_since(header, as_of_);
     same_since_ = std::min(as_of_, std::max({same_since_, written, changed}));
     if (written <= as_of_) {
-        return now;
+        into = std::move(now);
+        return {};
     }
     TRY(machine_.check_past(as_of_));
-    return changed_core(name);
+    return changed_core(name, into);
 }
 
-Result<KeyState> PastKeys::changed_core(model::KeyName& name) {
+Result<void> PastKeys::changed_core(model::KeyName& name, KeyState& into) {
     const std::size_t cells_max = std::min(cells_left_, kWholeCellsMax);
-    KeyState cells =
-        TRY(take(TRY(storage::load_key_as_of(store_.engine(), name, seen_, cells_max))));
+    KeyState cells;
+    TRY(take(TRY(storage::load_key_as_of(store_.engine(), name, seen_, cells_max)), cells));
     cells_left_ -= std::min(cells_left_, cells.all().size());
     if (cells.whole) {
         changed_[name.key] = std::move(cells);
-        return whole_.core(name);
+        return whole_.core(name, into);
     }
     changed_[name.key].reset();
-    TRY(commands::count_by_index(*this, name, cells));
-    return cells;
+    into = std::move(cells);
+    return commands::count_by_index(*this, name, into);
 }
 
-Result<KeyState> PastKeys::element(const model::KeyName& name, crdt::Tag tag,
-                                   base::ByteView element) {
+Result<void> PastKeys::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               KeyState& into) {
     const auto changed = changed_.find(name.key);
     if (changed == changed_.end()) {
-        return present_.workspace().source().element(name, tag, element);
+        return present_.workspace().source().element(name, tag, element, into);
     }
     if (changed->second) {
-        return whole_.element(name, tag, element);
+        return whole_.element(name, tag, element, into);
     }
-    return take(TRY(storage::load_element_as_of(store_.engine(), name, tag, element, seen_)));
+    return take(TRY(storage::load_element_as_of(store_.engine(), name, tag, element, seen_)), into);
 }
 
 }  // namespace distkv::partition

@@ -24,17 +24,19 @@ public:
     [[nodiscard]] time::Hlc same_since() const { return same_since_; }
 
     // As in Evaluation.
-    [[nodiscard]] bool is_complete() const { return missing_.empty() && present_.is_complete(); }
+    [[nodiscard]] bool is_complete() const override {
+        return missing_.empty() && present_.is_complete();
+    }
     [[nodiscard]] Attempt needs();
 
-    base::Result<crdt::KeyState> core(model::KeyName& name) override;
-    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                         base::ByteView element) override;
+    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               crdt::KeyState& into) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
 
 private:
-    base::Result<crdt::KeyState> changed_core(model::KeyName& name);
-    base::Result<crdt::KeyState> take(storage::Load load);
+    base::Result<void> changed_core(model::KeyName& name, crdt::KeyState& into);
+    base::Result<void> take(storage::Load load, crdt::KeyState& into);
 
     Store& store_;
     const StoreMachine& machine_;

@@ -73,7 +73,7 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc
            here.machine.last_transacted(key) <= seen;
 }
 
-// For a missing key, a counter, a string with a lifetime, and one that is not in the tier. An
+// For a missing key, a counter, a string with a lifetime, and one that is not in the pool. An
 // expired key needs a ceiling, and takes the long way.
 std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
                                                    model::SlotId slot, base::ByteView key) {
@@ -129,7 +129,8 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         replica->machine.last_written(key) > replicas_.commit_wait().passed()) {
         return std::nullopt;
     }
-    auto value = store_.tier().find_lone_value(state.space(), slot, key);
+    auto value = store_.pool().find_lone_value({state.space(), slot, key},
+                                               storage::BufferPool::Which::kApplied);
     value = value ? value : load_string(*replica, basis, slot, key);
     if (!value || (basis.need.is_snapshot
                        ? std::max(value->version.hlc, basis.need.safe_min) > basis.fresh.safe
@@ -174,7 +175,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     CHECK(!request.writes());
     const consistency::Need need = consistency::need_of(request.context);
     Progress progress{next_seed_++};
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         const Way way = way_for(id, CO_TRY(replicas_.here(id)), need);
         CO_TRY(co_await prepare(id, request.context, way));
         Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
@@ -202,9 +203,8 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
             }
             co_return std::move(held->reply);
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
+        CO_TRY(co_await attempts.wait(attempt, request.context));
     }
-    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
 }
 
 Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, Way way) {
@@ -285,9 +285,9 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     }
     const time::Hlc now = leading != nullptr ? replicas_.expiry_time(*leading)
                                              : time::Hlc::at(clock_.stamping_wall());
-    const std::uint64_t misses = store_.tier().counts().misses;
+    const std::uint64_t misses = store_.pool().counts().misses;
     const LastWrites none;
-    Evaluation evaluation(store_, state, nullptr);
+    Evaluation evaluation(store_, state);
     evaluation.allow_listing(record.counts);
     if (const std::uint64_t work = replicas_.work_at_once(state, request);
         work != UINT64_MAX && !basis.need.takes_anything()) {
@@ -298,10 +298,10 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
         evaluation.show_uses(leading->cache.uses);
     }
     evaluation.workspace().begin(now);
-    evaluation.workspace().set_seed(progress.seed);
     Result<bool> ran = evaluation.open_keys(request);
     if (ran && *ran) {
-        ran = evaluation.run(request, leading != nullptr ? leading->writes.gone() : none, reply);
+        ran = evaluation.run(request, progress.seed,
+                             leading != nullptr ? leading->writes.gone() : none, reply);
     }
     if (ran && !*ran) {
         return evaluation.needs();
@@ -337,7 +337,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     if (request.context.wants_vector) {
         reply.vector = record.vector();
     }
-    explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
+    explain_layer(request, world_.node(), store_.pool().counts().misses == misses);
     return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
 }
 

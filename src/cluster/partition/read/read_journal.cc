@@ -47,10 +47,10 @@ Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, stor
 Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQuery query) {
     const Way way = way_for(id, CO_TRY(replicas_.here(id)), consistency::need_of(query.context));
     CO_TRY(co_await prepare(id, query.context, way));
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         model::JournalPage page;
         Attempt attempt = CO_TRY(try_journal(id, query, way, page));
-        if (n == 0 && way == Way::kLease && page.until == time::Hlc{}) {
+        if (attempts.failed() == 0 && way == Way::kLease && page.until == time::Hlc{}) {
             attempt = {AwaitCeiling{time::Hlc::at(clock_.stamping_wall())}};  // It was idle.
         }
         if (std::holds_alternative<Scanned>(attempt.result)) {
@@ -60,9 +60,8 @@ Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQ
             }
             co_return page;
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(Errc::kRetry, "the journal left the cache before it could be read");
 }
 
 Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query, Way way,
@@ -105,7 +104,7 @@ Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
                                        model::JournalQuery query) {
     model::JournalQuery beyond = query;
     beyond.after = time::kHlcMax;
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(partitions.replicas, id);;) {
         const model::JournalPage safe = CO_TRY(co_await partitions.reads.read_journal(id, beyond));
         if (safe.until <= query.after) {
             co_return OwnPage{safe};
@@ -121,9 +120,8 @@ Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
             co_return OwnPage{std::move(walk).page()};
         }
         Attempt attempt{NeedsRows{{**missing}}};
-        CO_TRY(co_await partitions.replicas.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(Errc::kRetry, "the journal left the cache before it could be read");
 }
 
 }  // namespace distkv::partition

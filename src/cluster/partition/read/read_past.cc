@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
-#include "commands/workspace.h"
+#include "commands/request.h"
 #include "partition/read/past_keys.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
@@ -19,24 +19,6 @@ using base::Result;
 using model::Reply;
 using model::Request;
 using world::Task;
-
-namespace {
-
-// Returns false if the source needs something first.
-Result<bool> run_in_past(const Request& request, const PastKeys& source, commands::Workspace& keys,
-                         Reply& reply) {
-    std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
-        Result<model::OpReply> answer = keys.run(op);
-        if (!source.is_complete()) {
-            return false;
-        }
-        TRY(add_answer(TRY(std::move(answer)), bytes, reply));
-    }
-    return true;
-}
-
-}  // namespace
 
 // Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
 // the newest stamp. BEGIN takes the end of the tick of its node's last stamp.
@@ -77,7 +59,7 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
 Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     CHECK(request.context.as_of.has_value());
     time::Hlc as_of = request.context.as_of->end_of_micro();
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         const time::Hlc moment = CO_TRY(replicas_.here(id)).machine.now().spans.moment_for(as_of);
         if (moment != as_of) {
             as_of = CO_TRY(co_await close_past(id, moment));
@@ -94,9 +76,8 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
         if (std::holds_alternative<NeedsDriver>(attempt.result)) {
             co_return co_await replicas_.drive(id, request, false);
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
 }
 
 // A transaction may yet put rows into the closed past, if it locked their key before it was closed.
@@ -123,9 +104,11 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::H
     commands::Workspace keys(source);
     keys.begin(as_of);
     Reply reply{.answers = {}, .at = as_of};
-    if (!TRY(run_in_past(request, source, keys, reply))) {
+    Result<void> ran = commands::evaluate(keys, request.ops, as_of.word, reply);
+    if (!source.is_complete()) {
         return source.needs();
     }
+    TRY(std::move(ran));
     for (const auto& [key, open] : keys.keys()) {
         if (auto waits = find_lock_as_of(id, record, key, as_of)) {
             return *std::move(waits);
@@ -153,12 +136,13 @@ Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const 
     PastKeys source(store_, here.machine, here.machine.written(), moment);
     commands::Workspace keys(source);
     keys.begin(moment);
-    keys.set_seed(seed);
     Reply reply{.age_us = is_chosen ? std::nullopt : age_us_of(id, here, basis),
                 .holds_until = moment};
-    if (!TRY(run_in_past(request, source, keys, reply))) {
+    Result<void> ran = commands::evaluate(keys, request, seed, reply);
+    if (!source.is_complete()) {
         return source.needs();
     }
+    TRY(std::move(ran));
     // The session takes the earliest moment that fits, so that its next read seldom waits.
     reply.at = reply.transacted = source.same_since();
     if (basis.leading != nullptr && record.state.limit.is_set()) {

@@ -37,10 +37,12 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
     CO_TRY(co_await await_intents(id, strong ? newest : Basis{need}.intents_until(newest)));
     ScanWalk walk(scan);
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         const base::Bytes before = walk.at;
         Attempt attempt = CO_TRY(try_scan(id, scan, way, walk));
-        n = walk.at > before ? 0 : n;  // A page reads all of a slot, however large that is.
+        if (walk.at > before) {  // A page reads all of a slot, however large that is.
+            attempts.note_progress();
+        }
         if (std::holds_alternative<Scanned>(attempt.result)) {
             CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;
@@ -55,9 +57,8 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
             }
             co_return std::move(walk.page);
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(base::Errc::kRetry, "the scan page was not complete after many attempts");
 }
 
 // The leader of a following branch answers a strong scan that only counts.

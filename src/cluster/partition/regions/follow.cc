@@ -35,7 +35,7 @@ Result<void> check_changes(const Entry& entry, model::SpaceId space) {
     std::vector<storage::EncodedChange> all;
     if (const auto* const changes = std::get_if<Changes>(&entry.what)) {
         for (const Outcome& outcome : changes->outcomes) {
-            TRY(storage::split_change_set(outcome.encoded_set, all));
+            TRY(storage::split_change_set(outcome.skimmed_set, all));
         }
     }
     for (const storage::EncodedChange& change : all) {

@@ -110,7 +110,7 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     std::vector<Fate> fates;
     std::set<model::ProposalId> may_come;
     for (const LostWrite& write : writes) {
-        if (leading.writes.overlay_.find(write.request) ||
+        if (leading.writes.index_of(write.request) ||
             (write.reign > record.state.epoch && write.reign != kForgottenReign)) {
             co_return base::fail(Errc::kRetry, "the home is still applying its log");
         }
@@ -142,7 +142,7 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     }
     const raft::Position at{CO_TRY(append(id, leading, entry, {})), leading.tenure.term};
     for (const model::ProposalId& request : may_come) {
-        leading.writes.overlay_.put(at.index, request);
+        leading.writes.note_request(at.index, request);
     }
     CO_TRY(co_await host_.outcome(id, at));
     co_return fates;

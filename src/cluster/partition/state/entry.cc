@@ -74,13 +74,19 @@ void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
     f.bytes(outcome.answer, kFrameBytesMax);
     f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
     f(outcome.adds.hidden, outcome.adds.sagas);
-    if (f.is_reading() ? !space : !outcome.encoded_set.empty()) {
+    if (f.is_reading() && !space) {
+        f.bytes(outcome.skimmed_set, kFrameBytesMax);
+        return;
+    }
+    if (!outcome.encoded_set.empty()) {
         f.bytes(outcome.encoded_set, kFrameBytesMax);
         return;
     }
     f.nested(
         outcome.set, kFrameBytesMax,
-        [space](base::ByteView bytes) { return storage::decode_change_set(bytes, *space); },
+        [space](base::ByteView bytes) {
+            return storage::decode_change_set(bytes, space.value_or(model::SpaceId()));
+        },
         [](const storage::ChangeSet& set, base::Encoder& out) {
             storage::encode_change_set(set, out);
         });
@@ -249,7 +255,10 @@ Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space) {
 }
 
 Result<Outcome> skim_outcome(base::ByteView bytes) {
-    return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt));
+    Outcome outcome =
+        TRY(base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt)));
+    outcome.encoded_set = std::exchange(outcome.skimmed_set, {});
+    return outcome;
 }
 
 bool Entry::is_firm() const {

@@ -100,6 +100,8 @@ struct Outcome {
 
     // If not empty, this is the change set in its encoding, and `set` is empty.
     base::Bytes encoded_set = {};
+    // skim_entry() sets this instead. It points into the bytes of the entry.
+    base::ByteView skimmed_set = {};
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
@@ -109,7 +111,7 @@ struct Outcome {
     bool operator==(const Outcome&) const = default;
 };
 
-// For Intent::changes. They decode as decode_entry() and skim_entry() do.
+// For Intent::changes. The last one leaves the change set in `encoded_set`, unchecked.
 base::Bytes encode(const Outcome& outcome);
 base::Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space);
 base::Result<Outcome> skim_outcome(base::ByteView bytes);
@@ -240,7 +242,7 @@ base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 
 // The decoded keys get `space`, the space of the partition that the entry is for.
 base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
-// The same, but change sets stay in Outcome::encoded_set, and are not checked.
+// The same, but change sets stay in Outcome::skimmed_set, and are not checked.
 base::Result<Entry> skim_entry(base::ByteView bytes);
 
 // Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or

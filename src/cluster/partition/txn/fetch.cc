@@ -102,7 +102,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     bool has_new_keys = false;
     for (const auto& [key, wanted] : fetch.keys) {
         has_new_keys = has_new_keys || !wanted.has_core;
-        if (home.leading.writes.is_pending({state.space(), model::slot_of(key), key})) {
+        if (replicas_.store().pool().is_pending({state.space(), model::slot_of(key), key})) {
             return home.await(home.leading.proposals.last_index());
         }
     }
@@ -113,7 +113,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     fetched.now = replicas_.expiry_time(home.leading);
     fetched.seen = home.record().seen;
     fetched.origin = state.origin;
-    Evaluation store(replicas_.store(), state, nullptr);
+    Evaluation store(replicas_.store(), state);
     const Result<void> recorded = record(fetch.keys, store.workspace().source(), fetched);
     if (!store.is_complete()) {
         return store.needs();
@@ -141,10 +141,12 @@ std::optional<crdt::KeyState> Participant::peek(base::GroupId id, const AttemptI
     name.space = here->machine.now().state.space();
     Store& store = replicas_.store();
     const auto& [tag, bytes] = element;
-    if (auto cells = store.tier().find_element(storage::element_prefix(name, tag, bytes))) {
+    if (crdt::KeyState cells; store.pool().find(storage::PartName::of(name, tag, bytes),
+                                                storage::BufferPool::Which::kApplied,
+                                                cells) != storage::BufferPool::Found::kNothing) {
         return cells;
     }
-    // It is not kept: one large request would push all else out of the tier.
+    // It is not kept: one large request would push all else out of the pool.
     return storage::load_element(store.engine(), name, tag, bytes).value_or(storage::Load()).state;
 }
 

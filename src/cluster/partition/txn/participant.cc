@@ -104,7 +104,7 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
         co_await world_.sleep_until(*turn);
     }
     TxnReply reply;
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         // The other steps may be answered without an entry, and are strong reads then.
         if (!is_abort && !std::holds_alternative<Fetch>(call.step)) {
             static_cast<void>(
@@ -118,7 +118,7 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
         }
         if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
             const model::Context alone{.write_level = model::WriteLevel::kQuorum};
-            CO_TRY(co_await writes_.await_write(
+            CO_TRY(co_await writes_.await_step(
                 id, is_abort || MUTANT(txn_skips_the_standbys) ? alone : context, *pending));
             reply.at = pending->reply.at;
             reply.replicated_to = pending->reply.replicated_to;
@@ -131,9 +131,8 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
         if (std::holds_alternative<Answered>(attempt->result)) {
             co_return reply;
         }
-        CO_TRY(co_await replicas_.wait(id, *attempt, {}));
+        CO_TRY(co_await attempts.wait(*attempt));
     }
-    co_return base::fail(Errc::kRetry, "a step of the transaction could not start");
 }
 
 // ---- Step 3
@@ -270,7 +269,7 @@ Task<Result<PendingWrite>> Participant::decide(GroupId id, const TxnCall& call, 
         holder != nullptr && holder->keys.size() > decide.keys.all.size() + kFreedAtOnce) {
         CO_TRY(co_await free_read_keys(id, call, hold, decide));
     }
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         const Home home = CO_TRY(home_for(id, call));
         std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
         if (!attempt) {
@@ -279,9 +278,8 @@ Task<Result<PendingWrite>> Participant::decide(GroupId id, const TxnCall& call, 
         if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
             co_return std::move(*pending);
         }
-        CO_TRY(co_await replicas_.wait(id, *attempt, {}));
+        CO_TRY(co_await attempts.wait(*attempt));
     }
-    co_return base::fail(Errc::kRetry, "the decision could not start");
 }
 
 Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Decide& decide) {

@@ -34,11 +34,11 @@ struct PlayedAttempt {
     // Returns the prepare of a SET of a locked key.
     [[nodiscard]] Prepare setting(const base::Bytes& key, const base::Bytes& value) const {
         const Record& record = leader.store.find(kGroup)->now();
-        Evaluation evaluation(leader.store, record.state, nullptr);
+        Evaluation evaluation(leader.store, record.state);
         commands::Workspace& keys = evaluation.workspace();
         keys.begin(fetched.now, {commit_stamp(), {{2}, 2}}, fetched.seen);
         EXPECT_TRUE(keys.run({key, Set{.value = value}}).has_value());
-        const Outcome outcome{.set = keys.finish()->changes};
+        const Outcome outcome{.encoded_set = keys.finish()->changes};
         return {.hold = fetched.hold,
                 .committed_until = commit_stamp(),
                 .needs_room = true,
@@ -65,7 +65,10 @@ public:
         co_await world_.sleep_for(50ms);
         co_return !replies_.empty();
     }
-    [[nodiscard]] MaybeBytes value() const { return first_answer<MaybeBytes>(*replies_.at(0)); }
+    [[nodiscard]] MaybeBytes value() const {
+        return replies_.at(0) ? first_answer<MaybeBytes>(*replies_[0])
+                              : to_string(replies_[0].error());
+    }
 
 private:
     World& world_;

@@ -24,28 +24,28 @@ public:
         : store_(store), wanted_(wanted), fetched_(fetched) {}
 
     // A trial takes the keys that it does not hold for missing.
-    Result<KeyState> core(model::KeyName& name) override {
+    Result<void> core(model::KeyName& name, KeyState& into) override {
         const auto wanted = wanted_.find(name.key);
         if (wanted == wanted_.end()) {
-            return KeyState();
+            return {};
         }
-        KeyState core = TRY(store_.core(name));
+        TRY(store_.core(name, into));
         if (FetchedKey& key = fetched_.keys[name.key]; !wanted->second.has_core && !key.core) {
-            TRY(count(name.key, core));
-            key.core = core;
+            TRY(count(name.key, into));
+            key.core = into;
         }
-        return core;
+        return {};
     }
 
-    Result<KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                             base::ByteView element) override {
-        KeyState cells = TRY(store_.element(name, tag, element));
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                         KeyState& into) override {
+        TRY(store_.element(name, tag, element, into));
         auto& elements = fetched_.keys[name.key].elements;
         if (ElementName named{tag, element}; !elements.contains(named)) {
-            TRY(count(element, cells));
-            elements.emplace(std::move(named), cells);
+            TRY(count(element, into));
+            elements.emplace(std::move(named), into);
         }
-        return cells;
+        return {};
     }
 
     lua::Interpreter& interpreter() override { return store_.interpreter(); }

@@ -270,7 +270,9 @@ TEST(TxnSteps, ASessionWaitsForAnIntentWhileThePermissionComesAndGoes) {
         Bystander read(leader, request);
         for (const bool is_permitted : {true, false, true}) {
             leader.permitted = is_permitted;
-            co_await leader.world.sleep_for(200ms);
+            // The read looks again every 100 ms. If the permission ended in the middle of that, the
+            // read would rightly be refused.
+            co_await leader.world.sleep_for(230ms);
         }
         co_await attempt.ask(Finish{request.context.seen});
         EXPECT_TRUE(co_await read.is_answered());

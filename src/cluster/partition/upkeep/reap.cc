@@ -154,10 +154,8 @@ Task<Result<void>> Upkeep::reap_each(GroupId id, GroupState state, std::vector<m
 // No client hears of this write, so it does not wait for the standbys.
 Task<Result<model::Reply>> Upkeep::write_for_upkeep(GroupId id, const model::Request& request) {
     CHECK(request.id.sequence == 0, "with an id, a failover would list it as an orphan");
-    PendingWrite pending = CO_TRY(co_await writes_.begin_write(id, request));
     const model::Context context{.write_level = model::WriteLevel::kQuorum};
-    CO_TRY(co_await writes_.await_write(id, context, pending));
-    co_return std::move(pending.reply);
+    co_return co_await writes_.submit(id, request, &context);
 }
 
 // A limit may be lowered while no client writes. A request without operations only makes room.

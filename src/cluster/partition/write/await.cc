@@ -11,17 +11,6 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
-Result<Attempt> Writes::try_timed_write(GroupId id, const model::Request& request) {
-    times_ = WriteTimes{.checking = world_.mono_now()};
-    Result<Attempt> attempt = check_and_append(id, request);
-    times_->appended = world_.mono_now();
-    if (auto* const pending = attempt ? std::get_if<PendingWrite>(&attempt->result) : nullptr) {
-        pending->times = times_;
-    }
-    times_.reset();
-    return attempt;
-}
-
 // The entry is applied. The store's step ends now, so it includes the entries applied with it.
 void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending) {
     using enum model::StepKind;
@@ -45,13 +34,11 @@ void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWr
 }
 
 // Time may have passed since the write began, and its entry may be applied already.
-Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context,
-                                       PendingWrite& pending) {
+Task<Result<void>> Writes::await_applied(GroupId id, std::uint64_t life, raft::Position at) {
     const multiraft::GroupView* const group = host_.find(id);
-    if (group == nullptr || group->life != pending.life || group->reopening) {
+    if (group == nullptr || group->life != life || group->reopening) {
         co_return base::fail(Errc::kUnknown, "the replica was removed or restarted");
     }
-    const raft::Position at = pending.at;
     const bool is_applied = group->applied.at.index >= at.index;
     if (is_applied ? at.index > 0 && !group->core.log().holds(at)
                    : group->core.term() != at.term || !group->is_leader()) {
@@ -60,32 +47,46 @@ Task<Result<void>> Writes::await_entry(GroupId id, const model::Context& context
     if (!is_applied) {
         CO_TRY(co_await host_.outcome(id, at));
     }
-    if (context.explanation != nullptr && pending.times && at.index > 0) {
-        explain_entry(id, *context.explanation, pending);
-    }
+    co_return Result<void>();
+}
+
+Result<const Record*> Writes::home_of(GroupId id, const PendingWrite& pending) const {
     const Result<LocalReplica> replica = replicas_.here(id);
-    if (!replica || replica->machine.now().state.epoch != pending.epoch) {
-        co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
+    if (!replica || replica->group.life != pending.life ||
+        replica->machine.now().state.epoch != pending.epoch) {
+        return base::fail(Errc::kUnknown, "the home of the partition has changed");
     }
-    if (const GroupState& state = replica->machine.now().state; state.has_branches) {
+    return &replica->machine.now();
+}
+
+// For a write that is applied: waits for the standbys, and for true time.
+Task<Result<void>> Writes::await_acknowledged(GroupId id, const model::Context& context,
+                                              PendingWrite& pending) {
+    if (const GroupState& state = CO_TRY(home_of(id, pending))->state; state.has_branches) {
         CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
-    } else if (context.wants_vector) {
-        pending.reply.vector = replica->machine.now().vector();
+    }
+    if (pending.awaits_true_time) {
+        if (auto passed = co_await replicas_.await_true_time(id, context, pending.reply.at);
+            !passed) {
+            co_return base::fail(Errc::kUnknown, passed.error().detail);
+        }
     }
     co_return Result<void>();
 }
 
-Task<Result<void>> Writes::await_entry_and_time(GroupId id, const model::Context& context,
-                                                PendingWrite& pending) {
-    const CommitWait::Interval interval(replicas_.commit_wait());
-    CO_TRY(co_await await_entry(id, context, pending));
-    if (auto passed = co_await replicas_.await_true_time(id, context, pending.reply.at); !passed) {
-        co_return base::fail(Errc::kUnknown, passed.error().detail);
+Task<Result<void>> Writes::await_step(GroupId id, const model::Context& context,
+                                      PendingWrite& pending) {
+    std::optional<CommitWait::Interval> interval;
+    if (pending.awaits_true_time) {
+        interval.emplace(replicas_.commit_wait());
     }
-    co_return Result<void>();
+    CO_TRY(co_await await_applied(id, pending.life, pending.at));
+    co_return co_await await_acknowledged(id, context, pending);
 }
 
-void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
+// Makes the changes of an entry that was appended known to the writes after it.
+void Writes::note_pending(GroupId id, Leading& leading, const storage::LogPlace& at,
+                          Evaluation& evaluation) {
     for (auto& [name, key] : evaluation.workspace().keys()) {
         if (!key.changed) {
             continue;
@@ -101,12 +102,12 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
             leading.writes.gone_.add(name, key.written);
             leading.writes.removed_.add(name, leading.writes.newest());
         }
-        leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
-        for (auto& [field, part] : key.parts) {
-            if (part.changed && crdt::has_element(field.first)) {
-                leading.writes.overlay_.put(
-                    index, storage::element_prefix(key.name, field.first, field.second),
-                    part.cells);
+        store_.pool().put_pending(id, at, storage::PartName::of(key.name), key.core);
+        for (const auto& [its, part] : key.parts) {
+            if (part.changed && crdt::has_element(its.tag)) {
+                store_.pool().put_pending(id, at,
+                                          storage::PartName::of(key.name, its.tag, its.element),
+                                          part.cells, !part.may_lack_strays);
             }
         }
     }

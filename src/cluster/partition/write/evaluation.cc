@@ -6,29 +6,23 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "commands/coordination/guard.h"
+#include "commands/request.h"
 #include "model/slot.h"
 #include "partition/route.h"
-#include "storage/packed_state.h"
 
 namespace distkv::partition {
 
 using base::Errc;
 using base::Result;
 using crdt::KeyState;
+using storage::BufferPool;
+using storage::PartName;
 
 namespace {
 
 constexpr std::size_t kLoadedBytesMax = 16 * base::limits::kValueBytesMax;
 
 constexpr std::uint64_t kWorkOfLookup = 4;
-
-KeyState unpacked(base::ByteView packed) {
-    KeyState cells;
-    cells.whole = false;
-    storage::unpack(packed, cells);
-    return cells;
-}
 
 }  // namespace
 
@@ -41,19 +35,46 @@ Result<void> Evaluation::check_room() const {
                                          : base::fail(Errc::kRetry, "not in memory");
 }
 
-Result<KeyState> Evaluation::take(storage::Load load) {
+// A request that meets another partition goes to the driver, so more work here would be wasted.
+Result<void> Evaluation::spend(std::uint64_t work) {
+    return meets_others_ ? base::fail(Errc::kRetry, "in another partition") : work_.spend(work);
+}
+
+void Evaluation::count_loaded(const KeyState& cells) {
+    loaded_bytes_ += sizeof(commands::OpenKey);
+    for (const crdt::Effect& each : cells.all()) {
+        loaded_bytes_ += each.cell.value.size();
+    }
+}
+
+Result<void> Evaluation::take(storage::Load load, KeyState& into) {
     if (!load.state) {
         missing_.push_back(std::move(load.missing));
         return base::fail(Errc::kRetry, "not in memory");
     }
-    loaded_bytes_ += sizeof(commands::OpenKey);
-    for (const crdt::Effect& each : load.state->all()) {
-        loaded_bytes_ += each.cell.value.size();
-    }
-    return *std::move(load.state);
+    count_loaded(into = *std::move(load.state));
+    return {};
 }
 
-Result<KeyState> Evaluation::core(model::KeyName& name) {
+BufferPool::Which Evaluation::which() const {
+    return writes_to_ ? BufferPool::Which::kNewest : BufferPool::Which::kApplied;
+}
+
+// Returns whether the pool has the part.
+bool Evaluation::find(const PartName& name, KeyState& into) {
+    const bool is_blind = MUTANT(partition_ignores_pending_elements) &&
+                          name.tag != PartName::kCore && name.tag != crdt::Tag::kIndex;
+    const BufferPool::Found found =
+        store_.pool().find(name, is_blind ? BufferPool::Which::kApplied : which(), into);
+    if (found == BufferPool::Found::kNothing) {
+        return false;
+    }
+    rests_on_pending_ = rests_on_pending_ || found == BufferPool::Found::kPending;
+    count_loaded(into);
+    return true;
+}
+
+Result<void> Evaluation::core(model::KeyName& name, KeyState& into) {
     TRY(check_room());
     name.space = state_.space();
     name.slot = model::slot_of(name.key);
@@ -61,56 +82,41 @@ Result<KeyState> Evaluation::core(model::KeyName& name) {
         meets_others_ = true;
         return base::fail(Errc::kRetry, "in another partition");
     }
-    if (overlay_ == nullptr) {
-        return take(TRY(store_.load(name)));
+    if (const PartName part = PartName::of(name); !find(part, into)) {
+        TRY(take(TRY(storage::load_key(store_.engine(), name, {})), into));
+        store_.pool().keep(part, into);
     }
-    const auto pending = overlay_->find(storage::key_prefix(name));
-    rests_on_overlay_ = rests_on_overlay_ || pending;
-    Result<KeyState> state = pending ? unpacked(*pending) : take(TRY(store_.load(name)));
-    if (state) {
-        counted_before_ += counted(name.key, *state);
+    if (writes_to_) {
+        counted_before_ += counted(name.key, into);
     }
-    return state;
+    return {};
 }
 
-// If an element is in the overlay, so is the core of its key.
-Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
-                                     base::ByteView element) {
+Result<void> Evaluation::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                                 KeyState& into) {
     TRY(check_room());
-    const base::Bytes prefix = storage::element_prefix(name, tag, element);
-    CHECK(!rests_on_overlay_ || overlay_ != nullptr);
-    const bool is_index = tag == crdt::Tag::kIndex;
-    if (rests_on_overlay_ && (is_index || !MUTANT(partition_ignores_pending_elements))) {
-        if (const auto pending = overlay_->find(prefix)) {
-            return unpacked(*pending);
-        }
+    const PartName part = PartName::of(name, tag, element);
+    if (find(part, into)) {
+        return {};
     }
-    storage::Load load{.state = store_.tier().find_element(prefix)};
-    if (!load.state) {
-        TRY(spend(kWorkOfLookup));
-        load = TRY(storage::load_element(store_.engine(), name, tag, element));
-        if (load.state) {
-            store_.tier().keep_element(prefix, *load.state);
-        } else if (!is_index && MUTANT(partition_ignores_missing_elements)) {
-            return KeyState();
-        } else if (const auto amounts = crdt::amount_tag(tag)) {
-            // An element's value and amounts are stored apart, and must be in memory together.
-            missing_.push_back(storage::everything_below(prefix));
-            load.missing =
-                storage::everything_below(storage::element_prefix(name, *amounts, element));
-        }
+    TRY(spend(kWorkOfLookup));
+    storage::Load load = TRY(storage::load_element(store_.engine(), name, tag, element));
+    if (load.state) {
+        store_.pool().keep(part, *load.state);
+    } else if (tag != crdt::Tag::kIndex && MUTANT(partition_ignores_missing_elements)) {
+        return {};
+    } else if (const auto amounts = crdt::amount_tag(tag)) {
+        // An element's value and amounts are stored apart, and must be in memory together.
+        missing_.push_back(storage::everything_below(storage::element_prefix(name, tag, element)));
+        load.missing = storage::everything_below(storage::element_prefix(name, *amounts, element));
     }
-    return take(std::move(load));
+    return take(std::move(load), into);
 }
 
+// If an element is pending, so is the core of its key, and that has been noted.
 std::optional<base::Bytes> Evaluation::lone_value(const model::KeyName& name, crdt::Tag tag,
                                                   base::ByteView element) {
-    const base::Bytes prefix = storage::element_prefix(name, tag, element);
-    const auto pending = rests_on_overlay_ ? overlay_->find(prefix) : std::nullopt;
-    if (!pending) {
-        return store_.tier().find_lone_element(prefix);
-    }
-    const auto value = storage::lone_value(*pending);
+    const auto value = store_.pool().find_lone_value(PartName::of(name, tag, element), which());
     return value ? std::optional(base::Bytes(value->bytes)) : std::nullopt;
 }
 
@@ -132,40 +138,22 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
     return is_complete();
 }
 
-// Continues after an operation that misses rows, so that all rows are brought in together.
-Result<bool> Evaluation::run(const model::Request& request, const LastWrites& gone,
-                             model::Reply& reply) {
-    for (const model::Watched& watched : request.watched) {
-        if (!is_as_it_was(watched, TRY(keys_.open(watched.key))->core, keys_.now(), gone)) {
-            Result<bool> is_repeat = commands::has_used_key(keys_, request.ops);
-            if (!is_complete()) {
-                return false;
-            }
-            if (TRY(std::move(is_repeat))) {
-                break;
-            }
-            work_ = {};
-            reply.watched_changed = true;
-            return true;
-        }
+Result<bool> Evaluation::run(const model::Request& request, std::uint64_t seed,
+                             const LastWrites& gone, model::Reply& reply) {
+    gone_ = &gone;
+    Result<void> ran = commands::evaluate(keys_, request, seed, reply);
+    if (!is_complete()) {
+        return false;
     }
-    std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
-        Result<model::OpReply> answer = keys_.run(op);
-        if (needs_driver()) {
-            return false;
-        }
-        if (is_complete()) {
-            TRY(add_answer(TRY(std::move(answer)), bytes, reply));
-        }
-    }
-    work_ = {};
-    if (obeys_prefixes(state_, request)) {  // A script may use keys that it has not named.
+    TRY(std::move(ran));
+    work_.most = UINT64_MAX;
+    // A script may use keys that it has not named.
+    if (!reply.watched_changed && obeys_prefixes(state_, request)) {
         for (const auto& [name, key] : keys_.keys()) {
             TRY(check_prefix(state_, name));
         }
     }
-    return is_complete();
+    return true;
 }
 
 std::optional<std::uint64_t> Evaluation::uses_of(base::ByteView key) {
@@ -185,7 +173,7 @@ time::Hlc Evaluation::gone_since() {
 }
 
 Result<model::OpReply> Evaluation::evict(base::ByteView key) {
-    CHECK(overlay_ != nullptr, "only a write evicts");
+    CHECK(writes_to_.has_value(), "only a write evicts");
     ++evicted_;
     keys_.notify('e', "evicted", key);
     return keys_.act(key, model::Remove{});

@@ -1,4 +1,4 @@
-// Evaluates a request on the keys of a partition, as they are or as the overlay says they will be.
+// Evaluates a request on the keys of a partition, as they are applied or as they will be.
 #pragma once
 
 #include <vector>
@@ -11,19 +11,18 @@
 #include "partition/state/key_counts.h"
 #include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
-#include "partition/write/overlay.h"
 
 namespace distkv::partition {
 
 class Evaluation final : commands::Source {
 public:
-    // Reads have no overlay.
-    Evaluation(Store& store, const GroupState& state, const Overlay* overlay)
-        : store_(store), state_(state), overlay_(overlay), keys_(*this) {
+    // A write names the group that it is for, and then builds on its pending versions.
+    Evaluation(Store& store, const GroupState& state, std::optional<base::GroupId> writes_to = {})
+        : store_(store), state_(state), writes_to_(writes_to), keys_(*this) {
         if (state.is_active()) {
             keys_.set_active({state.slots, state.origin, state.peers, state.merge});
         }
-        if (state.journal_ms > 0 && overlay != nullptr) {
+        if (state.journal_ms > 0 && writes_to) {
             keys_.make_labels();
         }
     }
@@ -32,9 +31,9 @@ public:
 
     // Both return is_complete(). If that is false, needs() says what must come first.
     base::Result<bool> open_keys(const model::Request& request);
-    base::Result<bool> run(const model::Request& request, const LastWrites& gone,
-                           model::Reply& reply);
-    [[nodiscard]] bool is_complete() const { return missing_.empty() && !needs_driver(); }
+    base::Result<bool> run(const model::Request& request, std::uint64_t seed,
+                           const LastWrites& gone, model::Reply& reply);
+    [[nodiscard]] bool is_complete() const override { return missing_.empty() && !needs_driver(); }
     [[nodiscard]] Attempt needs() {
         return needs_driver() ? Attempt{NeedsDriver{work_.is_exceeded()}}
                               : Attempt{NeedsRows{missing()}};
@@ -43,6 +42,7 @@ public:
 
     // With more work than this in open_keys() and run(), the request is large, and needs a driver.
     void limit_work(std::uint64_t most) { work_.most = most; }
+    [[nodiscard]] std::uint64_t work() const { return work_.spent; }
 
     // Lets the request list and count keys. The counts are those of the store, and are not copied.
     void allow_listing(const KeyCounts& stored) { stored_counts_ = &stored; }
@@ -58,7 +58,7 @@ public:
     base::Result<model::OpReply> evict(base::ByteView key);
 
     // Whether it has read something that is not applied yet.
-    [[nodiscard]] bool rests_on_overlay() const { return rests_on_overlay_; }
+    [[nodiscard]] bool rests_on_pending() const { return rests_on_pending_; }
     // Returns when the last of the expired keys that it found expired; zero if it found none.
     [[nodiscard]] time::Hlc gone_since();
     // What the changes add to the counts of the partition.
@@ -67,10 +67,13 @@ public:
 
 private:
     [[nodiscard]] bool needs_driver() const { return meets_others_ || work_.is_exceeded(); }
-    base::Result<void> spend(std::uint64_t work) override { return work_.spend(work); }
-    base::Result<crdt::KeyState> core(model::KeyName& name) override;
-    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
-                                         base::ByteView element) override;
+    base::Result<void> spend(std::uint64_t work) override;
+    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
+        return gone_->last_written(key);
+    }
+    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+                               crdt::KeyState& into) override;
     std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                           base::ByteView element) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
@@ -82,12 +85,16 @@ private:
     std::optional<std::uint64_t> uses_of(base::ByteView key) override;
     base::Result<void> begin_listing();
     base::Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
-    base::Result<crdt::KeyState> take(storage::Load load);
+    base::Result<void> take(storage::Load load, crdt::KeyState& into);
+    bool find(const storage::PartName& name, crdt::KeyState& into);
+    void count_loaded(const crdt::KeyState& cells);
+    [[nodiscard]] storage::BufferPool::Which which() const;
     [[nodiscard]] base::Result<void> check_room() const;
 
     Store& store_;
     const GroupState& state_;
-    const Overlay* overlay_;
+    std::optional<base::GroupId> writes_to_;
+    const LastWrites* gone_ = nullptr;  // Set during run().
     commands::Workspace keys_;
     std::vector<storage::Range> missing_;
     commands::Allowance work_;
@@ -95,12 +102,12 @@ private:
     std::int64_t evicted_ = 0;
     std::size_t loaded_bytes_ = 0;
     const KeyCounts* stored_counts_ = nullptr;
-    Overlay::Cores pending_;  // Filled by the first listing.
-    time::Hlc listed_gone_;   // As gone_since(), for the keys that listings have passed.
+    storage::BufferPool::Cores pending_;  // Filled by the first listing.
+    time::Hlc listed_gone_;  // As gone_since(), for the keys that listings have passed.
     const Uses* uses_ = nullptr;
     bool has_shown_uses_ = false;
     bool has_listed_ = false;
-    bool rests_on_overlay_ = false;
+    bool rests_on_pending_ = false;
     bool meets_others_ = false;  // It has met a key of another partition.
 };
 

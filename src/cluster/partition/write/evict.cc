@@ -94,7 +94,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         }
         auto page = TRY(storage::scan_keys(store_.engine(), rows, replicas_.expiry_time(leading),
                                            kPage, nullptr));
-        Evaluation streams(store_, state, &leading.writes.overlay_);
+        Evaluation streams(store_, state, id);
         std::erase_if(page.items, [&](const storage::ScannedKey& key) {
             return key.type == crdt::Type::kStream &&
                    commands::is_event_stream(streams.workspace(), key.name.key).value_or(true);
@@ -105,7 +105,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone && !model::is_hidden(key.name.key) &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
-                !leading.writes.is_pending(key.name) &&
+                !store_.pool().is_pending(storage::PartName::of(key.name)) &&
                 !replicas_.holder_of(id, leading, store_.find(id)->now(), key.name.key)) {
                 cache.add_sample(std::move(key), world_.rng());
             }
@@ -117,7 +117,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
         } else if (!page.next && cache.lap_found_none) {
-            if (leading.writes.overlay_.empty()) {
+            if (leading.proposals.last_index() <= store_.find(id)->now().mark.at.index) {
                 return out_of_memory();
             }
             return Attempt{AwaitApplied{{leading.proposals.last_index(), leading.tenure.term}}};
@@ -136,7 +136,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     for (const Cache::Candidate& each : chosen) {
         request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
     }
-    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    Evaluation evaluation(store_, state, id);
     if (!TRY(evaluation.open_keys(request))) {
         return Attempt{NeedsRows{evaluation.missing(), true}};
     }

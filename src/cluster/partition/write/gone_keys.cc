@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "base/mutant.h"
-#include "commands/evaluate.h"
+#include "model/hidden.h"
 #include "model/scan.h"
 
 namespace distkv::partition {
@@ -35,21 +34,6 @@ time::Hlc gone_since(const crdt::Header& header, time::Hlc now) {
     }
     const std::uint64_t ms = std::min(header.expires_ms.value_or(UINT64_MAX), header.fields.all_ms);
     return time::Hlc::at(time::WallTime(ms * 1ms));
-}
-
-bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
-                  const LastWrites& gone) {
-    const model::Version version = commands::version_of(state, now);
-    if (!model::is_absence(watched.version) || version != model::Version()) {
-        return version == watched.version;
-    }
-    if (watched.version == model::Version() || MUTANT(partition_forgets_gone_keys)) {
-        return true;
-    }
-    // An expired key may still have all its cells.
-    constexpr time::Hlc kBeforeItsTime{};
-    const time::Hlc remains = commands::version_of(state, kBeforeItsTime).hlc;
-    return std::max(remains, gone.last_written(watched.key)) <= watched.version.hlc;
 }
 
 }  // namespace distkv::partition

@@ -10,8 +10,6 @@
 #include <vector>
 
 #include "crdt/header.h"
-#include "crdt/key_state.h"
-#include "model/request.h"
 
 namespace distkv::partition {
 
@@ -38,9 +36,5 @@ private:
 // expiry binds all later leaders: none may judge expiry by an earlier time. If only some fields
 // have expired, the header does not say when the last did, so the answer is `now`.
 time::Hlc gone_since(const crdt::Header& header, time::Hlc now);
-
-// Returns whether the watched key is unchanged. Expiry is judged as of `now`.
-bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
-                  const LastWrites& gone);
 
 }  // namespace distkv::partition

@@ -1,5 +1,5 @@
 // Lists and counts the keys of a partition for a request. They are those of the store, as the
-// overlay and then the request itself have changed them.
+// pending writes and then the request itself have changed them.
 #include "crdt/liveness.h"
 #include "model/hidden.h"
 #include "partition/write/evaluation.h"
@@ -38,9 +38,9 @@ Result<void> Evaluation::begin_listing() {
     if (stored_counts_ == nullptr || !state_.holds({0}) || !state_.holds({model::kSlots - 1})) {
         return commands::needs_one_partition();
     }
-    if (!std::exchange(has_listed_, true) && overlay_ != nullptr) {
-        rests_on_overlay_ = rests_on_overlay_ || !overlay_->empty();
-        pending_ = TRY(overlay_->cores());
+    if (!std::exchange(has_listed_, true) && writes_to_) {
+        pending_ = store_.pool().pending_cores(*writes_to_);
+        rests_on_pending_ = rests_on_pending_ || !pending_.empty();
     }
     return keys_.count_walked((pending_.size() + keys_.keys().size()) / kOpenKeysOfElement);
 }
@@ -110,15 +110,15 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
 Result<commands::CountedKeys> Evaluation::count_keys() {
     TRY(begin_listing());
     KeyCounts counts = *stored_counts_;
-    if (overlay_ != nullptr) {
+    if (writes_to_) {
         counts += adds();
     }
     for (const auto& [name, core] : pending_) {
         // The others are looked at too, so that all that are missing are brought in together.
         TRY(check_room());
-        if (const Result<crdt::KeyState> stored = take(TRY(store_.load(name)))) {
+        if (crdt::KeyState stored; take(TRY(store_.load(name)), stored)) {
             counts += counted(name.key, core);
-            counts -= counted(name.key, *stored);
+            counts -= counted(name.key, stored);
         }
     }
     if (!is_complete()) {

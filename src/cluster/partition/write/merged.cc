@@ -8,15 +8,19 @@ namespace distkv::partition {
 namespace {
 
 // Counts the new rows of the conflict log. Its element "~" only says which rows were dropped.
-std::uint64_t losers_in(const storage::ChangeSet& changes) {
+base::Result<std::uint64_t> losers_in(base::ByteView set) {
+    std::vector<storage::EncodedChange> changes;
+    TRY(storage::split_change_set(set, changes));
     std::uint64_t losers = 0;
-    for (const storage::KeyChange& change : changes.keys) {
-        if (model::hidden_kind(change.name.key) == model::Hidden::kConflicts) {
-            losers += std::ranges::count_if(change.effects, [](const crdt::Effect& each) {
-                return each.field.tag == crdt::Tag::kStreamPart && each.field.element != "~" &&
-                       each.cell.kind == crdt::Kind::kValue &&
-                       each.cell.dot.origin == model::kLocalOrigin;
-            });
+    for (const storage::EncodedChange& change : changes) {
+        const bool is_log = model::hidden_kind(change.key) == model::Hidden::kConflicts;
+        for (storage::RowReader rows(change.cells); is_log && rows.has_more();) {
+            const bool is_value = crdt::plain_value(TRY(rows.next_cell())).has_value();
+            const auto& [field, dot] = rows.name();
+            losers += is_value && field.tag == crdt::Tag::kStreamPart && field.element != "~" &&
+                              dot.origin == model::kLocalOrigin
+                          ? 1
+                          : 0;
         }
     }
     return losers;
@@ -69,7 +73,7 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     if (auto waits = TRY(stamp_step(leading, here, above, first))) {
         return *std::move(waits);
     }
-    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    Evaluation evaluation(store_, state, id);
     commands::Workspace& keys = evaluation.workspace();
     keys.begin({}, {first, model::kLocalOrigin});
     Entry entry{.header = {.origin = model::kLocalOrigin,
@@ -88,31 +92,29 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
         CHECK(added > 0 || std::cmp_less_equal(-added, merged.peering->renewals));
         merged.peering->renewals += added;
     }
-    merged.outcome.set = TRY(keys.finish()).changes;
+    merged.outcome.encoded_set = TRY(keys.finish()).changes;
     merged.outcome.adds = evaluation.adds();
     entry.header.hlc = keys.writer().dot.hlc;
-    const std::uint64_t losers = losers_in(merged.outcome.set);
     const std::uint64_t index = TRY(append(id, leading, entry, {}));
-    conflicts_[state.keyspace] += losers;
+    conflicts_[state.keyspace] += losers_in(merged.outcome.encoded_set).value();
     leading.writes.seen_.raise(merged.write);
     leading.writes.seen_.join(merged.adds_to_seen);
     leading.active.littered.join(merged.adds_to_seen);  // A backlog's cells came before their dots.
     if (merged.peering) {
         leading.active.proposed = *merged.peering;
     }
-    note_pending(leading, index, evaluation);
+    note_pending(id, leading, {leading.tenure.term, index, entry.header.hlc}, evaluation);
     return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
 }
 
 world::Task<base::Result<void>> Writes::write_merged(base::GroupId id, MakeMerged make) {
-    for (int n = 0; n < kAttemptsMax; ++n) {
+    for (Attempts attempts(replicas_, id);;) {
         Attempt attempt = CO_TRY(try_merged(id, {}, make));
         if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {
             co_return co_await host_.outcome(id, pending->at);
         }
-        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+        CO_TRY(co_await attempts.wait(attempt));
     }
-    co_return base::fail(base::Errc::kRetry, "the keys left the cache before they were written");
 }
 
 }  // namespace distkv::partition

@@ -51,7 +51,7 @@ Result<std::optional<Attempt>> Writes::stamp_step(Leading& leading, const LocalR
     return take_stamps(leading, here, 1, at);
 }
 
-// The overlay gets no keys: they stay locked until the entry is applied.
+// The pool gets no pending versions of its keys: they stay locked until the entry is applied.
 Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const AttemptId& attempt,
                                          time::Hlc at, std::vector<Outcome> outcomes,
                                          const WrittenKeys& written) {
@@ -61,7 +61,7 @@ Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const Att
                       .what = Changes{std::move(outcomes)}};
     const std::uint64_t index = TRY(append(id, leading, entry, attempt));
     for (const Outcome& outcome : std::get<Changes>(entry.what).outcomes) {
-        leading.writes.overlay_.put(index, outcome.request);
+        leading.writes.note_request(index, outcome.request);
         outcome.raise_by_finish(leading.writes.seen_);
         if (record.state.limit.is_set()) {
             leading.cache.note_applied(record.mark.at.index);
@@ -105,8 +105,7 @@ Result<Entry> Writes::without_long_replies(GroupId id, const Leading& leading, E
         }
     }
     if (!is_shorter) {
-        return base::fail(base::Errc::kInvalid,
-                          "the request's changes do not fit in one log entry; split it");
+        return commands::too_many_changes();
     }
     return entry;
 }

@@ -22,7 +22,6 @@ using base::GroupId;
 using base::Result;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 namespace {
 
@@ -53,7 +52,7 @@ bool follows_true_time(const GroupState& state, const Request& request) {
 }
 
 Attempt pending(const Leading& leading, const GroupState& state, const Request& request,
-                std::uint64_t index, Reply reply) {
+                std::uint64_t index, Reply&& reply) {
     return {PendingWrite{.reply = std::move(reply),
                          .at = {index, leading.tenure.term},
                          .life = leading.tenure.life,
@@ -61,8 +60,8 @@ Attempt pending(const Leading& leading, const GroupState& state, const Request& 
                          .awaits_true_time = follows_true_time(state, request)}};
 }
 
-Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
-               time::Hlc first, base::Bytes answer, commands::Written written,
+Entry entry_of(model::EntryHeader&& header, const GroupState& state, const Request& request,
+               time::Hlc first, base::Bytes&& answer, commands::Written&& written,
                const KeyCounts& adds) {
     Entry entry{.header = std::move(header), .what = {}};
     Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
@@ -72,7 +71,7 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
     outcome.answer = std::move(answer);
     outcome.adds = adds;
     outcome.span = span_of(first, entry.header.hlc);
-    outcome.set = std::move(written.changes);
+    outcome.encoded_set = std::move(written.changes);
     outcome.messages = std::move(written.messages);
     outcome.labels = std::move(written.labels);
     outcome.cause = state.journal_ms > 0 ? request.context.seen : time::Hlc{};
@@ -97,33 +96,6 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
 }
 
 }  // namespace
-
-Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
-    LockWaits waits;
-    for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(try_write(id, request));
-        if (auto* pending = std::get_if<PendingWrite>(&attempt.result)) {
-            CO_TRY(co_await await_write(id, request.context, *pending));
-            co_return std::move(pending->reply);
-        }
-        if (!request.clears && waits.needs_driver(attempt)) {
-            co_return co_await replicas_.drive(id, request, attempt.is_large());
-        }
-        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
-    }
-    co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
-}
-
-Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& request) {
-    for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(try_write(id, request));
-        if (auto* pending = std::get_if<PendingWrite>(&attempt.result)) {
-            co_return std::move(*pending);
-        }
-        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
-    }
-    co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
-}
 
 // Returns the stamp above which the leader's next write will be.
 time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here) {
@@ -171,26 +143,25 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
                     to_string(now.physical())));
 }
 
-Result<Attempt> Writes::check_and_append(GroupId id, const Request& request) {
-    const LocalReplica replica = TRY(replicas_.here(id));
-    Leading* leading = TRY(replicas_.lead(id, replica));
-    const GroupState& state =
-        leading->proposals.state() ? *leading->proposals.state() : replica.machine.now().state;
+Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request) {
+    const GroupId id = batch.id;
+    const LocalReplica& replica = batch.here;
+    Leading* const leading = &batch.leading;
+    const GroupState& state = batch.state;
     TRY(check_route(state, request));
     TRY(check_reign(replica.machine.now().reigns, request.epoch));
     ++leading->requests;
     if (leading->proposals.state() && leading->proposals.state()->epoch != leading->tenure.epoch) {
         return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
     }
-    TRY(standbys_.check_permission(id, replica));
-    TRY(check_standby(state));
+    TRY(std::as_const(batch.permitted));
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches &&
         !state.is_global && (request.ops.size() != 1 || !commands::is_lease(request.ops.front()))) {
         return base::fail(Errc::kInvalid,
                           "a strong write waits for a second region, and this keyspace has none; "
                           "add one, or write at the level quorum");
     }
-    if (const auto index = leading->writes.overlay_.find(request.id)) {
+    if (const auto index = leading->writes.index_of(request.id)) {
         return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
     }
     if (const auto logged = TRY(replica.machine.now().remembered.find(request.id))) {
@@ -216,7 +187,7 @@ Result<Attempt> Writes::check_and_append(GroupId id, const Request& request) {
         leading->promises.raise_floor(TRY(replicas_.commit_wait().floor()));
     }
     if (needs_room(request)) {
-        TRY(check_disks(id));
+        TRY(std::as_const(batch.has_room));
     }
     if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
         return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
@@ -230,8 +201,7 @@ Result<Attempt> Writes::check_and_append(GroupId id, const Request& request) {
     if (request.replay) {
         return Attempt{NeedsDriver{}};
     }
-    return request.clears ? clear(id, *leading, replica, request)
-                          : evaluate(id, *leading, replica, request);
+    return request.clears ? clear(id, *leading, replica, request) : evaluate(batch, request);
 }
 
 // A Clear would pull the keys from under a transaction. So it takes the loose locks, bars new ones,
@@ -274,7 +244,8 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
                 .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
     // The keys that go were written before the Clear. For a missing key it is no write.
-    if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
+    if (here.machine.now().counts.keys > 0 ||
+        leading.proposals.last_index() > here.machine.now().mark.at.index) {
         leading.writes.gone_.add_all(leading.writes.newest());
     }
     leading.writes.removed_.add_all(reply.at);
@@ -308,7 +279,9 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
     CHECK(entry.header.epoch == leading.tenure.epoch);
     encoded_.clear();
     encoded_.raw(kBundleHead);
-    encoded_.nested([&] { encode(entry, encoded_); });
+    const auto* const changes = std::get_if<Changes>(&entry.what);
+    encoded_.nested([&] { encode(entry, encoded_); },
+                    changes != nullptr ? changes->outcomes[0].encoded_set.size() : 0);
     const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
         return append(id, leading, TRY(without_long_replies(id, leading, entry)), request);
@@ -326,7 +299,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
 
     leading.writes.seen_.raise({entry.header.hlc, entry.header.origin});
     leading.writes.has_begun_tenure_ |= entry.header.begins_tenure;
-    leading.writes.overlay_.put(at.index, request);
+    leading.writes.note_request(at.index, request);
     leading.proposals.note_data(at.index);
     return at.index;
 }
@@ -343,11 +316,17 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     }
     const time::Hlc above =
         MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
-    const auto stamp = clock_.stamp_now();
+    const bool knows_time = batch_ != nullptr && batch_->has_read_clock;
+    const auto stamp = knows_time ? clock_.stamp_again() : clock_.stamp_now();
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};
     }
-    leading.promises.raise_expired_until(replicas_.expiry_time(leading));
+    if (!knows_time) {
+        leading.promises.raise_expired_until(replicas_.expiry_time(leading));
+    }
+    if (batch_ != nullptr) {
+        batch_->has_read_clock = true;
+    }
     first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.promises.expired_until());
@@ -363,10 +342,11 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
 }
 
 // Nothing waits between the first stamp and the append, so no other request comes in between.
-Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplica& here,
-                                 const Request& request) {
-    const GroupState& state =
-        leading.proposals.state() ? *leading.proposals.state() : here.machine.now().state;
+Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
+    const GroupId id = batch.id;
+    const LocalReplica& here = batch.here;
+    Leading& leading = batch.leading;
+    const GroupState& state = batch.state;
     CHECK(state.is_home());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index);
     const Record& record = here.machine.now();
@@ -376,24 +356,17 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
             MUTANT(partition_writes_past_intents) && leading.locks.holders_of(key).empty();
         return passes ? std::nullopt : replicas_.holder_of(id, leading, record, key);
     };
-    const auto is_locked = [&](const model::Op& op) { return lock_on(op.key).has_value(); };
-    if (!state.limit.is_set() && options_.notified().empty() && state.merge.empty() &&
-        !leading.active.has_stand_in() &&
-        (!has_locks || std::ranges::none_of(request.ops, is_locked)) &&
-        plain_sets_.take(request, state, leading.writes.overlay_, store_.tier())) {
-        return append_plain_sets(id, leading, here, state, request);
-    }
-    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    Evaluation evaluation(store_, state, id);
     evaluation.allow_listing(record.counts);
     evaluation.limit_work(replicas_.work_at_once(state, request));
     if (!TRY(evaluation.open_keys(request))) {
+        batch.work += evaluation.work();
         return evaluation.needs();
     }
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
         return *std::move(first);
     }
-    evaluation.workspace().set_seed(request.id.sequence);
     evaluation.workspace().set_lag(clock_.lag());
     if (state.is_active()) {
         begin_active(evaluation, leading, request, reply.at);
@@ -402,7 +375,8 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
                                      leading.writes.seen_);
     }
     evaluation.workspace().set_notified(options_.notified());
-    Result<bool> ran = evaluation.run(request, leading.writes.gone_, reply);
+    Result<bool> ran = evaluation.run(request, request.id.sequence, leading.writes.gone_, reply);
+    batch.work += evaluation.work();
     if (ran && !*ran) {
         return evaluation.needs();
     }
@@ -414,7 +388,7 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         }
     }
     if (const auto key = evaluation.has_listed() ? leading.locks.any_firm_key() : std::nullopt) {
-        return Attempt{AwaitLock{*key}};  // A transaction's keys are in no overlay.
+        return Attempt{AwaitLock{*key}};  // A transaction's keys are never pending.
     }
     if (!ran && commands::is_failed_step(ran.error())) {
         return Attempt{NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
@@ -429,37 +403,11 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
                   std::move(reply));
 }
 
-Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const LocalReplica& here,
-                                          const GroupState& state, const Request& request) {
-    time::Hlc first;
-    if (auto waits = TRY(take_stamps(leading, here, request.ops.size(), first))) {
-        return *std::move(waits);
-    }
-    Reply reply = plain_sets_.stamp({first, state.origin});
-    CHECK(reply.answers.size() == request.ops.size());
-    Entry entry =
-        entry_of(header_of(leading, state, reply.at), here.machine.now().state, request, first,
-                 answer_to_log(id, leading, request.id, reply), {}, plain_sets_.adds());
-    if (state.journal_ms > 0) {
-        auto& labels = std::get<Changes>(entry.what).outcomes[0].labels.emplace();
-        for (const model::Op& op : request.ops) {
-            labels.push_back({op.key, "set", crdt::Type::kString, true});
-        }
-    }
-    // The entry borrows the changes, so that the next request finds their buffers again.
-    storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
-    std::swap(borrowed, plain_sets_.changes());
-    const Result<std::uint64_t> index = append(id, leading, entry, request.id);
-    std::swap(borrowed, plain_sets_.changes());
-    plain_sets_.note_pending(TRY(index), leading.writes.overlay_);
-    return pending(leading, state, request, *index, std::move(reply));
-}
-
 // A request that changed nothing is answered at once if a read would be: it depends on no pending
 // write and on no expiry that a later leader may not know of, and this node is certainly the
 // leader. Otherwise it goes into the log like any other.
-Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader header,
-                               const Request& request, Evaluation& evaluation, Reply reply) {
+Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader&& header,
+                               const Request& request, Evaluation& evaluation, Reply&& reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
     const time::Hlc first = reply.at;
     header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
@@ -471,7 +419,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
     const bool has_changes = evaluation.workspace().has_changes();
-    if (!has_changes && !evaluation.rests_on_overlay() && !may_be_retry && !is_strong &&
+    if (!has_changes && !evaluation.rests_on_pending() && !may_be_retry && !is_strong &&
         evaluation.gone_since() <= host_.find(id)->core.ceiling() && host_.lease_index(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
@@ -484,7 +432,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
     if (evaluation.state().limit.is_set()) {
         note_written(leading, record, evaluation);
     }
-    note_pending(leading, index, evaluation);
+    note_pending(id, leading, {leading.tenure.term, index, reply.at}, evaluation);
     return pending(leading, evaluation.state(), request, index, std::move(reply));
 }
 

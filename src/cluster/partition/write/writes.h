@@ -1,43 +1,70 @@
-// A write, at the leader:
-//     load what is wanted of its keys (overlay, tier, engine)   may wait for the disk, then again
-//     evaluate, append, remember in the overlay                 in one step: nothing comes between
-//     wait until it is applied, answer
-// So commands take effect in the order in which they were evaluated, each on the outcome of all
-// before it, and none waits for another.
+// The writes of clients, at the leader. The requests that reach a partition in one pass of the
+// reactor are a *batch*. They share the checks of leadership, a reading of the clock, an entry of
+// the log, and the wait for it. But each keeps its own id, stamps and answer, and fails alone.
+//
+//     enqueue() -> run_batch() -> await_entries() -> await_acknowledged() -> its answer
+//        ^            |                              only for standbys and commit-wait
+//        +-- wait_outside()       for a cold key or a lock; or it goes to the driver from there
+//
+// A request is evaluated, appended and noted in the buffer pool in one step. So commands take
+// effect in the order in which they were evaluated, each on the outcome of all before it, and none
+// waits for another.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <optional>
 #include <vector>
 
+#include <boost/intrusive/list.hpp>
+
 #include "commands/workspace.h"
 #include "partition/regions/standby_gate.h"
-#include "partition/write/plain_sets.h"
+#include "world/scope.h"
 
 namespace distkv::partition {
 
+// A request on its way through Writes. It belongs to the caller, who may destroy it at any time;
+// its outcome is then unknown. The request must stay alive and in place for as long as this does.
+class QueuedWrite : public boost::intrusive::list_base_hook<
+                        boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+public:
+    // It is called once, never within enqueue(). It may destroy the write, and must not wait.
+    using ReplyTo = std::function<void(base::Result<model::Reply>&&)>;
+
+    QueuedWrite(LocalReplicas& replicas, base::GroupId group, const model::Request& request,
+                ReplyTo reply_to)
+        : group_(group),
+          request_(request),
+          reply_to_(std::move(reply_to)),
+          attempts_(replicas, group),
+          task_(replicas.world().scheduler()) {}
+
+private:
+    friend class Writes;
+
+    base::GroupId group_;
+    const model::Request& request_;
+    const model::Context* awaited_ = &request_.context;  // Says what the answer waits for.
+    ReplyTo reply_to_;
+    Attempts attempts_;
+    LockWaits lock_waits_;
+    PendingWrite pending_;
+    std::optional<base::Error> failure_;
+    std::optional<CommitWait::Interval> interval_;
+    world::Scope task_;  // Most writes need none. It is last, so it ends before what it uses.
+};
+
 class Writes {
 public:
-    Writes(LocalReplicas& replicas, StandbyGate& standbys)
-        : replicas_(replicas), standbys_(standbys) {}
+    Writes(LocalReplicas& replicas, StandbyGate& standbys);
 
-    // The request must stay alive and in place until it is answered.
-    world::Task<base::Result<model::Reply>> write(base::GroupId id, const model::Request& request);
-
-    // The steps of write(), so that one task can have many writes under way. try_write() never
-    // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until
-    // then; the request must have keys of this partition only.
-    base::Result<Attempt> try_write(base::GroupId id, const model::Request& request) {
-        return request.context.explanation == nullptr ? check_and_append(id, request)
-                                                      : try_timed_write(id, request);
-    }
-    world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
-                                                        const model::Request& request);
-    world::Task<base::Result<void>> await_write(base::GroupId id, const model::Context& context,
-                                                PendingWrite& pending) {
-        return pending.awaits_true_time ? await_entry_and_time(id, context, pending)
-                                        : await_entry(id, context, pending);
-    }
+    // The only way in for a request that writes.
+    void enqueue(QueuedWrite& write);
+    // Enqueues the request, and waits for its answer. If `awaited` is given, the answer waits as
+    // that context says, and not as the request's does.
+    world::Task<base::Result<model::Reply>> submit(base::GroupId id, const model::Request& request,
+                                                   const model::Context* awaited = nullptr);
 
     // While a group has no room, requests that need more get kFull. Reads and removals continue, so
     // that users can make room, and so does the work that keeps the store itself small.
@@ -76,6 +103,9 @@ public:
                                            const AttemptId& attempt, time::Hlc at,
                                            std::vector<Outcome> outcomes,
                                            const WrittenKeys& written = {});
+    // Waits for the entry of a step, as a client's write does for its own.
+    world::Task<base::Result<void>> await_step(base::GroupId id, const model::Context& context,
+                                               PendingWrite& pending);
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
     using MakeMerged = std::function<base::Result<void>(commands::Workspace&, Merged&)>;
     base::Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
@@ -90,18 +120,44 @@ public:
                               bool has_changes = true);
 
 private:
-    // await.cc
-    world::Task<base::Result<void>> await_entry(base::GroupId id, const model::Context& context,
-                                                PendingWrite& pending);
-    world::Task<base::Result<void>> await_entry_and_time(base::GroupId id,
-                                                         const model::Context& context,
-                                                         PendingWrite& pending);
+    using Queue = boost::intrusive::list<QueuedWrite, boost::intrusive::constant_time_size<false>>;
 
-    base::Result<Attempt> try_timed_write(base::GroupId id, const model::Request& request);
+    // What holds for all requests of a batch, because nothing else runs in between.
+    struct Batch {
+        base::GroupId id;
+        LocalReplica here;
+        Leading& leading;
+        const GroupState& state;  // The proposed one, if there is one.
+        base::Result<void> permitted;
+        base::Result<void> has_room;
+        bool has_read_clock = false;
+        std::uint64_t work = 0;
+    };
+
+    // batch.cc
+    world::Task<void> serve();
+    base::Result<Batch> begin_batch(base::GroupId id);
+    std::uint64_t run_batch(base::GroupId id);
+    void run_one(Batch& batch, QueuedWrite& write, Queue& appended);
+    [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
+    world::Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
+    world::Task<void> await_entries(base::GroupId id, Queue writes);
+    void after_entry(QueuedWrite& write);
+    world::Task<void> answer_when_acknowledged(QueuedWrite& write);
+    void answer(QueuedWrite& write, const base::Result<void>& outcome);
+
+    // await.cc
+    world::Task<base::Result<void>> await_applied(base::GroupId id, std::uint64_t life,
+                                                  raft::Position at);
+    [[nodiscard]] base::Result<const Record*> home_of(base::GroupId id,
+                                                      const PendingWrite& pending) const;
+    world::Task<base::Result<void>> await_acknowledged(base::GroupId id,
+                                                       const model::Context& context,
+                                                       PendingWrite& pending);
     void explain_entry(base::GroupId id, model::Explanation& into, const PendingWrite& pending);
 
     // write.cc
-    base::Result<Attempt> check_and_append(base::GroupId id, const model::Request& request);
+    base::Result<Attempt> check_and_append(Batch& batch, const model::Request& request);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
     std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
                                               const Record& record);
@@ -110,21 +166,18 @@ private:
     base::Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
     base::Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const model::Request& request);
-    base::Result<Attempt> evaluate(base::GroupId id, Leading& leading, const LocalReplica& here,
-                                   const model::Request& request);
-    base::Result<Attempt> append_plain_sets(base::GroupId id, Leading& leading,
-                                            const LocalReplica& here, const GroupState& state,
-                                            const model::Request& request);
+    base::Result<Attempt> evaluate(Batch& batch, const model::Request& request);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
                                        const model::ProposalId& request);
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
                                                      std::size_t count, time::Hlc& first);
-    static void note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation);
-    base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader header,
+    void note_pending(base::GroupId id, Leading& leading, const storage::LogPlace& at,
+                      Evaluation& evaluation);
+    base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader&& header,
                                  const model::Request& request, Evaluation& evaluation,
-                                 model::Reply reply);
+                                 model::Reply&& reply);
 
     // steps.cc
     base::Result<Entry> without_long_replies(base::GroupId id, const Leading& leading, Entry entry);
@@ -152,13 +205,18 @@ private:
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
-    PlainSets plain_sets_;
-    base::Encoder encoded_;            // The buffer of append().
-    std::optional<WriteTimes> times_;  // Set only during try_timed_write().
+    base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
+    std::deque<base::GroupId> due_;             // Has each group whose queue is not empty.
+    Queue answered_;                            // Their callers have not been told yet.
+    Batch* batch_ = nullptr;                    // Set only during run_batch().
+    base::Encoder encoded_;                     // The buffer of append().
+    std::optional<WriteTimes> times_;           // Set only while an explained request is evaluated.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
     CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
     std::uint64_t expired_ = 0;
+    world::Signal has_work_{world_.scheduler()};
+    world::Scope tasks_{world_.scheduler()};
 };
 
 }  // namespace distkv::partition

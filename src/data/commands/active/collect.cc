@@ -42,7 +42,7 @@ bool has_litter(const KeyState& cells) {
 bool may_have_litter(const OpenKey& key) {
     return key.core.summary.merged != time::Hlc{} || has_litter(key.core) ||
            std::ranges::any_of(key.parts, [](const auto& each) {
-               return each.second.changed && each.first.first != Tag::kIndex &&
+               return each.second.changed && each.first.tag != Tag::kIndex &&
                       has_litter(each.second.cells);
            });
 }
@@ -70,7 +70,7 @@ Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
     if (part != nullptr) {
         part->changed = true;
     }
-    return keys.store(key, std::move(change));
+    return keys.store(key, change);
 }
 
 KeyState bare_core(KeyState core, Remains remains, const VersionVector& settled) {
@@ -100,9 +100,9 @@ Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const Versi
         storage::KeyChange change{.name = key.name};
         drop_cell(key.core, {.tag = Tag::kRenewal}, change);
         --keys.branch().renewals_added;
-        return keys.store(key, std::move(change));
+        return keys.store(key, change);
     }
-    // The memory tier may still have a dead amount that a primary keyspace has left to be trimmed.
+    // The buffer pool may still have a dead amount that a primary keyspace has left to be trimmed.
     TRY(collect(keys, key, crdt::Field{.tag = Tag::kCount}, settled));
     // A region that has not heard of feature level 2 replaces the end of a life only while it has
     // that setting. Without it, a new key would inherit the deadline in the regions that still do.
@@ -118,7 +118,7 @@ Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const Versi
     if (std::exchange(key.core.summary, bare.summary) == bare.summary && change.effects.empty()) {
         return {};
     }
-    return keys.store(key, std::move(change));
+    return keys.store(key, change);
 }
 
 }  // namespace distkv::commands

@@ -78,7 +78,7 @@ Result<void> bcounter_decrby(Invocation& call) {
         const crdt::EscrowRow& own = books.rows.at(books.self);
         // Earlier commands of this request are thrown away with it, and will need rights again.
         OpenKey stored{.name = key.name};
-        stored.core = TRY(call.keys.source().core(stored.name));
+        TRY(call.keys.source().core(stored.name, stored.core));
         const std::int64_t earlier =
             own.spent - TRY(books_of(call.keys, stored)).rows.at(books.self).spent;
         Treasury::Demand& demand = call.keys.branch().treasury->open[key.name.key];

@@ -204,7 +204,7 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
         if (there->dot != cell.dot) {  // A third region may get the loser from this log.
             change.effects = {effect};
             change.superseded = {{field, cell.dot}};
-            TRY(keys.store(key, std::move(change)));
+            TRY(keys.store(key, change));
         }
         return true;
     }
@@ -228,7 +228,7 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
     if (version_of(key.core, {}) <= shown.dot) {  // WATCH and If-Match must notice the change.
         key.core.summary.merged = key.written;
     }
-    TRY(keys.store(key, std::move(change)));
+    TRY(keys.store(key, change));
     return is_counted;
 }
 

@@ -50,7 +50,8 @@ struct MergingRegion {
             expects_litter |= name == "k" && key.changed && may_have_litter(key);
         }
         TravellingWrite write{{clock, as}, seen};
-        for (const storage::KeyChange& change : written.changes.keys) {
+        const storage::ChangeSet changes = storage::decode_change_set(written.changes, {}).value();
+        for (const storage::KeyChange& change : changes.keys) {
             crdt::KeyState& state = keys[change.name.key];
             state.summary = change.summary.value_or(state.summary);
             for (const crdt::Effect& effect : change.effects) {

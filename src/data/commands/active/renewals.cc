@@ -64,7 +64,7 @@ Result<void> write_note(Workspace& keys, OpenKey& key, const RenewalNote& note) 
         ++keys.branch().renewals_added;
     }
     key.core.put(cell);
-    return keys.store(key, std::move(change));
+    return keys.store(key, change);
 }
 
 // Returns the longest setting that the deletion has not seen, although it has seen the same life

@@ -136,10 +136,13 @@ MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
     return set == nullptr ? MaybeBytes() : set->cell.value;
 }
 
-// Returns nullopt if the element does not show.
+// Returns nullopt if the element does not show. FieldOrder makes the sort keys of a hash.
 MaybeBytes Collection::sort_key_in(const Part& part, ByteView element) const {
     if (!crdt::shows(part.cells, tag_, element, key_->header)) {
         return std::nullopt;
+    }
+    if (type_ == Type::kMap) {
+        return Bytes();
     }
     Bytes sort_key = type_ == Type::kSortedSet
                          ? score_prefix(*crdt::score_in(part.cells, element, key_->header))
@@ -351,10 +354,11 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
 }
 
 Result<void> Collection::keep(ByteView element) {
-    const Counted now = counted(*TRY(keys_->part(*key_, tag_, element)), element);
+    Counted now = counted(*TRY(keys_->part(*key_, tag_, element)), element);
     Index index(*keys_, *key_, type_);
     if (now.sort_key && type_ == Type::kMap) {
         TRY(FieldOrder(index, true).drop_numbers(key_->core.summary.of(type_)));
+        now.sort_key = hash_prefix(hash_of_element(element)).append(element);
     }
     if (now.sort_key && TRY(index.insert(*now.sort_key))) {
         ++key_->core.summary.live[static_cast<std::size_t>(type_)];

@@ -101,7 +101,7 @@ public:
 
     // How the index and the summary count an element.
     struct Counted {
-        model::MaybeBytes sort_key;  // nullopt: not at all.
+        model::MaybeBytes sort_key;  // nullopt: not at all. Empty for a field of a hash.
         std::uint64_t bytes = 0;
         std::uint64_t expires_ms = 0;
     };

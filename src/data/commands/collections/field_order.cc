@@ -70,7 +70,8 @@ Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
 }
 
 Result<void> FieldOrder::sort_by_hash(Size size) {
-    for (const ByteView sort_key : TRY(index_.range(0, size.fields))) {
+    const std::vector<ByteView> numbered = TRY(index_.range(0, size.fields));
+    for (const Bytes& sort_key : std::vector<Bytes>(numbered.begin(), numbered.end())) {
         static_cast<void>(TRY(index_.insert(hashed_sort_key(field_in(sort_key)))));
         TRY(index_.erase(sort_key));
     }

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/fields.h"
-#include "base/limits.h"
 #include "commands/collections/sweep.h"
 
 namespace distkv::commands {
@@ -25,19 +23,11 @@ constexpr std::size_t kLeafOfFewBytes = 2048;
 
 bool is_large(const Index::Node& node, std::size_t few) {
     std::size_t bytes = 0;
-    for (const Index::Entry& entry : node.entries) {
-        bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
+    for (std::size_t at = 0; at < node.size(); ++at) {
+        bytes += node.sort_key(at).size() + (node.height() == 0 ? 1 : 5);
     }
-    const bool has_few = node.height == 0 && node.entries.size() <= few;
-    return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.entries.size() >= kSplitFrom;
-}
-
-std::uint64_t count_of(std::span<const Index::Entry> entries) {
-    std::uint64_t count = 0;
-    for (const Index::Entry& entry : entries) {
-        count += entry.count;
-    }
-    return count;
+    const bool has_few = node.height() == 0 && node.size() <= few;
+    return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.size() >= kSplitFrom;
 }
 
 // Returns the shortest text that is above `left` and not above `right`.
@@ -47,13 +37,13 @@ ByteView separator(ByteView left, ByteView right) {
 
 // Returns what the parent will have for a node that begins with this entry.
 ByteView separator_at(const Index::Node& node, std::size_t at) {
-    const ByteView first = node.entries[at].sort_key;
-    return node.height > 0 ? first : separator(node.entries[at - 1].sort_key, first);
+    return node.height() > 0 ? node.sort_key(at)
+                             : separator(node.sort_key(at - 1), node.sort_key(at));
 }
 
 // Returns a place near the middle with a short separator. Short ones keep the tree low.
 std::size_t place_to_split(const Index::Node& node) {
-    const std::size_t middle = node.entries.size() / 2;
+    const std::size_t middle = node.size() / 2;
     std::size_t best = middle;
     for (std::size_t at = middle - (middle / 3); at <= middle + (middle / 3); ++at) {
         if (2 * separator_at(node, at).size() < separator_at(node, best).size()) {
@@ -77,79 +67,69 @@ std::unexpected<base::Error> broken_index() {
 
 }  // namespace
 
-void fields(auto& f, base::Like<Index::Node> auto& node) {
-    f.version(1);
-    f(node.height, node.last_number);
-    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(node)>>) {
-        node.entries.reserve(kNodeBytes / 16);
+// The header hides no node: a sweep reads those of deleted collections.
+Result<Part*> Index::load(std::uint64_t number) {
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number)));
+    if (!part.node) {
+        const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
+        part.node =
+            std::make_unique<Node>(cell == nullptr ? Node() : TRY(Node::of(cell->cell.value)));
     }
-    f.until_end(node.entries, [&node](auto& f, auto& entry) {
-        f.bytes(entry.sort_key, base::limits::kValueBytesMax);
-        if (node.height > 0) {
-            f(entry.child, entry.count);
-        }
-    });
+    return &part;
 }
 
-// The header hides no node: a sweep reads those of deleted collections.
 Result<Index::Node*> Index::read(std::uint64_t number) {
-    if (const auto found = key_.nodes.find({type_, number}); found != key_.nodes.end()) {
-        return &found->second;
-    }
-    const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number)));
-    const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
-    Node node = cell == nullptr ? Node() : TRY(base::from_bytes<Node>(cell->cell.value));
-    return &(key_.nodes[{type_, number}] = std::move(node));
+    return TRY(load(number))->node.get();
 }
 
 Result<Index::Node> Index::take(std::uint64_t number) {
-    Node& node = *TRY(read(number));
-    TRY(note_change(node));
-    return std::exchange(node, {.changed = true});
+    Part& part = *TRY(load(number));
+    TRY(note_change(part));
+    return std::exchange(*part.node, Node());
+}
+
+Result<void> Index::put_new(std::uint64_t number, Node node) {
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number), true));
+    part.node = std::make_unique<Node>(std::move(node));
+    return note_change(part);
 }
 
 Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
     Node root = TRY(take(kRoot));
     const std::uint64_t number = std::max(after, std::exchange(root.last_number, 0)) + 1;
-    key_.nodes[{type_, number}] = std::move(root);
+    TRY(put_new(number, std::move(root)));
     return number;
 }
 
 // Its bytes count only when it is written.
-Result<void> Index::note_change(Node& node) {
+Result<void> Index::note_change(Part& part) {
     TRY(keys_.count_written(key_, 0));
-    node.changed = true;
+    part.is_node_changed = true;
     return {};
 }
 
-// A node may point into the cell of another, so all are encoded before any is written.
+// No tag sorts behind that of nodes.
 Result<void> Index::write_nodes(Workspace& keys, OpenKey& key) {
-    std::vector<std::pair<Bytes, Bytes>> changed;
-    for (const auto& [id, node] : key.nodes) {
-        if (node.changed) {
+    const crdt::Writer writer = keys.derived_writer(key);
+    for (auto each = key.parts.rbegin(); each != key.parts.rend() && each->first.tag == Tag::kIndex;
+         ++each) {
+        auto& [name, part] = *each;
+        if (std::exchange(part.is_node_changed, false)) {
+            const std::unique_ptr<Node> node = std::move(part.node);
             TRY(keys.spend(2));
-            base::Encoder out(node.entries.empty() ? 0 : kNodeBytes + kNodeBytes / 4);
-            if (!node.entries.empty()) {
-                base::write_fields(out, node);
-            }
-            changed.emplace_back(node_name(id.first, id.second), std::move(out).take());
+            TRY(keys.write(key, part,
+                           node->empty()
+                               ? crdt::remove_value(part.cells, name.tag, name.element, writer)
+                               : crdt::set_value(part.cells, name.tag, name.element, writer,
+                                                 std::move(*node).take())));
         }
     }
-    key.nodes.clear();
-    for (auto& [name, bytes] : changed) {
-        Part& part = *TRY(keys.part(key, Tag::kIndex, name, true));  // It is new, or was read.
-        const crdt::Writer writer = keys.derived_writer(key);
-        TRY(keys.write(key, part,
-                       bytes.empty() ? crdt::remove_value(part.cells, Tag::kIndex, name, writer)
-                                     : crdt::set_value(part.cells, Tag::kIndex, name, writer,
-                                                       std::move(bytes))));
-    }
     return {};
 }
 
-Result<Index::Node*> Index::read_child(const Node& parent, std::size_t at) {
-    Node* const child = TRY(read(parent.entries[at].child));
-    if (child->entries.empty() || child->height + 1 != parent.height) {
+Result<Part*> Index::load_child(const Node& parent, std::size_t at) {
+    Part* const child = TRY(load(parent.child(at)));
+    if (child->node->empty() || child->node->height() + 1 != parent.height()) {
         return broken_index();
     }
     return child;
@@ -159,107 +139,102 @@ Result<Index::Node*> Index::read_child(const Node& parent, std::size_t at) {
 Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
     std::vector<Level> way;
     way.reserve(6);
-    way.push_back({*TRY(read(kRoot))});
-    for (;;) {
-        auto& [node, at] = way.back();
-        const std::span<const Entry> entries = node.entries;
-        if (node.height == 0 || entries.empty()) {
-            at =
-                std::ranges::lower_bound(entries, sort_key, {}, &Entry::sort_key) - entries.begin();
+    for (Part* part = TRY(load(kRoot));;) {
+        const Node& node = *part->node;
+        way.push_back({*part, node.search(sort_key)});
+        if (node.height() == 0 || node.empty()) {
             return way;
         }
-        const auto later = entries.subspan(1);
-        at = std::ranges::upper_bound(later, sort_key, {}, &Entry::sort_key) - later.begin();
-        way.push_back({*TRY(read_child(node, at))});
+        part = TRY(load_child(node, way.back().at));
     }
 }
 
-Result<Index::Entry> Index::add_node(Node node, Node& root) {
+Result<Index::Node::Entry> Index::add_node(Node node, Node& root) {
     if (root.last_number == 0) {
         root.last_number = TRY(last_number_of_debris(key_));
     }
-    const std::uint64_t number = ++root.last_number;
-    Node& added = key_.nodes[{type_, number}] = std::move(node);
-    TRY(note_change(added));
-    return Entry{.child = number, .count = count_of(added.entries)};
+    const Node::Entry entry{.child = ++root.last_number, .count = node.count_before(node.size())};
+    TRY(put_new(entry.child, std::move(node)));
+    return entry;
 }
 
 Result<bool> Index::insert(ByteView sort_key) {
     std::vector<Level> way = TRY(descend(sort_key));
-    const Level& leaf = way.back();
-    if (leaf.at < leaf.node.entries.size() && leaf.node.entries[leaf.at].sort_key == sort_key) {
+    if (const auto& [leaf, at] = way.back();
+        at < leaf.node->size() && leaf.node->sort_key(at) == sort_key) {
         return false;
     }
     // What is added at the end, as to a stream, leaves full nodes behind.
     const bool is_last = std::ranges::all_of(way, [](const Level& level) {
-        return level.at + (level.node.height > 0 ? 1 : 0) == level.node.entries.size();
+        return level.at + (level.part.node->height() > 0 ? 1 : 0) == level.part.node->size();
     });
     const bool has_ranges = type_ != crdt::Type::kMap && type_ != crdt::Type::kAddWinsSet;
     const std::size_t few = has_ranges ? kFewSortKeys * (is_last ? 2 : 1) : 0;
-    Node& root = way.front().node;
-    std::optional<Entry> added = Entry{.sort_key = key_.sort_keys.emplace_front(sort_key)};
+    Node& root = *way.front().part.node;
+    std::optional<Node::Entry> added = Node::Entry{.sort_key = sort_key};
+    Bytes between;  // The separator of the last split.
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
-        auto& [node, at] = *level;
-        TRY(note_change(node));
-        std::vector<Entry>& entries = node.entries;
-        if (node.height > 0) {
-            entries[at++].count += 1 - (added ? added->count : 0);
+        auto& [part, at] = *level;
+        Node& node = *part.node;
+        TRY(note_change(part));
+        if (node.height() > 0) {
+            node.set_count(at, node.count(at) + 1 - (added ? added->count : 0));
+            ++at;
         }
         if (!added) {
             continue;
         }
-        entries.insert(entries.begin() + static_cast<std::ptrdiff_t>(at),
-                       *std::exchange(added, {}));
-        if (!is_large(node, few)) {
-            continue;
+        node.insert(at, *std::exchange(added, {}));
+        if (is_large(node, few)) {
+            const std::size_t place = is_last ? node.size() - 1 : place_to_split(node);
+            between = separator_at(node, place);
+            added = TRY(add_node(node.split_off(place), root));
+            added->sort_key = between;
         }
-        const std::size_t place = is_last ? entries.size() - 1 : place_to_split(node);
-        const auto middle = entries.begin() + static_cast<std::ptrdiff_t>(place);
-        added = TRY(add_node({.height = node.height, .entries = {middle, entries.end()}}, root));
-        added->sort_key = separator_at(node, place);
-        entries.erase(middle, entries.end());
     }
     if (added) {
-        const Entry left = TRY(add_node({.height = root.height, .entries = root.entries}, root));
-        root.entries = {left, *added};
-        ++root.height;
+        Node above(root.height() + 1);
+        above.insert(0, TRY(add_node(root.split_off(0), root)));
+        above.insert(1, *added);
+        above.last_number = root.last_number;
+        root = std::move(above);
     }
     return true;
 }
 
 Result<void> Index::erase(ByteView sort_key) {
     std::vector<Level> way = TRY(descend(sort_key));
-    const Level& leaf = way.back();
-    if (leaf.at == leaf.node.entries.size() || leaf.node.entries[leaf.at].sort_key != sort_key) {
+    if (const auto& [leaf, at] = way.back();
+        at == leaf.node->size() || leaf.node->sort_key(at) != sort_key) {
         return broken_index();
     }
-    for (auto& [node, at] : way) {
-        TRY(note_change(node));
-        if (--node.entries[at].count == 0) {
-            node.entries.erase(node.entries.begin() + static_cast<std::ptrdiff_t>(at));
-        }
-        if (node.entries.empty()) {
-            node = {.changed = true};
+    for (auto& [part, at] : way) {
+        Node& node = *part.node;
+        TRY(note_change(part));
+        node.count(at) == 1 ? node.erase(at) : node.set_count(at, node.count(at) - 1);
+        if (node.empty()) {
+            node = Node();
         }
     }
     // An only child takes the place of the root.
-    for (Node& root = way.front().node; root.height > 0 && root.entries.size() == 1;) {
-        static_cast<void>(TRY(read_child(root, 0)));
-        root.entries = TRY(take(root.entries.front().child)).entries;
-        --root.height;
+    for (Node& root = *way.front().part.node; root.height() > 0 && root.size() == 1;) {
+        static_cast<void>(TRY(load_child(root, 0)));
+        Node child = TRY(take(root.child(0)));
+        child.last_number = root.last_number;
+        root = std::move(child);
     }
     return {};
 }
 
 Result<std::uint64_t> Index::size() {
-    return count_of(TRY(read(kRoot))->entries);
+    const Node& root = *TRY(read(kRoot));
+    return root.count_before(root.size());
 }
 
 Result<std::uint64_t> Index::rank(ByteView sort_key) {
-    const std::vector<Level> way = TRY(descend(sort_key));
     std::uint64_t lower = 0;
-    for (const Level& level : way) {
-        lower += count_of(std::span(level.node.entries).first(level.at));
+    for (const auto& [part, at] : TRY(descend(sort_key))) {
+        lower += part.node->count_before(at);
     }
     return lower;
 }
@@ -267,35 +242,34 @@ Result<std::uint64_t> Index::rank(ByteView sort_key) {
 Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
     Leaf leaf;
     const Node* node = TRY(read(kRoot));
-    for (std::size_t at = 0; node->height > 0;) {
-        if (at == node->entries.size()) {
+    for (std::size_t at = 0; node->height() > 0;) {
+        if (at == node->size()) {
             return broken_index();
         }
-        if (leaf.end + node->entries[at].count <= rank) {
-            leaf.end += node->entries[at++].count;
+        if (leaf.end + node->count(at) <= rank) {
+            leaf.end += node->count(at++);
             continue;
         }
-        leaf.number = node->entries[at].child;
-        node = TRY(read_child(*node, std::exchange(at, 0)));
+        leaf.number = node->child(at);
+        node = TRY(load_child(*node, std::exchange(at, 0)))->node.get();
     }
-    leaf.end += node->entries.size();
+    leaf.end += node->size();
     return leaf;
 }
 
 // Continues past a node that is not in memory, so that all of them are brought in together.
 Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
                             std::vector<ByteView>& found) {
-    for (std::size_t at = 0; at < node.entries.size() && count > 0; ++at) {
-        const Entry& entry = node.entries[at];
-        if (from >= entry.count) {
-            from -= entry.count;
+    for (std::size_t at = 0; at < node.size() && count > 0; ++at) {
+        if (from >= node.count(at)) {
+            from -= node.count(at);
             continue;
         }
-        const std::uint64_t its = std::min(count, entry.count - from);
-        if (node.height == 0) {
-            found.push_back(entry.sort_key);
-        } else if (const Result<Node*> child = read_child(node, at)) {
-            TRY(collect(**child, from, its, found));
+        const std::uint64_t its = std::min(count, node.count(at) - from);
+        if (node.height() == 0) {
+            found.push_back(node.sort_key(at));
+        } else if (const Result<Part*> child = load_child(node, at)) {
+            TRY(collect(*(*child)->node, from, its, found));
         }
         from = 0;
         count -= its;

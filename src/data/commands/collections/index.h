@@ -4,11 +4,6 @@
 //
 // A node is split when it is large, and removed when it is empty. The element of its cell is its
 // number as a varint, then the byte of its type. The root is number 0.
-//
-//     byte    version, 1
-//     byte    height; 0: a leaf
-//     varint  of the root: the last number that was given to a node; else 0
-//     of each entry: bytes sort key; unless in a leaf: varint child, varint sort keys below it
 #pragma once
 
 #include <vector>
@@ -19,8 +14,7 @@ namespace distkv::commands {
 
 class Index {
 public:
-    using Node = IndexNode;
-    using Entry = IndexNode::Entry;
+    using Node = NodeBytes;
     static constexpr std::uint64_t kRoot = 0;
 
     // Concurrent writes may give a key several types at once, so each has its own nodes.
@@ -33,7 +27,8 @@ public:
     base::Result<std::uint64_t> size();
     // Returns how many sort keys are lower.
     base::Result<std::uint64_t> rank(base::ByteView sort_key);
-    // Returns the sort keys of these ranks, which must exist.
+    // Returns the sort keys of these ranks, which must exist. They are valid until the index
+    // changes.
     base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
 
     struct Leaf {
@@ -50,19 +45,21 @@ public:
     // Empties the tree. Its root gets a new number above `after`, which is returned.
     base::Result<std::uint64_t> set_root_aside(std::uint64_t after);
 
-    // Writes the cells of the key's changed nodes. Nodes and sort keys are valid until then.
+    // Writes the cells of the key's changed nodes.
     static base::Result<void> write_nodes(Workspace& keys, OpenKey& key);
 
 private:
     struct Level {
-        Node& node;
+        Part& part;
         std::size_t at = 0;
     };
 
-    base::Result<void> note_change(Node& node);
+    base::Result<void> note_change(Part& part);
+    base::Result<Part*> load(std::uint64_t number);
+    base::Result<void> put_new(std::uint64_t number, Node node);
     base::Result<std::vector<Level>> descend(base::ByteView sort_key);
-    base::Result<Node*> read_child(const Node& parent, std::size_t at);
-    base::Result<Entry> add_node(Node node, Node& root);
+    base::Result<Part*> load_child(const Node& parent, std::size_t at);
+    base::Result<Node::Entry> add_node(Node node, Node& root);
     base::Result<void> collect(const Node& node, std::uint64_t from, std::uint64_t count,
                                std::vector<base::ByteView>& found);
 

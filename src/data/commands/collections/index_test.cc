@@ -84,9 +84,9 @@ protected:
 TEST_P(IndexBesideSet, AgreesWhileItGrowsAndShrinks) {
     for (int round = 0; round < 2; ++round) {
         change_until(GetParam().size);
-        EXPECT_GE(index_.read(Index::kRoot).value()->height, 2);
+        EXPECT_GE(index_.read(Index::kRoot).value()->height(), 2);
         change_until(1);
-        EXPECT_EQ(index_.read(Index::kRoot).value()->height, 0);
+        EXPECT_EQ(index_.read(Index::kRoot).value()->height(), 0);
         change_until(0);
         for (const auto& [name, node] : key_.parts) {
             ASSERT_FALSE(crdt::shows(node.cells.all(), {})) << "a node is left behind";

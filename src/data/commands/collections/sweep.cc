@@ -81,21 +81,21 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
     debris.nodes.pop_back();
     const Index::Node node = TRY(Index(keys, key, type).take(number));
     debris.last_number = std::max(debris.last_number, node.last_number);
-    for (const Index::Entry& entry : node.entries) {
-        if (node.height > 0) {
-            debris.nodes.emplace_back(type, entry.child);
+    for (std::size_t at = 0; at < node.size(); ++at) {
+        if (node.height() > 0) {
+            debris.nodes.emplace_back(type, node.child(at));
             continue;
         }
-        bytes += kSweptBytesOfElement + key.name.key.size() + entry.sort_key.size();
+        bytes += kSweptBytesOfElement + key.name.key.size() + node.sort_key(at).size();
         if (type == Lifetimes::kTree) {
             continue;
         }
         if (key.is_active) {
-            debris.passed.emplace_back(type, element_of(type, entry.sort_key));
+            debris.passed.emplace_back(type, element_of(type, node.sort_key(at)));
         }
         // A missing one spoils the workspace. Continue, so that the others are brought in with it.
         if (const auto part =
-                keys.part(key, crdt::tag_of(type), element_of(type, entry.sort_key))) {
+                keys.part(key, crdt::tag_of(type), element_of(type, node.sort_key(at)))) {
             TRY(sweep_element(keys, key, **part));
         }
     }

@@ -86,13 +86,13 @@ StreamGroup::StreamGroup(XStream stream, ByteView name) : stream_(stream), name_
 Bytes StreamGroup::prefix(char kind) const {
     base::Encoder out;
     out.bytes(name_);
-    return kind + out.view();
+    return kind + std::move(out).take();
 }
 
 Bytes StreamGroup::prefix_of_owner(ByteView consumer) const {
     base::Encoder out;
     out.bytes(consumer);
-    return prefix(kOwned) + out.view();
+    return prefix(kOwned).append(out.view());
 }
 
 Result<Ranks> StreamGroup::all_in(XStream& stream) {

@@ -58,7 +58,7 @@ TEST(PlantedBugs, AnElementOnItsWayThatIsNotSeenIsNoticed) {
     expect_found("partition_ignores_pending_elements", "the model says");
 }
 
-// Elements must come from the disk: the memory tiers are emptied again and again, and restarts
+// Elements must come from the disk: the buffer pools are emptied again and again, and restarts
 // empty the caches of the engines.
 ClusterReport with_cold_tiers(std::uint64_t seed) {
     ClusterRun run{.seed = seed, .calm = true, .applications = true};
@@ -75,7 +75,7 @@ ClusterReport with_cold_tiers(std::uint64_t seed) {
     };
     run.watch = [events = 0](const node::Running& node) mutable {
         if (++events % 100 == 0) {
-            node.store.tier().forget(model::SlotRange{{0}, {model::kSlots}});
+            node.store.pool().forget(model::SlotRange{{0}, {model::kSlots}});
         }
     };
     return run_cluster(run);

@@ -297,7 +297,8 @@ private:
         options.host.flush_bytes = 256 << 10;
         options.host.laggard_bytes_max = 16 << 10;
         // A large write of an owner must fit, or it is evaluated hundreds of times.
-        options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
+        options.checks_promotions = true;
+        options.pool_bytes = run_.applications ? 256 << 10 : 64 << 10;
         if (run_.seed % 4 == 3) {
             options.work_at_once = 48;  // Most scripts are then large requests.
         }

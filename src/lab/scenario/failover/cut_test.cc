@@ -50,7 +50,7 @@ public:
         co_return seen == "cut, " + std::to_string(kept) + ", held, nil, 2 keys" ? "" : seen;
     }
 
-    // The restart empties the memory tier, long after replaced rows were removed.
+    // The restart empties the buffer pool, long after replaced rows were removed.
     std::string ending() {
         std::string wrong;
         const auto look = [&](Shopper clerk) -> Task<void> { wrong += co_await audit(clerk); };

@@ -411,7 +411,7 @@ TEST(Fills, ClientsAndFillsExcludeEachOther) {
 TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
     ThreeNodes planet(1, 150s);
     planet.configure = [](node::AssemblyOptions& options) {
-        options.tier_bytes = 8 << 20;
+        options.pool_bytes = 8 << 20;
         using Opened = Task<base::Result<std::unique_ptr<storage::Engine>>>;
         options.open_engine = [](world::World& world) -> Opened {
             co_return CO_TRY(

@@ -47,7 +47,8 @@ node::AssemblyOptions options_of(const World& world, std::string region, std::ui
     options.host.log.segment_bytes = 1 << 20;
     options.host.log.zeros_ahead = 4096;
     options.host.flush_bytes = kFlushEntries * multiraft::kEntryBytesMin;
-    options.tier_bytes = 64 << 10;
+    options.checks_promotions = true;
+    options.pool_bytes = 64 << 10;
     options.enrolment.info.reactors = world.reactor_count();
     options.http.endpoint = host_of(world.node().value) + ":8009";
     return options;

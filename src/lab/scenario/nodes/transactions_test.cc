@@ -375,7 +375,7 @@ TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
         const auto call = [&, group](node::Running& node) -> Task<void> {
             const auto ask = [&](time::Duration within) {
                 return world::with_deadline(node.world.scheduler(), node.world.mono_now() + within,
-                                            node.partitions.writes.write(group, request));
+                                            node.partitions.writes.submit(group, request));
             };
             EXPECT_EQ((co_await ask(1us)).error().code, base::Errc::kUnknown);
             co_await node.world.sleep_for(500ms);

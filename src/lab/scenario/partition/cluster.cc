@@ -26,7 +26,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::uint64_t kClientsPerNode = 4;
-constexpr std::size_t kTierBytes = 64 << 10;
+constexpr std::size_t kPoolBytes = 64 << 10;
 constexpr time::Duration kStartAgainAfter = 200ms;
 constexpr time::Duration kReconcileEvery = 50ms;
 constexpr time::Duration kQuietBefore = 6s;  // Clients stop so long before the end.
@@ -139,7 +139,8 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
                            CO_TRY(co_await open_engine(world, {.would_block_ppm = would_block_ppm_,
                                                                .stall_ppm = stall_ppm_,
                                                                .flush_every = 2s})),
-                           kTierBytes);
+                           kPoolBytes);
+    store.pool().check_promotions();
     Node node{.world = world, .store = store};
     const auto host = CO_TRY(co_await Host::open(
         world, options_,

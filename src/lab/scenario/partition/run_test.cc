@@ -93,7 +93,7 @@ TEST_P(PartitionRunMutants, AreCaught) {
 INSTANTIATE_TEST_SUITE_P(
     Partitions, PartitionRunMutants,
     testing::Values(PartitionBugRow{"partition_forgets_proposals", "not linearizable"},
-                    PartitionBugRow{"partition_ignores_overlay", "not linearizable"},
+                    PartitionBugRow{"partition_ignores_pending", "not linearizable"},
                     PartitionBugRow{"partition_answers_the_neighbour", ""},
                     PartitionBugRow{"partition_expires_beyond_ceiling", "came back", true},
                     PartitionBugRow{"partition_stamps_go_back", "was stamped after"},

@@ -236,7 +236,7 @@ private:
                 batch.put(base::Bytes(first.key),
                           base::Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
                 EXPECT_TRUE(store.engine().apply(batch));
-                store.tier().forget(state.slots);
+                store.pool().forget(state.slots);
             }
         }
     }

@@ -352,7 +352,7 @@ TEST(Modes, AHomeOnADiskFromAnEarlierPrimaryTimeGivesNoCopy) {
         *: CONSISTENCY strong, INCRBY n 0 => 4)");
 }
 
-// The read brings rows into the memory tier that wait to be trimmed.
+// The read brings rows into the buffer pool that wait to be trimmed.
 TEST(Modes, ADeletedCounterThatIsOnlyInMemoryLeavesNoRow) {
     tell_active(R"(
         regions eu-west,us-east,asia-pac

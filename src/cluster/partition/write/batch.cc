@@ -1,0 +1,220 @@
+// The way of a request from its queue to its answer. writes.h has the diagram.
+#include <utility>
+
+#include "base/check.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using model::Reply;
+using world::Task;
+
+namespace {
+
+QueuedWrite& take_first(auto& queue) {
+    QueuedWrite& first = queue.front();
+    queue.pop_front();
+    return first;
+}
+
+}  // namespace
+
+Writes::Writes(LocalReplicas& replicas, StandbyGate& standbys)
+    : replicas_(replicas), standbys_(standbys) {
+    tasks_.spawn("writes", serve());
+}
+
+void Writes::enqueue(QueuedWrite& write) {
+    CHECK(batch_ == nullptr, "the checks of a batch come after its last request");
+    CHECK(!write.is_linked());
+    Queue& queue = queues_[write.group_];
+    if (queue.empty()) {
+        due_.push_back(write.group_);
+        has_work_.wake_all();
+    }
+    queue.push_back(write);
+}
+
+Task<Result<Reply>> Writes::submit(GroupId id, const model::Request& request,
+                                   const model::Context* awaited) {
+    Result<Reply> reply;
+    world::Signal has_reply(world_.scheduler());
+    QueuedWrite write(replicas_, id, request, [&](Result<Reply>&& its) {
+        reply = std::move(its);
+        has_reply.wake_all();
+    });
+    write.awaited_ = awaited != nullptr ? awaited : write.awaited_;
+    enqueue(write);
+    co_await has_reply.wait();
+    co_return reply;
+}
+
+// It runs after the tasks that were ready when it was woken, so their requests share batches. After
+// much work it lets others run: without heartbeats, a busy leader would be deposed.
+Task<void> Writes::serve() {
+    for (;;) {
+        for (std::uint64_t work = 0; !due_.empty() && work < commands::kWorkAtOnce;
+             due_.pop_front()) {
+            work += run_batch(due_.front());
+        }
+        while (!answered_.empty()) {
+            QueuedWrite& write = take_first(answered_);
+            std::exchange(write.reply_to_,
+                          {})(write.failure_ ? std::unexpected(*std::move(write.failure_))
+                                             : Result<Reply>(std::move(write.pending_.reply)));
+        }
+        if (due_.empty()) {
+            co_await has_work_.wait();
+        } else {
+            co_await world_.yield();
+        }
+    }
+}
+
+Result<Writes::Batch> Writes::begin_batch(GroupId id) {
+    const LocalReplica here = TRY(replicas_.here(id));
+    Leading& leading = *TRY(replicas_.lead(id, here));
+    Result<void> permitted = standbys_.check_permission(id, here);
+    const GroupState& state =
+        leading.proposals.state() ? *leading.proposals.state() : here.machine.now().state;
+    return Batch{.id = id,
+                 .here = here,
+                 .leading = leading,
+                 .state = state,
+                 .permitted = permitted ? check_standby(state) : std::move(permitted),
+                 .has_room = check_disks(id)};
+}
+
+// Returns its work. The requests that it leaves are the next batch, which checks everything again.
+std::uint64_t Writes::run_batch(GroupId id) {
+    Queue& queue = queues_[id];
+    Result<Batch> batch = begin_batch(id);
+    if (!batch) {
+        while (!queue.empty()) {
+            answer(take_first(queue), std::unexpected(batch.error()));
+        }
+        queues_.erase(id);
+        return 1;
+    }
+    Queue appended;
+    for (batch_ = &*batch; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
+        run_one(*batch, take_first(queue), appended);
+    }
+    batch_ = nullptr;
+    if (!appended.empty()) {
+        tasks_.spawn("entries", await_entries(id, std::move(appended)));
+    }
+    if (!queue.empty()) {
+        due_.push_back(id);
+    }
+    return batch->work;
+}
+
+void Writes::run_one(Batch& batch, QueuedWrite& write, Queue& appended) {
+    if (write.request_.context.explanation != nullptr) {
+        times_ = WriteTimes{.checking = world_.mono_now()};
+    }
+    Result<Attempt> attempt = check_and_append(batch, write.request_);
+    if (!attempt) {
+        answer(write, std::unexpected(std::move(attempt).error()));
+    } else if (auto* const pending = std::get_if<PendingWrite>(&attempt->result)) {
+        write.pending_ = std::move(*pending);
+        if (times_) {
+            write.pending_.times.emplace(*times_).appended = world_.mono_now();
+        }
+        if (write.pending_.awaits_true_time) {
+            write.interval_.emplace(replicas_.commit_wait());
+        }
+        write.pending_.at.index == 0 ? after_entry(write) : appended.push_back(write);
+    } else {
+        write.task_.spawn("wait", wait_outside(write, *std::move(attempt)));
+    }
+    times_.reset();
+}
+
+// Other tasks run between an attempt and the start of its wait. Returns whether what it needs has
+// come meanwhile, so that nothing would end the wait.
+bool Writes::has_come(GroupId id, const Attempt& attempt) {
+    Leading* const leading = replicas_.lead_now(id).value_or(nullptr);
+    if (leading == nullptr) {
+        return true;  // The next batch says why.
+    }
+    const Record& record = store_.find(id)->now();
+    if (const auto* const entry = std::get_if<AwaitApplied>(&attempt.result)) {
+        return entry->at.index <= record.mark.at.index || entry->at.term != leading->tenure.term;
+    }
+    if (const auto* const lock = std::get_if<AwaitLock>(&attempt.result)) {
+        // A Clear may wait for a transaction that has no key here.
+        return !lock->key.empty() && !replicas_.holder_of(id, *leading, record, lock->key);
+    }
+    return std::holds_alternative<AwaitClock>(attempt.result) && clock_.stamp_now();
+}
+
+// If a request waited within its batch, one locked key would stall the whole partition. Upkeep has
+// no id, and waits for locks however long it takes.
+Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
+    const model::Request& request = write.request_;
+    const bool may_drive = std::holds_alternative<NeedsDriver>(attempt.result) ||
+                           (!request.clears && request.id.sequence != 0);
+    if (has_come(write.group_, attempt)) {
+        attempt = {Yield{}};
+    } else if (may_drive && write.lock_waits_.needs_driver(attempt)) {
+        Result<Reply> reply = co_await replicas_.drive(write.group_, request, attempt.is_large());
+        if (!reply) {
+            co_return answer(write, std::unexpected(std::move(reply).error()));
+        }
+        write.pending_.reply = *std::move(reply);
+        co_return answer(write, {});
+    }
+    const Result<void> waited = co_await write.attempts_.wait(attempt, request.context);
+    waited ? enqueue(write) : answer(write, waited);
+}
+
+// A large batch has several entries. A write whose caller has left is no longer in the list.
+Task<void> Writes::await_entries(GroupId id, Queue writes) {
+    while (!writes.empty()) {
+        const raft::Position at = writes.front().pending_.at;
+        const Result<void> applied = co_await await_applied(id, writes.front().pending_.life, at);
+        while (!writes.empty() && writes.front().pending_.at == at) {
+            applied ? after_entry(take_first(writes)) : answer(take_first(writes), applied);
+        }
+    }
+}
+
+void Writes::after_entry(QueuedWrite& write) {
+    PendingWrite& pending = write.pending_;
+    if (pending.times && pending.at.index > 0) {
+        explain_entry(write.group_, *write.request_.context.explanation, pending);
+    }
+    const Result<const Record*> home = home_of(write.group_, pending);
+    if (home && !(*home)->state.has_branches && write.awaited_->wants_vector) {
+        pending.reply.vector = (*home)->vector();
+    }
+    if (!home) {
+        answer(write, std::unexpected(home.error()));
+    } else if ((*home)->state.has_branches || pending.awaits_true_time) {
+        write.task_.spawn("acknowledge", answer_when_acknowledged(write));
+    } else {
+        answer(write, {});
+    }
+}
+
+// Each request waits by its own level and stamp. A strong write is not done when its neighbour is.
+Task<void> Writes::answer_when_acknowledged(QueuedWrite& write) {
+    answer(write, co_await await_acknowledged(write.group_, *write.awaited_, write.pending_));
+}
+
+// The caller is told later, because it may destroy the write, and with it the task that runs now.
+void Writes::answer(QueuedWrite& write, const Result<void>& outcome) {
+    CHECK(!write.is_linked());
+    if (!outcome) {
+        write.failure_ = outcome.error();
+    }
+    write.interval_.reset();
+    answered_.push_back(write);
+    has_work_.wake_all();
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,67 @@
+// A node of an index (index.h), which is searched and changed in its encoding. A command changes
+// one entry of about fifty, so decoding and encoding all of them would be most of its work.
+//
+//     byte    version, 1
+//     byte    height; 0: a leaf
+//     varint  of the root: the last number that was given to a node; else 0
+//     of each entry: bytes sort key; unless in a leaf: varint child, varint sort keys below it
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+
+namespace distkv::commands {
+
+class NodeBytes {
+public:
+    struct Entry {
+        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
+        std::uint64_t child = 0;
+        std::uint64_t count = 1;
+    };
+
+    explicit NodeBytes(std::uint8_t height = 0) : height_(height) {}
+    static base::Result<NodeBytes> of(base::Bytes encoded);
+    [[nodiscard]] base::Bytes take() &&;
+
+    [[nodiscard]] std::uint8_t height() const { return height_; }
+    [[nodiscard]] std::size_t size() const { return places_.size(); }
+    [[nodiscard]] bool empty() const { return places_.empty(); }
+
+    // A sort key is valid until the node changes or moves.
+    [[nodiscard]] base::ByteView sort_key(std::size_t at) const { return sort_key(places_[at]); }
+    [[nodiscard]] std::uint64_t child(std::size_t at) const;
+    [[nodiscard]] std::uint64_t count(std::size_t at) const { return places_[at].count; }
+    [[nodiscard]] std::uint64_t count_before(std::size_t at) const;
+    // Returns the place in a leaf where the sort key is or would be, or the child that covers it.
+    [[nodiscard]] std::size_t search(base::ByteView sought) const;
+
+    void insert(std::size_t at, const Entry& entry);
+    void erase(std::size_t at);
+    void set_count(std::size_t at, std::uint64_t count);
+    // Moves the entries from that one on into a new node.
+    NodeBytes split_off(std::size_t from);
+
+    std::uint64_t last_number = 0;
+
+private:
+    struct Place {
+        std::uint32_t key_at = 0;
+        std::uint32_t key_bytes = 0;
+        std::uint64_t count = 1;
+    };
+
+    [[nodiscard]] base::ByteView sort_key(const Place& place) const {
+        return {bytes_.data() + place.key_at, place.key_bytes};
+    }
+    [[nodiscard]] std::size_t begin_of(std::size_t at) const;
+    void replace_before(std::size_t at, std::size_t bytes, base::ByteView by);
+
+    std::uint8_t height_;
+    base::Bytes bytes_;  // What precedes the first entry is written only by take().
+    std::vector<Place> places_;
+};
+
+}  // namespace distkv::commands

@@ -1,0 +1,97 @@
+#include "commands/request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/coordination/guard.h"
+#include "commands/evaluate.h"
+
+namespace distkv::commands {
+
+using base::Result;
+
+namespace {
+
+Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool is_replay) {
+    OpenKey& key = *TRY(keys.open(watched.key));
+    if (key.changed) {  // By an earlier request of the same convoy.
+        return MUTANT(txn_convoy_ignores_watch);
+    }
+    const model::Version version = version_of(key.core, keys.now());
+    if (is_replay && !model::is_absence(watched.version)) {
+        // A field expires without a write, so the version does not show it.
+        return version != model::Version() && version.hlc <= watched.version.hlc &&
+               !TRY(keys.has_lost_fields_since(key, watched.version.hlc));
+    }
+    if (!model::is_absence(watched.version) || version != model::Version()) {
+        return version == watched.version;
+    }
+    if (watched.version == model::Version() || MUTANT(partition_forgets_gone_keys)) {
+        return true;
+    }
+    // The key may have come and gone. If it has expired, it may still have all its cells.
+    constexpr time::Hlc kBeforeItsTime{};
+    const time::Hlc remains = version_of(key.core, kBeforeItsTime).hlc;
+    return std::max(remains, keys.source().last_gone(watched.key)) <= watched.version.hlc;
+}
+
+}  // namespace
+
+Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
+                      model::Reply& reply) {
+    for (const model::Watched& watched : request.watched) {
+        if (!TRY(is_as_watched(keys, watched, request.replay.has_value()))) {
+            // A repeat must get its first answer, though it has changed the watched key itself. But
+            // the client of a COMMIT has its replies already, and they rest on the watched keys.
+            if (!request.replay && TRY(has_used_key(keys, request.ops))) {
+                break;
+            }
+            reply.watched_changed = true;
+            return {};
+        }
+    }
+    if (!request.replay) {
+        // Requests are numbered in a row. Their operations must not get each other's seeds.
+        constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
+        return evaluate(keys, request.ops, seed * kOddAndLarge, reply);
+    }
+    // All its keys are watched, so no key or field has expired since that time.
+    const time::Hlc now = keys.now();
+    keys.set_now(request.replay->as_of);
+    Result<void> ran = evaluate(keys, request.ops, request.replay->seed, reply);
+    keys.set_now(now);
+    return ran;
+}
+
+Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops, std::uint64_t first_seed,
+                      model::Reply& reply) {
+    std::size_t bytes = 0;
+    reply.answers.reserve(ops.size());
+    for (const model::Op& op : ops) {
+        keys.set_seed(first_seed++);
+        Result<model::OpReply> answer = keys.run(op);
+        if (!keys.source().is_complete()) {
+            keys.source().note_trial(op);
+            if (answer || answer.error().code != base::Errc::kInvalid) {
+                continue;
+            }
+        }
+        if (!answer) {
+            return std::unexpected(std::move(answer).error());
+        }
+        // Thousands of reads may each ask for the same large value.
+        bytes += model::bytes_max_of(reply.answers.emplace_back(*std::move(answer)));
+        if (bytes > base::limits::kRequestBytesMax) {
+            return base::fail(
+                base::Errc::kInvalid,
+                fmt::format("the reply would exceed {} bytes; read fewer keys at once",
+                            base::limits::kRequestBytesMax));
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,36 @@
+#include "commands/request.h"
+
+#include <set>
+
+#include <gtest/gtest.h>
+
+namespace distkv::commands {
+namespace {
+
+// No key is at hand.
+struct ColdKeys : WholeKeys {
+    ColdKeys()
+        : WholeKeys([this](base::ByteView key) -> base::Result<const crdt::KeyState*> {
+              missed.emplace(key);
+              return base::fail(base::Errc::kRetry, "not in memory");
+          }) {}
+    [[nodiscard]] bool is_complete() const override { return missed.empty(); }
+
+    std::set<base::Bytes> missed;
+};
+
+TEST(EvaluatedRequest, AsksForAllItsColdKeysInOneAttempt) {
+    model::Request request;
+    for (int n = 0; n < 1000; ++n) {
+        request.ops.push_back({std::to_string(n), model::Get{}});
+    }
+    ColdKeys source;
+    Workspace keys(source);
+    model::Reply reply;
+    EXPECT_TRUE(evaluate(keys, request, 1, reply));
+    EXPECT_EQ(source.missed.size(), 1000U);
+    EXPECT_TRUE(reply.answers.empty());
+}
+
+}  // namespace
+}  // namespace distkv::commands
