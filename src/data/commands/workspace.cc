@@ -389,6 +389,7 @@ void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
     for (const auto& [tag, dot] : part.replaced) {
         change_.supersede(tag, element, dot);
     }
+    const std::size_t cells_before = change_.cells();
     std::vector<storage::RowName> dead;
     for (const crdt::Effect& cell : part.cells.all()) {
         if (cell.cell.dot.hlc >= first_) {
@@ -402,6 +403,8 @@ void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
     if (std::ranges::any_of(dead, is_of_active_region)) {
         overwrite_dead(dead);
     }
+    // A change without cells may not be logged. The store then has the dead ones until a trim.
+    part.may_lack_strays |= !dead.empty() && change_.cells() == cells_before;
     for (const storage::RowName& row : dead) {
         part.cells.erase(row.field);
         key.core.erase(row.field);
