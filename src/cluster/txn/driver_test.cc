@@ -82,7 +82,7 @@ TEST_F(Transactions, OneOwnerThatCannotPrepareAbortsAll) {
 }
 
 TEST_F(Transactions, ADriverThatDiesBeforeItsDecisionHasChangedNothing) {
-    send(home_of("a"), ops_of("INCR a, INCR c"), {});  // Its client dies too, so nobody retries.
+    send(home_of("a"), ops_of("INCR a, INCR c"), {});  // The test sends it once, with no retry.
     pass_until([&] { return has_intent("c"); });
     restart(home_of("a"));
     EXPECT_EQ(say("MGET c a"), "- -");

@@ -32,7 +32,7 @@ struct Part {
     std::unique_ptr<NodeBytes> node;
     bool is_node_changed = false;
     bool changed = false;
-    bool may_lack_strays = false;  // It was not loaded, though the store may have dead cells of it.
+    bool may_lack_strays = false;  // The store may have dead cells that `cells` lacks.
 };
 
 // Parts sort by tag and element. `head` has the tag and the first seven bytes, and so decides most

@@ -5,9 +5,9 @@
 // element), and the elements and index nodes of collections one by one. A part may have two kinds
 // of version.
 //
-// Its *applied* version is a cache of the engine. Whoever applies a change to the engine tells the
-// pool in the same step, so it is never out of date, and never ahead. When the budget is used up,
-// the CLOCK algorithm evicts those that were not used since its hand last passed.
+// Its *applied* version is a cache of the engine. A partition's state machine updates the engine
+// and the pool in one step, so it is never out of date, and never ahead. When the budget is used
+// up, the CLOCK algorithm evicts those that were not used since its hand last passed.
 //
 // Its *pending* versions are what a leader has proposed and not yet applied. The next write builds
 // on the newest of them, so writes need not wait for each other. They exist nowhere else, and so
