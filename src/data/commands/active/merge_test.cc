@@ -124,6 +124,37 @@ TEST(Merges, ACollectedMemberIsNoRemoval) {
     EXPECT_EQ(here.run("RWSET ISMEMBER k x"), ":1\r\n");
 }
 
+// The leader's buffer pool must not take the part for what the store has.
+TEST(Merges, AStrayThatIsReapedWithoutAnEntryIsStillInTheStore) {
+    std::map<base::Bytes, crdt::KeyState> store;
+    WholeKeys source([&store](base::ByteView key) {
+        return base::Result<const crdt::KeyState*>(&store[base::Bytes(key)]);
+    });
+    const model::Origin home{{1}, 1};
+    time::Hlc now{10};
+    for (const model::Call& call : {model::Call{.words = {"HSET", "k", "stays", "v", "goes", "v"}},
+                                    model::Call{.words = {"HDEL", "k", "goes"}}}) {
+        Workspace writer(source);
+        writer.begin(now, {now, home}, {});
+        ASSERT_TRUE(writer.run({"k", call}));
+        const auto changes = storage::decode_change_set(writer.finish().value().changes, {});
+        store["k"].summary = changes.value().keys.at(0).summary.value();
+        for (const crdt::Effect& effect : changes->keys[0].effects) {
+            store["k"].put(effect);  // Nothing is trimmed, so the removal stays.
+        }
+        now.word += 10;
+    }
+    Workspace primary(source);
+    primary.begin(now, {now, home}, {});
+    const model::Reap reap{std::to_underlying(crdt::Tag::kMapField), "goes"};
+    ASSERT_TRUE(primary.run({"k", reap}));
+    const Written written = primary.finish().value();
+    EXPECT_TRUE(storage::decode_change_set(written.changes, {}).value().keys.empty());
+    const Part& part = primary.keys().begin()->second.parts.begin()->second;
+    EXPECT_TRUE(part.cells.empty());
+    EXPECT_TRUE(part.may_lack_strays);
+}
+
 TEST(Merges, AnIndexThatIsNotSweptYetIsNoKey) {
     const model::KeyName name{.space = {1}, .key = "k"};
     MergingRegion region{{{1}, 2}};
