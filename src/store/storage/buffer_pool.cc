@@ -31,6 +31,7 @@ constexpr std::size_t kCacheLineBytes = 64;
 
 // A thousand pending EXPIREs of one large string would hold a thousand copies of it. So a version
 // above this size gives up its cells when a newer one comes, and the engine serves reads meanwhile.
+// A follower would copy it a thousand times. It forgets such a version instead of patching it.
 constexpr std::size_t kReplacedBytesMax = std::size_t{16} << 10;
 
 // The name and the cells follow this struct in memory, so that a lookup misses the processor's
@@ -265,8 +266,12 @@ struct BufferPool::Parts {
             const Row row = table.find(hashed(name));
             const PartVersion* const before = applied_in(row, core);
             packed.clear();
-            if ((before != nullptr || field.tag == Tag::kIndex) &&  // A node has only one cell.
-                how(before != nullptr ? before->cells() : kNoCells)) {
+            const bool is_replaced_whole = field.tag == Tag::kIndex;  // A node has only one cell.
+            if (before != nullptr && before->cells_bytes > kReplacedBytesMax &&
+                !is_replaced_whole) {
+                replace(row, nullptr, 0);
+            } else if ((before != nullptr || is_replaced_whole) &&
+                       how(before != nullptr ? before->cells() : kNoCells)) {
                 OwnedVersion after = make_version(name, packed.view());
                 after->is_loaded_late = before != nullptr && before->is_loaded_late;
                 replace(row, std::move(after), core);

@@ -68,6 +68,15 @@ TEST_F(SmallPool, AFollowerPatchesWhatIsThereAndBringsNothingIn) {
     EXPECT_EQ(pool_.counts().misses, 2U);
 }
 
+TEST_F(SmallPool, AFollowerForgetsALargePartInsteadOfCopyingIt) {
+    load(kKey, std::string(20'000, 'x'));
+    load(kField, "one");
+    EXPECT_EQ(applied(kField), "one");
+    apply(at(2), kKey, "two");
+    EXPECT_EQ(applied(kKey), "nothing");
+    EXPECT_EQ(applied(kField), "nothing");
+}
+
 TEST_F(SmallPool, ReadersSeeEachPendingVersionOnlyOnceItIsApplied) {
     propose(at(2), kKey, "two");
     propose(at(3), kKey, "three");
