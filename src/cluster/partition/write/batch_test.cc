@@ -222,6 +222,18 @@ TEST(Batches, ALongOneLetsOthersRunAndThenChecksAgain) {
     });
 }
 
+TEST(Batches, LargeValuesCountAsWork) {
+    const auto story = [](Leader& leader) -> Task<void> {
+        co_await serve_op(leader, {"k", Set{.value = base::Bytes(1 << 20, 'v')}});
+        int batches = 0;
+        leader.partitions.writes.set_room([&](GroupId) { return ++batches > 0; });
+        const Together batch(leader, std::vector(40, incrementing("k")));
+        co_await leader.world.sleep_for(1s);
+        EXPECT_EQ(batches, 3);
+    };
+    on_one_node([&](World& world) { return lead(world, story, {}, std::size_t{256} << 20); });
+}
+
 TEST(Batches, ACallerMayLeaveAtAnyTime) {
     on_a_leader([](Leader& leader) -> Task<void> {
         leader.held_up = true;

@@ -42,7 +42,9 @@ public:
 
     // With more work than this in open_keys() and run(), the request is large, and needs a driver.
     void limit_work(std::uint64_t most) { work_.most = most; }
-    [[nodiscard]] std::uint64_t work() const { return work_.spent; }
+    // What it has cost its batch. A large value cannot be copied in steps, so its bytes do not make
+    // the request large. But they take time, about one unit of work for each KiB.
+    [[nodiscard]] std::uint64_t work() const { return work_.spent + loaded_bytes_ / 1024; }
 
     // Lets the request list and count keys. The counts are those of the store, and are not copied.
     void allow_listing(const KeyCounts& stored) { stored_counts_ = &stored; }
