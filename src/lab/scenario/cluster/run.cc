@@ -296,8 +296,9 @@ private:
         options.host.log.zeros_ahead = 4096;
         options.host.flush_bytes = 256 << 10;
         options.host.laggard_bytes_max = 16 << 10;
+        // The check patches all parts, which would hide one that has no pending version.
+        options.checks_promotions = run_.seed % 5 != 0;
         // A large write of an owner must fit, or it is evaluated hundreds of times.
-        options.checks_promotions = true;
         options.pool_bytes = run_.applications ? 256 << 10 : 64 << 10;
         if (run_.seed % 4 == 3) {
             options.work_at_once = 48;  // Most scripts are then large requests.
