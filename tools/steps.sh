@@ -340,6 +340,7 @@ step_forgotten() {
     timeout 240 tests/system/forgotten.py failover
     timeout 240 tests/system/forgotten.py order
     timeout 240 tests/system/forgotten.py position
+    timeout 240 tests/system/forgotten.py founder
 }
 
 step_operations() {

@@ -484,7 +484,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
         actors.spawn("companion", accompany(running, companion));
     }
     CO_TRY(co_await storage.host->run());
-    co_return enrolled;
+    co_return services.outcome ? enrolled : services.outcome;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@ the other, the witness, dies. It returns after the first two have gone on togeth
     tests/system/forgotten.py failover    the region that was down is a home, so its failover is forgotten
     tests/system/forgotten.py order       the deletion of a user is forgotten too
     tests/system/forgotten.py position    the old disk is a home's, whose log grows as long as before
+    tests/system/forgotten.py founder     the old disk is from a time when its node was the whole cluster
 """
 import contextlib
 import pathlib
@@ -16,7 +17,8 @@ import signal
 import sys
 import tempfile
 
-from real_nodes import PATIENCE, Redis, distkv, expect, http, must, says, start_regions, wait
+from real_nodes import (PATIENCE, Node, Redis, distkv, expect, free_ports, http, must, says, settle,
+                        start_nodes, start_regions, wait)
 
 KEYSPACES = {"shop": "regions=asia-pac,us-east,eu-west standby=us-east", "names": "mode=global journal=1h"}
 
@@ -120,10 +122,39 @@ def position(witness, home, _third):
         expect("status names it", f"'{name}' may have lost writes" in says(home.http, "cluster status"))
 
 
+def founder(stack):
+    """The old disk knows no other node, so it would go on as a second cluster."""
+    nodes = start_nodes(stack, 1)
+    first, folder = nodes[0], nodes[0].data.parent
+    must(Redis(first.resp).ask(["SET", "k", "old"]) == "+OK", "the first write failed")
+    first.kill()
+    old_disk = shutil.copytree(first.data, folder / "old")
+    first.start()
+    first.wait_until_ready()
+    for number in (2, 3):
+        nodes.append(Node(number, folder, folder / f"data{number}", free_ports(4),
+                          [f"127.0.0.1:{first.http}"]))
+        nodes[-1].start()
+        stack.callback(nodes[-1].kill)
+        nodes[-1].wait_until_ready()
+    settle(nodes)
+    must(Redis(first.resp).ask(["SET", "k", "new"]) == "+OK", "the second write failed")
+    first.kill()
+    shutil.rmtree(first.data)
+    old_disk.rename(first.data)
+    first.start()
+    expect("the node stops, with the code that systemd does not restart", first.process.wait(PATIENCE) == 2)
+    expect("it says why", "runs on an old disk" in first.log.read_text())
+    wait("the others go on", lambda: http(nodes[1].http, "/v1/kv/default/k?level=strong")[1] == "new")
+
+
 def main():
-    cases = {case.__name__: case for case in (failover, order, position)}
+    cases = {case.__name__: case for case in (failover, order, position, founder)}
     must(sys.argv[1:2] and sys.argv[1] in cases, __doc__)
     with contextlib.ExitStack() as stack:
+        if sys.argv[1] == "founder":
+            founder(stack)
+            return
         nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), 1)
         if sys.argv[1] != "position":
             forget(*nodes, has_order=sys.argv[1] == "order")

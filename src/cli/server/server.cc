@@ -55,9 +55,9 @@ Exit complain_of_settings(const Output& output, std::string_view mistakes) {
 
 // A service manager starts the node again, unless the exit code blames its files.
 Exit complain_of_failure(const Output& output, const base::Error& why) {
-    return complain(output,
-                    why.detail.contains(control::kKnowsMore) ? Exit::kBadUsage : Exit::kRefused,
-                    why.detail);
+    const bool blames_files =
+        why.detail.contains(control::kKnowsMore) || why.detail.contains(control::kIsOutgrown);
+    return complain(output, blames_files ? Exit::kBadUsage : Exit::kRefused, why.detail);
 }
 
 Exit serve_once(const Server& options, const Output& output, bool& again) {

@@ -113,8 +113,10 @@ Task<Result<void>> list_origin(const Parts& parts, GroupId group, const List& li
 
 bool was_dropped(const Parts& parts, GroupId group) {
     const partition::StoreMachine* const machine = parts.store.find(group);
-    return machine != nullptr && parts.host.find(group) != nullptr &&
-           control::may_have_orphans(parts.directory.state(), group, machine->now().state);
+    const multiraft::GroupView* const here = parts.host.find(group);
+    return machine != nullptr && here != nullptr &&
+           ((here->core.is_outgrown() && machine->now().state.is_active()) ||
+            control::may_have_orphans(parts.directory.state(), group, machine->now().state));
 }
 
 // The only replica of a group still takes writes from nodes that have not heard of the drop. So it

@@ -1,5 +1,6 @@
 // A replica of an active branch that the directory has dropped lists the writes of its region that
-// the remaining regions lack. Then it destroys itself (decision 41).
+// the remaining regions lack. Then it destroys itself (decision 41). So does an active replica that
+// its group has outgrown (decision 63).
 //
 // Its group is unknown now, so it commits nothing more. Each replica therefore works alone, and
 // reads its whole log: it cannot know how much of that was acknowledged. Nothing is durable here.

@@ -124,13 +124,15 @@ Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home) {
 }
 
 Task<Result<partition::Loss>> ask_loss(const Parts& parts, GroupId group) {
-    const base::Bytes answer = CO_TRY(co_await ask_for_history(parts, group));
+    const directory::Branch& branch = *parts.directory.state().find(group);
+    const base::Bytes answer =
+        CO_TRY(co_await ask_for_history(parts, branch.is_home() ? group : branch.follows));
     base::Decoder in(answer);
     const model::VersionVector seen = CO_TRY(model::VersionVector::decode(in));
     const std::uint64_t term = CO_TRY(in.varint());
     const auto tenures = CO_TRY(base::read_fields<partition::Tenures>(in));
     const multiraft::GroupView* const here = parts.host.find(group);
-    if (here == nullptr || here->core.term() != term ||
+    if (here == nullptr || (here->core.term() != term && !here->core.is_outgrown()) ||
         here->applied.at.index < here->core.commit()) {
         co_return base::fail(Errc::kRetry,
                              "the leader has changed, or the replica is still applying its log");

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "control/knows_more.h"
 #include "orphans/dropped.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"
@@ -40,12 +41,28 @@ bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
 // Whether the replica on this node has diverged from its group, and has not reported that yet.
 bool must_be_replaced(const Parts& parts, GroupId group) {
     const multiraft::GroupView* const here = parts.host.find(group);
-    if (here == nullptr || !here->core.has_diverged()) {
+    if (here == nullptr || !here->core.has_diverged() ||
+        (here->core.is_outgrown() && here->applied.at.index < here->core.commit())) {
         return false;
     }
     const directory::Branch* const branch = parts.directory.state().find(group);
     return branch != nullptr && branch->replicas.contains(here->replica) &&
            !branch->replicas.at(here->replica).lost;
+}
+
+// Only groups that replicate to other regions record which writes two histories share. A guarded
+// directory has its own way to compare them (control/enrolment.h).
+bool cannot_list_orphans(const Parts& parts, GroupId group) {
+    const multiraft::GroupView* const here = parts.host.find(group);
+    if (here == nullptr || !here->core.is_outgrown()) {
+        return false;
+    }
+    if (group == directory::kDirectoryGroup) {
+        return !here->core.is_guarded();
+    }
+    const partition::GroupState& state = parts.store.find(group)->now().state;
+    return must_be_replaced(parts, group) && state.is_decided() && !state.has_branches &&
+           !state.is_global && !state.is_active();
 }
 
 // One attempt to list the orphans of a branch, or of a voter that has diverged.
@@ -368,11 +385,15 @@ private:
 
 }  // namespace
 
-Task<void> run_worker(Parts parts) {
+Task<base::Error> run_worker(Parts parts) {
     serve_fates(parts);
     Worker worker(parts);
     for (;;) {
         co_await parts.world.sleep_for(kLookEvery);
+        if (std::ranges::any_of(parts.host.groups(),
+                                [&](GroupId group) { return cannot_list_orphans(parts, group); })) {
+            co_return base::fail(Errc::kInvalid, std::string(control::kIsOutgrown)).error();
+        }
         worker.look();
     }
 }

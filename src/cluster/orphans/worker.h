@@ -7,7 +7,8 @@
 
 namespace distkv::orphans {
 
-// Runs until it is cancelled.
-world::Task<void> run_worker(Parts parts);
+// Returns only if a replica may have orphans that it cannot list. The node must then stop for that
+// reason, so that its disk keeps them.
+world::Task<base::Error> run_worker(Parts parts);
 
 }  // namespace distkv::orphans

@@ -145,7 +145,12 @@ Position Core::committed() const {
 }
 
 void Core::take(Message& m) {
-    if (m.to != options_.id || m.from == options_.id || m.from == kNobody) {
+    if (m.to != options_.id || m.from == options_.id || m.from == kNobody || is_outgrown_) {
+        return;
+    }
+    if (shows_later_membership(m)) {
+        is_outgrown_ = true;
+        diverge();
         return;
     }
     // A heartbeat answer that was in flight when the leader fell asleep does not wake it.

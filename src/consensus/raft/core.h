@@ -119,6 +119,11 @@ public:
     [[nodiscard]] bool is_guarded() const { return wall_offset_.has_value(); }
     // Whether the leader of this term lacks what is committed here. The replica then ignores it.
     [[nodiscard]] bool has_diverged() const { return diverged_in_ == hard_state_.term; }
+    // Whether it was the only voter, and has heard from a later membership of its group. So it runs
+    // on an old disk. It has then diverged for good, whether it is guarded or not.
+    [[nodiscard]] bool is_outgrown() const { return is_outgrown_; }
+    // Whether it is the only voter, and its log holds no change of that.
+    [[nodiscard]] bool decides_alone() const;
     // The owner calls this if a snapshot shows it. The core cannot look into one.
     void diverge();
 
@@ -274,6 +279,7 @@ private:
     // guard.cc
     [[nodiscard]] std::uint64_t next_term();
     [[nodiscard]] bool contradicts(Position theirs) const;
+    [[nodiscard]] bool shows_later_membership(const Message& m) const;
     [[nodiscard]] std::uint64_t presumed_match() const;
 
     // replicate.cc
@@ -370,6 +376,7 @@ private:
 
     std::optional<time::Duration> wall_offset_;  // If guarded: the wall time minus now_.
     std::optional<std::uint64_t> diverged_in_;   // A term.
+    bool is_outgrown_ = false;
 
     // State of leaders.
     std::map<ReplicaId, Progress> progress_;

@@ -66,7 +66,7 @@ bool Core::awaits_membership() const {
 
 bool Core::may_campaign() const {
     return role_ != Role::kLeader && membership_.is_voter(options_.id) && !is_repairing() &&
-           !snapshot_ && !refused_ && !awaits_membership();
+           !snapshot_ && !refused_ && !awaits_membership() && !is_outgrown_;
 }
 
 // Election messages carry the commit index, whatever their term. Otherwise a removed replica that

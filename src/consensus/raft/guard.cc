@@ -36,6 +36,30 @@ bool Core::contradicts(Position theirs) const {
            (theirs.index < log_.cut().index ? theirs.term > log_.cut().term : !log_.holds(theirs));
 }
 
+bool Core::decides_alone() const {
+    return membership_.is_quorum([this](ReplicaId id) { return id == options_.id; }) &&
+           !log_.change_above(membership_index_) && !snapshot_ && !is_repairing();
+}
+
+// Nobody is elected and nothing commits without the only voter. If either has happened, the group
+// has gained voters in entries that this disk has forgotten. The replica cannot simply follow
+// their leader, because it has elected itself at its start, and committed entries of its own.
+bool Core::shows_later_membership(const Message& m) const {
+    switch (m.kind) {
+        case MessageKind::kAppend:
+        case MessageKind::kHeartbeat:
+        case MessageKind::kSleep:
+            return (m.term > hard_state_.term ||
+                    (m.term == hard_state_.term && role_ == Role::kLeader)) &&
+                   decides_alone();
+        case MessageKind::kPreVote:
+        case MessageKind::kVote:  // The hint is the sender's last committed entry.
+            return m.hint.index > log_.cut().index && !log_.holds(m.hint) && decides_alone();
+        default:
+            return false;
+    }
+}
+
 // Returns how far the log is taken to match that of any leader, without a comparison.
 std::uint64_t Core::presumed_match() const {
     return is_guarded() ? 0 : hard_state_.commit;

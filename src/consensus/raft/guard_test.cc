@@ -47,5 +47,39 @@ TEST_F(Guarded, ItsTermsFollowTheClock) {
     EXPECT_GE(one.core().term(), 1'000'000U);
 }
 
+// The only voter of a group, which has elected itself.
+class OnlyVoter : public testing::Test {
+protected:
+    OnlyVoter() {
+        one.pass(std::chrono::seconds(10));
+        one.step(Tick{});
+        EXPECT_EQ(one.core().role(), Role::kLeader);
+    }
+    void hear_candidate(Position committed) {
+        Message m = message_to_one(MessageKind::kPreVote, kTwo, one.core().term() + 1);
+        m.hint = committed;
+        one.step(m);
+    }
+
+    OneReplica one{{.membership = voters_up_to(1)}};
+};
+
+TEST_F(OnlyVoter, ItGivesWayForGoodToAnotherLeaderOfItsTerm) {
+    one.step(message_to_one(MessageKind::kHeartbeat, kTwo, one.core().term()));
+    one.step(message_to_one(MessageKind::kHeartbeat, kTwo, 9));
+    one.pass(std::chrono::seconds(10));
+    one.step(Tick{});
+    EXPECT_TRUE(one.core().is_outgrown());
+    EXPECT_TRUE(one.core().has_diverged());
+    EXPECT_EQ(one.core().role(), Role::kFollower);
+}
+
+TEST_F(OnlyVoter, ItGivesWayToACandidateOnlyIfThatHasCommittedMore) {
+    hear_candidate(one.core().log().last());
+    EXPECT_EQ(one.core().role(), Role::kLeader) << "a former voter may not know of its removal";
+    hear_candidate({9, 1});
+    EXPECT_TRUE(one.core().is_outgrown());
+}
+
 }  // namespace
 }  // namespace distkv::raft

@@ -172,11 +172,16 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
              Databases(storage.world, storage.clock, plane.directory, plane.probes)),
       service(storage.world, served) {}
 
+world::Task<void> ReactorServices::list_orphans(Running& running) {
+    outcome = std::unexpected(co_await orphans::run_worker(orphan_parts(running)));
+    running.world.ask_to_stop();
+}
+
 void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("replicator", replicator.run());
     actors.spawn("auditor", auditor.run());
     actors.spawn("anti_entropy", replicator.anti_entropy().run(compare_regions_every));
-    actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
+    actors.spawn("orphans", list_orphans(running));
     actors.spawn("transactions", driver.recover());
     actors.spawn("sagas", resume_sagas(running));
     actors.spawn("views", run_views(running));

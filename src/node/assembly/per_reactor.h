@@ -30,7 +30,9 @@ struct ReactorServices {
 
     // Starts the background work on replicas, other than the reconciler.
     void start(world::Scope& actors, Running& running);
+    world::Task<void> list_orphans(Running& running);
 
+    base::Result<void> outcome;  // An error if a service has stopped the node.
     replication::Replicator replicator;
     control::Reconciler reconciler;
     control::Auditor auditor;

@@ -63,6 +63,20 @@ bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
            });
 }
 
+// Whether the group has reported voters that this replica has forgotten, on an old disk. Raft will
+// notice that when one of them calls. Until then the replica must not take a policy that trusts
+// them, such as the global mode, which would let it acknowledge writes alone.
+bool has_forgotten_voters(const directory::State& state, const multiraft::GroupView& here) {
+    const directory::Branch* const branch = state.find(here.id);
+    return branch != nullptr && here.core.decides_alone() &&
+           here.core.membership_index() < branch->reported_index &&
+           std::ranges::any_of(
+               branch->replicas,
+               [&here](const auto& at) {
+                   return at.first != here.replica && at.second.votes() && at.second.is_wanted();
+               });
+}
+
 }  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
@@ -144,6 +158,10 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     CHECK(group != kDirectoryGroup);
     CHECK(led_groups_[group].term == term);
     CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
+    if (const multiraft::GroupView* const leader = led(group, term);
+        leader != nullptr && has_forgotten_voters(client_.state(), *leader)) {
+        co_return base::fail(base::Errc::kRetry, "the group has voters that this replica forgot");
+    }
     CO_TRY(co_await (lacks_inheritance(group) ? resign(group, term) : configure(group)));
     CO_TRY(co_await reconcile_home(group, term));
     const multiraft::GroupView* here = led(group, term);

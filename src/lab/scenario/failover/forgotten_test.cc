@@ -250,5 +250,95 @@ TEST(ForgottenLong, RestartsAndElectionsRaiseNoAlarm) {
     ForgettingPlanet({.is_global = false, .has_old_disk = false, .has_short_logs = true}).play();
 }
 
+// Ireland has the only voters of a keyspace, which then becomes global. Ireland starts on a disk
+// from before that, and takes a write if it can. With `is_cut_off` it does so before anyone calls.
+class OutgrownPlanet : public ThreeNodes {
+public:
+    OutgrownPlanet(const std::string& settings, bool is_cut_off)
+        : ThreeNodes(1, 200s, regions_of(1), true), is_cut_off_(is_cut_off) {
+        keep_defaults();
+        on_failure = [this](const base::Error& why) { refusal = why.detail; };
+        act(12s, 1, [=, this](node::Running& running) -> Task<void> {
+            Globetrotter here{running};
+            EXPECT_EQ(co_await here.create(R"("name":"x",)" + settings), "OK");
+            co_await running.world.sleep_for(5s);
+            co_await grow(here);
+            co_await go_back(here);
+            co_await expect_one_history(here);
+        });
+        play();
+    }
+
+    bool was_acknowledged = false;
+    std::string refusal;
+
+private:
+    Task<void> grow(Globetrotter& here) {
+        EXPECT_EQ(co_await here.at(2, "SELECT x,SET {t}early v"), "OK");
+        co_await here.node.world.sleep_for(2s);
+        backup_ = planet().node(kIreland).disk().back_up();
+        EXPECT_EQ(co_await here.try_set("regions", R"(["eu-west","us-east","asia-pac"])", "x"),
+                  "OK");
+        co_await here.node.world.sleep_for(8s);
+        EXPECT_EQ(co_await here.try_set("mode", R"("global")", "x"), "OK");
+        co_await here.node.world.sleep_for(20s);
+        EXPECT_EQ(co_await here.at(2, "SELECT x,SET {t}global v"), "OK");
+    }
+
+    Task<void> go_back(Globetrotter& here) {
+        at(0s, [this](ThreeNodes&) {
+            planet().node(kIreland).crash();
+            planet().node(kIreland).disk().restore(backup_);
+            if (is_cut_off_) {
+                cut(kIreland, kVirginia);
+                cut(kIreland, kTokyo);
+            }
+            planet().node(kIreland).start();
+        });
+        act(10s, kIreland.value, [this](node::Running& running) -> Task<void> {
+            Globetrotter there{running};
+            was_acknowledged = co_await there.at(2, "SELECT x,SET {t}alone v") == "OK";
+        });
+        co_await here.node.world.sleep_for(21s);
+        planet().fabric().mend_everything();
+        co_await here.node.world.sleep_for(30s);
+    }
+
+    Task<void> expect_one_history(Globetrotter& here) {
+        EXPECT_EQ(co_await here.at(1, "SELECT x,SET {t}later v,GET {t}global"), "v");
+        if (!refusal.empty()) {
+            co_return;
+        }
+        co_await here.node.world.sleep_for(2s);
+        EXPECT_EQ(co_await here.at(2, "SELECT x,WITH eventual GET {t}later"), "v");
+        EXPECT_TRUE(verdict_at(2).healthy) << verdict_at(2).text;
+        const std::string orphans = co_await here.get("/v1/orphans?keyspace=x");
+        const bool is_there = co_await here.at(1, "SELECT x,GET {t}alone") == "v";
+        EXPECT_TRUE(!was_acknowledged || is_there || orphans.contains("}alone")) << orphans;
+        EXPECT_FALSE(orphans.contains("}early")) << orphans;
+    }
+
+    bool is_cut_off_;
+    sim::DiskImage::Backup backup_;
+};
+
+TEST(ForgottenLong, AFormerOnlyVoterIsReplaced) {
+    for (const bool is_cut_off : {false, true}) {
+        const OutgrownPlanet planet(R"("regions":["eu-west","us-east"])", is_cut_off);
+        EXPECT_EQ(planet.was_acknowledged, !is_cut_off);
+        EXPECT_EQ(planet.refusal, "");
+    }
+}
+
+TEST(ForgottenLong, AFormerOnlyVoterListsItsActiveWrites) {
+    const OutgrownPlanet planet(R"("regions":["eu-west","us-east"],"mode":"active")", true);
+    EXPECT_TRUE(planet.was_acknowledged);
+    EXPECT_EQ(planet.refusal, "");
+}
+
+TEST(ForgottenLong, AFormerOnlyVoterThatCannotListItsWritesStops) {
+    EXPECT_SAYS(OutgrownPlanet(R"("regions":["eu-west"])", true).refusal, "keeps its data");
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
