@@ -192,8 +192,8 @@ TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
 
 #if DISTKV_MUTANTS
 
-// Cuts the node off at once, and restarts it well before its links are mended.
-void restart_alone(sim::Planet& planet, base::NodeId node) {
+// Cuts the node off at once, and restarts it on that disk well before its links are mended.
+void restart_alone(sim::Planet& planet, base::NodeId node, const sim::DiskImage::Backup& disk) {
     sim::EventQueue& events = planet.stage().events;
     for (base::NodeId other{1}; other.value <= planet.nodes().size(); ++other.value) {
         if (other != node) {
@@ -202,34 +202,57 @@ void restart_alone(sim::Planet& planet, base::NodeId node) {
         }
     }
     events.schedule_in(500ms, [&planet, node] { planet.node(node).crash(); });
-    events.schedule_in(600ms, [&planet, node] { planet.node(node).start(); });
-}
-
-bool must_destroy_a_founder(const node::Running& node) {
-    const directory::State& state = node.directory.state();
-    return std::ranges::any_of(duties_of(state, node.world.node()), [&](const auto& duty) {
-        const auto& founders = state.find(duty.group)->initial;
-        return duty.task == directory::Task::kDestroy && founders.size() > 1 &&
-               std::ranges::binary_search(founders, duty.replica);
+    events.schedule_in(600ms, [&planet, node, &disk] {
+        sim::DiskImage::Backup files = planet.node(node).disk().back_up();
+        // An old ceiling of the clock would end the run at another checker.
+        std::erase_if(files, [](const auto& file) { return !file.first.contains("clock"); });
+        files.insert(disk.begin(), disk.end());
+        planet.node(node).disk().restore(files);
+        planet.node(node).start();
     });
 }
 
-// The commit index reaches the disk only with the next entry. So a node that hears nothing after
-// the order to destroy a founder restarts with a copy that tells it to found the group.
+// Returns the node's replicas that have this task, and found their groups together with others.
+std::vector<directory::Duty> founders_on(const node::Running& node, directory::Task task) {
+    const directory::State& state = node.directory.state();
+    std::vector<directory::Duty> duties = duties_of(state, node.world.node());
+    std::erase_if(duties, [&](const auto& duty) {
+        const auto& founders = state.find(duty.group)->initial;
+        return duty.task != task || founders.size() == 1 ||
+               !std::ranges::binary_search(founders, duty.replica);
+    });
+    return duties;
+}
+
+// A node destroys a founder, and restarts on a disk from the moment when it was about to create it.
+// Its copy of the directory then tells it to found the group.
 std::string violations_with_an_outdated_copy(std::uint64_t seed) {
     // The keyspace for transactions has several founders.
     ClusterRun run{.seed = seed, .calm = true, .transactions = true, .length = 60s};
     sim::Planet* planet = nullptr;  // Null once a node has been struck.
+    std::map<raft::ReplicaId, sim::DiskImage::Backup> disk_before;
     run.plan = [&](sim::Planet& its) { planet = &its; };
     run.watch = [&](const node::Running& node) {
-        if (planet != nullptr && must_destroy_a_founder(node)) {
-            restart_alone(*std::exchange(planet, nullptr), node.world.node());
+        bool has_stored_the_order = false;  // Replicas are created one by one, after the order.
+        for (const directory::Duty& duty : founders_on(node, directory::Task::kFound)) {
+            if (node.host.find(duty.group) != nullptr) {
+                has_stored_the_order = true;
+            } else if (planet != nullptr && has_stored_the_order &&
+                       !disk_before.contains(duty.replica)) {
+                disk_before[duty.replica] = planet->node(node.world.node()).disk().back_up();
+            }
+        }
+        for (const directory::Duty& duty : founders_on(node, directory::Task::kDestroy)) {
+            if (planet != nullptr && disk_before.contains(duty.replica) &&
+                node.host.find(duty.group) == nullptr) {
+                restart_alone(*std::exchange(planet, nullptr), node.world.node(),
+                              disk_before.at(duty.replica));
+            }
         }
     };
     return lines(run_cluster(run).violations);
 }
 
-// The order is not always the node's last entry. Four seeds of ten show the bug.
 TEST(PlantedBugs, AReplicaCreatedByAnOutdatedCopyIsNoticed) {
     std::optional<base::PlantedBug> bug("control_creates_from_a_stale_copy");
     std::uint64_t seed = 1;
