@@ -85,6 +85,31 @@ OwnedVersion make_version(const PartName& name, ByteView cells) {
     return version;
 }
 
+// In a primary keyspace, the entry that removes a value or an amount also supersedes the removal. A
+// replica that has the element in its pool drops it at once. One that loads the element before the
+// next trim still gets it. So two correct versions of an element may differ in such removals.
+base::Bytes without_superseded_removals(const PartVersion& version) {
+    KeyState loaded;
+    unpack(version.cells(), version.name().element, loaded);
+    KeyState rest = loaded;
+    const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
+    for (const crdt::Effect& each : loaded.all()) {
+        const auto group = loaded.all(each.field.tag);
+        if (version.tag != PartName::kCore && !crdt::shows(group, {}) &&
+            std::ranges::none_of(group, is_active)) {
+            rest.erase(each.field);
+        }
+    }
+    base::Encoder out;
+    pack(rest, out);
+    return std::move(out).take();
+}
+
+bool have_same_cells(const PartVersion& patched, const PartVersion& pending) {
+    return patched.cells() == pending.cells() ||
+           without_superseded_removals(patched) == pending.cells();
+}
+
 struct PendingVersion {
     LogPlace at;
     std::uint64_t hash = 0;
@@ -241,7 +266,7 @@ struct BufferPool::Parts {
             const Row row = end_pending(one);
             const PartVersion* const before = applied_in(row, core);
             CHECK(!checks_promotions || before == nullptr || before->is_loaded_late ||
-                      !one.is_exact || before->cells() == one.version->cells(),
+                      !one.is_exact || have_same_cells(*before, *one.version),
                   "a leader has the same cells as a follower");
             if (!one.is_exact) {
                 one.version.reset();
