@@ -293,10 +293,11 @@ Task<void> fail_over(Talk& talk, std::uint64_t through = 2, std::string from = "
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
 }
 
-// Each large key takes several round trips to the home. One step takes three simulated seconds
-// here, and a full batch seven.
+// Each large key takes several round trips to the home. A full batch has eight steps, of
+// 300 to 600 ms each. The client stands beside its node: across an ocean, the random window of
+// its connection would decide how long the reply takes.
 TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
-    const auto story = [](Talk& talk, FeedReader& feed) -> Task<void> {
+    const auto story = [](Talk& talk, FeedReader& /*feed*/) -> Task<void> {
         for (int i = 0; i < 8; ++i) {
             workloads::Words words{"SADD", fmt::format("set{}", i)};
             while (words.size() < 400) {
@@ -304,11 +305,12 @@ TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
             }
             co_await talk.ask(0, std::move(words));
         }
-        feed.cursor = "snapshot";
-        feed.node = 3;
-        const time::MonoTime began = talk.world.mono_now();
-        EXPECT_TRUE((co_await feed.read("COUNT 1000")).starts_with("snapshot"));
-        EXPECT_LT((talk.world.mono_now() - began) / 1ms, 4000);
+        talk.planet.act(0s, 3, [](node::Running& far) -> Task<void> {
+            FeedReader feed{.world = far.world, .node = 3, .cursor = "snapshot"};
+            const time::MonoTime began = far.world.mono_now();
+            EXPECT_TRUE((co_await feed.read("COUNT 1000")).starts_with("snapshot"));
+            EXPECT_LT((far.world.mono_now() - began) / 1ms, 2500);
+        });
     };
     with_a_feed(ThreeNodes(1, 300s, three_continents(), true), story);
 }
