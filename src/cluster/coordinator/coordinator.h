@@ -126,7 +126,7 @@ public:
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }
-    [[nodiscard]] const Lanes& lanes() const { return lanes_; }
+    [[nodiscard]] Lanes& lanes() { return lanes_; }
     [[nodiscard]] Heat& heat() { return heat_; }
     [[nodiscard]] Border& border() { return border_; }
 

@@ -39,6 +39,10 @@ public:
     std::unique_ptr<Trip> new_trip();
     void send(base::ReactorId to, std::unique_ptr<Trip> trip);
 
+    // Cancels the writes that this reactor has enqueued. Their senders get no answer, and so time
+    // out. A write may wait in the driver of transactions, which calls this before it ends.
+    void cancel_writes() { writing_.clear(); }
+
     // These two count only what goes to other reactors.
     [[nodiscard]] std::uint64_t trips() const { return trips_; }
     [[nodiscard]] std::uint64_t messages() const { return messages_; }

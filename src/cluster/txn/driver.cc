@@ -88,8 +88,14 @@ Driver::Driver(Parts parts) : parts_(parts) {
         });
 }
 
+// A call of drive() points to its member, so it must end first. Most calls belong to tasks that end
+// before the driver does. But a write in a lane belongs to the coordinator, which outlives it.
 Driver::~Driver() {
     parts_.partitions.replicas.set_driver({});
+    parts_.coordinator.lanes().cancel_writes();
+    for (const auto& [id, member] : members_) {
+        CHECK(member->callers == 0, "a request still waits for a driver that ends");
+    }
 }
 
 // The past does not change, so it needs no locks.

@@ -89,6 +89,16 @@ TEST_F(Transactions, ADriverThatDiesBeforeItsDecisionHasChangedNothing) {
     EXPECT_EQ(driver_of("c").counts().abandoned, 1U);
 }
 
+// The write of a pipeline has no task of its own, so it does not end with its client.
+TEST_F(Transactions, ANodeEndsWhileAPipelineWaitsForItsDriver) {
+    for (const char* const client : {"a", "b"}) {  // On the driver's reactor, and on the other.
+        send(home_of(client), ops_of("MSETNX a 1 c 1"), {.is_pipeline = true});
+        pass_until([&] { return has_intent("c"); });
+        restart(home_of("a"));
+        EXPECT_EQ(say("MGET c a"), "- -");
+    }
+}
+
 TEST_F(Transactions, ADriverThatDiesAfterItsDecisionHasCommittedOnce) {
     const Sent sent = send("INCR a, INCR c");
     pass_until([&] { return has_intent("c"); });
