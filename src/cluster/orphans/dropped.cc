@@ -111,7 +111,7 @@ Task<Result<void>> list_origin(const Parts& parts, GroupId group, const List& li
 
 }  // namespace
 
-bool was_dropped(const Parts& parts, GroupId group) {
+bool must_list_and_destroy(const Parts& parts, GroupId group) {
     const partition::StoreMachine* const machine = parts.store.find(group);
     const multiraft::GroupView* const here = parts.host.find(group);
     return machine != nullptr && here != nullptr &&
@@ -122,7 +122,7 @@ bool was_dropped(const Parts& parts, GroupId group) {
 // The only replica of a group still takes writes from nodes that have not heard of the drop. So it
 // looks again after each listing.
 Task<Result<void>> list_and_destroy(const Parts& parts, GroupId group) {
-    for (VersionVector listed; was_dropped(parts, group);) {
+    for (VersionVector listed; must_list_and_destroy(parts, group);) {
         const Remains remains = CO_TRY(co_await remains_of(parts, group));
         const VersionVector written = remains.written();
         const auto home =

@@ -12,7 +12,7 @@
 namespace distkv::orphans {
 
 // Whether the reconciler leaves the group's replica on this node to list_and_destroy().
-[[nodiscard]] bool was_dropped(const Parts& parts, base::GroupId group);
+[[nodiscard]] bool must_list_and_destroy(const Parts& parts, base::GroupId group);
 
 // After an error, call it again.
 world::Task<base::Result<void>> list_and_destroy(const Parts& parts, base::GroupId group);

@@ -214,7 +214,7 @@ public:
         for (const GroupId group : parts_.host.groups()) {
             if (parts_.partitions.follower.unlisted(group) && busy_.insert(group).second) {
                 tasks_.spawn("list_orphans", list_branch(group));
-            } else if (was_dropped(parts_, group) && busy_.insert(group).second) {
+            } else if (must_list_and_destroy(parts_, group) && busy_.insert(group).second) {
                 tasks_.spawn("retire_replica", retire(group, list_and_destroy(parts_, group)));
             } else if (must_be_replaced(parts_, group) && busy_.insert(group).second) {
                 tasks_.spawn("replace_voter", retire(group, list_and_replace(group)));

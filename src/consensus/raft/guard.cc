@@ -41,9 +41,10 @@ bool Core::decides_alone() const {
            !log_.change_above(membership_index_) && !snapshot_ && !is_repairing();
 }
 
-// Nobody is elected and nothing commits without the only voter. If either has happened, the group
-// has gained voters in entries that this disk has forgotten. The replica cannot simply follow
-// their leader, because it has elected itself at its start, and committed entries of its own.
+// While this replica is the only voter, no other replica can become the leader or commit an entry.
+// If the message shows that another has done either, the group has gained voters in entries that
+// this disk has forgotten. This replica cannot simply follow their leader, because it has elected
+// itself at its start, and committed entries of its own.
 bool Core::shows_later_membership(const Message& m) const {
     switch (m.kind) {
         case MessageKind::kAppend:
