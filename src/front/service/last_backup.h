@@ -10,11 +10,9 @@
 
 namespace distkv::service {
 
-inline constexpr std::string_view kBackupPrefix = "backup:";
-
 // It goes by the id, so a new keyspace of the same name has had no backup.
 inline std::string backup_setting(model::KeyspaceId keyspace) {
-    return std::string(kBackupPrefix) + std::to_string(keyspace.value);
+    return std::string(model::kBackupPrefix) + std::to_string(keyspace.value);
 }
 
 // Returns the second, since 1970, before which a backup has all writes; 0 if there is no backup.

@@ -23,6 +23,9 @@ inline constexpr std::size_t kSharedSettingsMax = 4096;
 
 inline constexpr std::string_view kNotifiedSetting = "notify-keyspace-events";
 
+// The settings with this prefix say when each keyspace was last backed up.
+inline constexpr std::string_view kBackupPrefix = "backup:";
+
 struct SettingChange {
     enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent, kIfUnchanged };
 
@@ -36,7 +39,9 @@ struct SettingChange {
 
 struct SharedSettings {
     std::map<std::string, std::string, std::less<>> texts;
-    std::uint64_t version = 0;  // Grows with each change, so that derived data can be cached.
+    // Grows with each change, so that derived data can be cached. At feature level 2 the directory
+    // does not count the notes of backups, from which nothing is derived.
+    std::uint64_t version = 0;
 
     // Makes all changes, in order, or none. kNotFound: a name is not as `only` requires.
     // kInvalid: the settings would be too many or too large.

@@ -10,7 +10,7 @@ namespace distkv::directory {
 
 inline bool only_notes_backups(const ChangeSettings& command) {
     return std::ranges::all_of(command.changes, [](const model::SettingChange& change) {
-        return change.name.starts_with("backup:");
+        return change.name.starts_with(model::kBackupPrefix);
     });
 }
 

@@ -97,7 +97,7 @@ Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
     }
     directory::ChangeSettings command{.id = parts.world.rng().next()};
     for (const auto& [name, text] : cluster.settings().texts) {
-        if (name.starts_with(service::kBackupPrefix) && !living.contains(name)) {
+        if (name.starts_with(model::kBackupPrefix) && !living.contains(name)) {
             command.changes.push_back({.name = name});
         }
     }
@@ -111,7 +111,7 @@ bool is_backed_up(std::string_view name) {
     return name.starts_with(access::kUserSetting)
                ? access::is_user_name(name.substr(access::kUserSetting.size()))
                : !name.starts_with(model::kAccessPrefix) &&
-                     !name.starts_with(service::kBackupPrefix) &&
+                     !name.starts_with(model::kBackupPrefix) &&
                      !name.starts_with(directory::kFreedPrefix);
 }
 
