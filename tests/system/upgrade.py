@@ -360,8 +360,9 @@ class Upgrade:
                    sorted(keys) == sorted(link.ask(["KEYS", "*"])[1:]))
             distkv(f"127.0.0.1:{restorer.http}", f"keyspace drop {copy} --yes")
 
-    def makes_a_base(self, place):
-        return "full" in says(self.nodes[0].http, f"backup run {place} --keyspace {FOLLOWED}")
+    def backs_up(self, place, kind):
+        """Whether the run has made a backup of that kind, `full` or `incremental`."""
+        return kind in says(self.nodes[0].http, f"backup run {place} --keyspace {FOLLOWED}")
 
     def return_too_late(self, node):
         new = self.runs[node]
@@ -436,8 +437,8 @@ def main(stack, folder, old_program=None):
     with upgrade.phase("They go back"):
         for node in reversed(nodes):
             upgrade.replace(node, old)
-    expect("a backup begins through the old program", upgrade.makes_a_base(folder / "backup"))
-    expect("it goes on", not upgrade.makes_a_base(folder / "backup"))
+    expect("a backup begins through the old program", upgrade.backs_up(folder / "backup", "full"))
+    expect("it goes on", upgrade.backs_up(folder / "backup", "incremental"))
     with upgrade.phase(f"They are upgraded for good, to level {new.level}"):
         for node in nodes:
             upgrade.replace(node, new)
@@ -446,7 +447,7 @@ def main(stack, folder, old_program=None):
                 upgrade.back_up_and_restore(nodes[-1], nodes[0])
         upgrade.return_too_late(nodes[1])
     if old_program:
-        expect("the base from release 1.0 is replaced", upgrade.makes_a_base(folder / "backup"))
+        expect("the base from release 1.0 is replaced", upgrade.backs_up(folder / "backup", "full"))
     upgrade.check.judge()
     expect("each program has been the home of the other", upgrade.met >= {(True, False), (False, True)})
     try_the_judges(upgrade)
