@@ -67,6 +67,17 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     }
     Leading& leading = leading_[id];
     if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
+        // An only voter elects itself, also on an old disk from before its group moved or grew. No
+        // other replica need ever call it, so only the directory can tell. A home with branches
+        // asks the directory for each answer anyway, and an active branch must serve without it.
+        const GroupState& state = here.machine.now().state;
+        if (core.decides_alone() && state.is_decided() && state.is_home() && !state.has_branches &&
+            !state.is_active() && !options_.confirms_only_voter(here.group)) {
+            leading_.erase(id);
+            return base::fail(Errc::kRetry,
+                              "the directory has not confirmed yet that this node still has the "
+                              "only replica of the partition");
+        }
         begin_tenure(leading, here);
     }
     const std::uint64_t applied = here.machine.now().mark.at.index;

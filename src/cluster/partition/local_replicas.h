@@ -49,6 +49,11 @@ struct PartitionOptions {
     std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
         [](base::GroupId, std::uint64_t) { return true; };
 
+    // Whether the directory has confirmed, since this node started, that the group has no voter
+    // but this replica.
+    std::function<bool(const multiraft::GroupView&)> confirms_only_voter =
+        [](const multiraft::GroupView&) { return true; };
+
     // The level of the formats that all nodes can read. It never falls.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 

@@ -36,6 +36,18 @@ bool needs_guard(ReactorStorage& reactor, GroupId group) {
            state.find(branch->keyspace)->is_global();
 }
 
+// A cluster of one has its directory on the same disk, so that could tell nothing new.
+bool confirms_only_voter(const control::DirectoryCopy& copy, const multiraft::GroupView& here) {
+    const directory::State& state = copy.state();
+    const auto is_member = [](const auto& at) { return !at.second.is_removed(); };
+    if (std::ranges::count_if(state.contents().members, is_member) == 1) {
+        return true;
+    }
+    const directory::Branch* const branch = state.find(here.id);
+    return copy.was_current_since(time::MonoTime::min()) && branch != nullptr &&
+           branch->replicas.contains(here.replica) && !control::has_forgotten_voters(state, here);
+}
+
 multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t level_known) {
     Knowledge& knowledge = reactor.knowledge;
     return {
@@ -93,6 +105,7 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
                 return !reactor.switchboard.is_deaf() &&
                        knowledge.copy.permits(home, epoch, reactor.world.mono_now());
             },
+        .confirms_only_voter = std::bind_front(confirms_only_voter, std::cref(knowledge.copy)),
         // A copy of the directory goes back when its replica restarts.
         .feature_level =
             [&, known = std::uint64_t{1}]() mutable {

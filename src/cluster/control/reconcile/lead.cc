@@ -63,9 +63,8 @@ bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
            });
 }
 
-// Whether the group has reported voters that this replica has forgotten, on an old disk. Raft will
-// notice that when one of them calls. Until then the replica must not take a policy that trusts
-// them, such as the global mode, which would let it acknowledge writes alone.
+}  // namespace
+
 bool has_forgotten_voters(const directory::State& state, const multiraft::GroupView& here) {
     const directory::Branch* const branch = state.find(here.id);
     return branch != nullptr && here.core.decides_alone() &&
@@ -76,8 +75,6 @@ bool has_forgotten_voters(const directory::State& state, const multiraft::GroupV
                    return at.first != here.replica && at.second.votes() && at.second.is_wanted();
                });
 }
-
-}  // namespace
 
 const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
     const multiraft::GroupView* here = host_.find(group);

@@ -32,6 +32,12 @@ using FollowerPlaces = std::function<std::optional<partition::Progress>(base::Gr
 [[nodiscard]] bool may_have_orphans(const directory::State& directory, base::GroupId group,
                                     const partition::GroupState& state);
 
+// Whether the group has reported voters that this replica has forgotten, on an old disk. Raft will
+// notice that when one of them calls. Until then the replica must not take a policy that trusts
+// them, such as the global mode, which would let it acknowledge writes alone.
+[[nodiscard]] bool has_forgotten_voters(const directory::State& state,
+                                        const multiraft::GroupView& here);
+
 class Reconciler {
 public:
     Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,

@@ -340,5 +340,72 @@ TEST(ForgottenLong, AFormerOnlyVoterThatCannotListItsWritesStops) {
     EXPECT_SAYS(OutgrownPlanet(R"("regions":["eu-west"])", true).refusal, "keeps its data");
 }
 
+// The only replica of a partition moves, and its first node starts on a disk from before that. No
+// replica ever calls the old one, and for a while it cannot reach the directory's leader either. A
+// client asks that node from the moment at which it runs.
+class MovedPlanet : public ThreeNodes {
+public:
+    MovedPlanet() : ThreeNodes(1, 120s) {
+        act(12s, 1, [this](node::Running& running) -> Task<void> {
+            Globetrotter here{running};
+            EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                         R"({"name":"x","partitions":1,"replication":1})"),
+                      "OK");
+            co_await move_to(here, {3});
+            EXPECT_EQ(co_await here.at(1, "SELECT x,SET k old"), "OK");
+            co_await running.world.sleep_for(2s);
+            backup_ = planet().node({3}).disk().back_up();
+            co_await move_to(here, {2});
+            EXPECT_EQ(co_await here.at(1, "SELECT x,SET k new"), "OK");
+            co_await go_back(here);
+        });
+        play();
+    }
+
+    std::string first_read;
+
+private:
+    static Task<void> move_to(Globetrotter& here, base::NodeId to) {
+        co_await here.node.world.sleep_for(3s);
+        const auto group = here.state().branch_of(*here.state().keyspace_named("x"), {});
+        const base::NodeId from = here.state().find(*group)->replicas.begin()->second.node;
+        if (from != to) {
+            const std::string move =
+                fmt::format(R"({{"keyspace":"x","partition":0,"from":{},"to":{}}})", from, to);
+            EXPECT_EQ(co_await here.call("POST", "/v1/cluster/moves", move), "OK");
+            co_await here.node.world.sleep_for(3s);
+        }
+    }
+
+    Task<void> go_back(Globetrotter& here) {
+        world::World& world = here.node.world;
+        at(0s, [this](ThreeNodes&) {
+            planet().node({3}).crash();
+            planet().node({3}).disk().restore(backup_);
+        });
+        at(5s, [this](ThreeNodes&) {
+            cut({3}, running(1)->probes.leader_of(directory::kDirectoryGroup));
+            planet().node({3}).start();
+        });
+        at(9s, [this](ThreeNodes&) { planet().fabric().mend_everything(); });
+        co_await world.sleep_for(5s);
+        for (; !first_read.contains("old") && !first_read.contains("new");
+             co_await world.sleep_for(1ms)) {
+            RespClient client(world);
+            if (co_await client.connect("node-3:6379", 10ms)) {
+                const auto chosen = co_await client.ask(workloads::split("SELECT x"), 10s);
+                const auto read = co_await client.ask(workloads::split("WITH strong GET k"), 10s);
+                first_read = chosen && read ? to_string(*read) : "";
+            }
+        }
+    }
+
+    sim::DiskImage::Backup backup_;
+};
+
+TEST(ForgottenLong, AnOnlyVoterThatHasMovedAwayAnswersNothing) {
+    EXPECT_SAYS(MovedPlanet().first_read, "new");
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
