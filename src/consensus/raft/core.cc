@@ -149,6 +149,9 @@ void Core::take(Message& m) {
         return;
     }
     if (shows_later_membership(m)) {
+        // Its writes are listed from what it has applied. After a start it may not know that they
+        // are committed, and will now never elect itself. But an only voter commits all it stores.
+        commit_to(durable_last_);
         is_outgrown_ = true;
         diverge();
         return;

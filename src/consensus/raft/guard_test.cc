@@ -81,5 +81,15 @@ TEST_F(OnlyVoter, ItGivesWayToACandidateOnlyIfThatHasCommittedMore) {
     EXPECT_TRUE(one.core().is_outgrown());
 }
 
+// It may have acknowledged them before a crash, and its commit index is not stored.
+TEST(OnlyVoterThatStarts, AppliesItsEntriesIfItIsOutgrownBeforeItsElection) {
+    OneReplica one({.hard_state = {.term = 1},
+                    .membership = voters_up_to(1),
+                    .entries = {normal(1, 1), normal(2, 1)}});
+    one.step(message_to_one(MessageKind::kHeartbeat, kTwo, 9));
+    EXPECT_TRUE(one.core().is_outgrown());
+    EXPECT_EQ(one.core().commit(), 2U);
+}
+
 }  // namespace
 }  // namespace distkv::raft
