@@ -244,8 +244,8 @@ std::string alarms_of_regions(const ClusterStatus& status) {
          "An active keyspace has lost data on {}, as after a start on an old disk, and serves "
          "nothing there. Run `distkv region drop` for that region, then add it again."},
         {kDiverged,
-         "A group has lost entries that are still on {}, as after another node's start on an old "
-         "disk. Keep that data: lost writes are being listed as orphans."},
+         "A group has lost entries that are still on {}, as after a start on an old disk. Keep "
+         "that data: lost writes are listed as orphans while their partition has a leader."},
         {kRegionsDiffer,
          "Regions differ although they have the same writes. The log of {} names the keys, "
          "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
@@ -259,9 +259,16 @@ std::string alarms_of_regions(const ClusterStatus& status) {
         const auto nodes = those(status, [&](NodeId node) {
             return status.is_up(node) && status.nodes.at(node).alarms.has(alarm);
         });
-        if (!nodes.empty()) {
-            return fmt::format(fmt::runtime(text), names_of(nodes));
+        if (nodes.empty()) {
+            continue;
         }
+        // Such a replica may not vote, so a group of two voters has lost its majority with it.
+        const bool has_stalled = alarm == kDiverged && status.leaderless > 0;
+        return fmt::format(fmt::runtime(text), names_of(nodes)) +
+               (has_stalled ? fmt::format(" Now {} no leader, so keys there cannot be written.",
+                                          many(status.leaderless, "partition") +
+                                              (status.leaderless == 1 ? " has" : " have"))
+                            : "");
     }
     return "";
 }

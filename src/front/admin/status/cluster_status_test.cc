@@ -95,6 +95,15 @@ TEST(ClusterStatus, WhoIsSilentIsNamedWithWhatToDo) {
     EXPECT_FALSE(verdict_on(status).healthy);
 }
 
+TEST(ClusterStatus, AReplicaThatHasDivergedHidesNoPartitionWithoutALeader) {
+    const State state = cluster_of(3, 3, 3);
+    ClusterStatus status = status_of(state);
+    status.nodes.at(NodeId{2}).alarms.set(control::Condition::kDiverged, true);
+    EXPECT_FALSE(verdict_on(status).text.contains("cannot be written"));
+    status.leaderless = 1;
+    EXPECT_TRUE(verdict_on(status).text.contains("1 partition has no leader"));
+}
+
 TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
     State state = cluster_of(3, 3, 3);
     ASSERT_TRUE(state.apply(directory::SetDirectoryVoters{{NodeId{1}, NodeId{2}}}));
