@@ -36,13 +36,18 @@ bool needs_guard(ReactorStorage& reactor, GroupId group) {
            state.find(branch->keyspace)->is_global();
 }
 
-// A cluster of one has its directory on the same disk, so that could tell nothing new.
-bool confirms_only_voter(const control::DirectoryCopy& copy, const multiraft::GroupView& here) {
-    const directory::State& state = copy.state();
-    const auto is_member = [](const auto& at) { return !at.second.is_removed(); };
-    if (std::ranges::count_if(state.contents().members, is_member) == 1) {
+// A node that hears no other one cannot find out, and serves what it has (decision 63). That
+// includes a cluster of one, whose directory is on the same disk.
+bool confirms_only_voter(const Knowledge& knowledge, const multiraft::GroupView& here) {
+    // A node begins to lead once it has compared its clock, which may be before others probe it.
+    const auto is_heard = [&probes = *knowledge.probes](base::NodeId node) {
+        return probes.is_up(node) || probes.clocks().offset_of(node);
+    };
+    if (std::ranges::none_of(knowledge.addresses.others(), is_heard)) {
         return true;
     }
+    const control::DirectoryCopy& copy = knowledge.copy;
+    const directory::State& state = copy.state();
     const directory::Branch* const branch = state.find(here.id);
     return copy.was_current_since(time::MonoTime::min()) && branch != nullptr &&
            branch->replicas.contains(here.replica) && !control::has_forgotten_voters(state, here);
@@ -105,7 +110,7 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
                 return !reactor.switchboard.is_deaf() &&
                        knowledge.copy.permits(home, epoch, reactor.world.mono_now());
             },
-        .confirms_only_voter = std::bind_front(confirms_only_voter, std::cref(knowledge.copy)),
+        .confirms_only_voter = std::bind_front(confirms_only_voter, std::cref(knowledge)),
         // A copy of the directory goes back when its replica restarts.
         .feature_level =
             [&, known = std::uint64_t{1}]() mutable {
