@@ -139,6 +139,12 @@ private:
         co_return said && (said->status == 200 || said->body.contains("already exists"));
     }
 
+    // Disasters may delay the creation so long that a whole pause would leave no time to compare.
+    Task<void> await_rebuild(World& world) const {
+        const time::Duration left = bed_.quiet_from() + kTimeout - bed_.now();
+        co_await world.sleep_for(std::min(up_to(world.rng(), 40s), std::max(left, {})));
+    }
+
     Task<void> keep(World& world) {
         const admin::ViewDefinition both[] = {
             {"tallies", "default", "tallied:*", "tally", "tally_keys", {}, false, 2},
@@ -151,7 +157,7 @@ private:
                 created_ += co_await call(world, admin::kCreateView, both[created_]) ? 1 : 0;
             }
         }
-        for (co_await pause(world, 40s); !is_healed(); co_await pause(world, 40s)) {
+        for (co_await await_rebuild(world); !is_healed(); co_await await_rebuild(world)) {
             const admin::KeyspaceRequest one{both[world.rng().below(2)].name};
             count("views rebuilt", co_await call(world, admin::kRebuildView, one) ? 1 : 0);
         }
