@@ -49,6 +49,11 @@ def forget(witness, forgetter, laggard, has_order):
     if has_order:
         must(Redis(witness.resp).ask(["ACL", "DELUSER", "eve"]) == ":1", "the user was not deleted")
     write_in_each(witness, "last")  # By now the witness has stored that the writes before are committed.
+    if has_order:
+        # Alone, a voter serves reads only if it has stored that its whole log is committed (docs/limits.md).
+        # All its groups share one log, so a later write to another group waits until it has.
+        wait("the witness has applied them", lambda: has_in_each(witness, "last"))
+        must(http(witness.http, "/v1/kv/shop/synced", b"v")[0] in (200, 201, 204), "the last write failed")
     witness.kill()
     forgetter.kill()
     shutil.rmtree(forgetter.data)
