@@ -112,7 +112,7 @@ private:
         }
         co_await pause(world, attempt_.run == 0 ? run_.length / 4 : 1ms);
         for (; !attempt_.is_done(); co_await pause(world, 1s)) {
-            // A node must refuse a fill while its disk is full, and notices new room within a second.
+            // A node refuses a fill while its disk is full, and notices new room within a second.
             const bool may_be_full = bed_.planet.stage().now() < bed_.planet.heals_at() + 1s;
             const Result<void> step = co_await step_on(world);
             if (!step && may_be_full && step.error().detail.contains("have free disk space")) {
