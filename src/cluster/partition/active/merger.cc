@@ -27,6 +27,19 @@ Task<Result<void>> next_applied(Store& store) {
     co_return Result<void>();
 }
 
+// A peer may have let a key expire before a renewal from this branch reached it, and only a branch
+// that has the renewal first can undo that (commands/active/renewals.h). So handing over its writes
+// is not enough: the branch must also merge all that its peers wrote before they had them. That
+// holds once these writes are settled. The peers' own writes need not be, since the peers stay.
+bool has_merged_what_missed_its_writes(const Leading& leading, const GroupState& state) {
+    const model::VersionVector& seen = leading.writes.seen();
+    model::VersionVector owed = shared_part(seen);
+    for (const Origin& peer : state.peers) {
+        owed.forget(peer);
+    }
+    return leading.active.news.settled(state, seen).covers(owed);
+}
+
 }  // namespace
 
 // This is the fence: once a branch has proposed to drop a peer, it takes nothing more from it.
@@ -57,8 +70,9 @@ bool Merger::is_drained(GroupId id) {
     const GroupState& state = store_.find(id)->now().state;
     const bool has_no_rights =
         lead.counters_found == std::pair(state.policy_version, true) && lead.treasury.open.empty();
-    return state.is_paused &&
-           ((has_no_rights && lead.proposed.renewals == 0) || lead.proposed.is_outdated) &&
+    const bool restores_nothing =
+        lead.proposed.renewals == 0 && has_merged_what_missed_its_writes(**leading, state);
+    return state.is_paused && ((has_no_rights && restores_nothing) || lead.proposed.is_outdated) &&
            lead.news.has_delivered(state, (*leading)->writes.seen());
 }
 

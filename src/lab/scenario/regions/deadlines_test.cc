@@ -51,5 +51,30 @@ TEST(Deadlines, ElementsAndRowsReachTheHomeBeforeItTurnsPrimary) {
         1: DEL s, SADD s z, TTL s => -1)");
 }
 
+// Only Ireland can undo the expiry, because it has the renewal before the deletion. The link works
+// long enough for it to hand over all its writes, but not for Tokyo's deletion to arrive.
+TEST(Deadlines, ARegionIsNotDrainedBeforeItHasMergedWhatMissedItsRenewal) {
+    tell_active(R"(
+        regions eu-west,asia-pac
+        2: HSET h a 1, EXPIRE h 5
+        wait 1
+        away 3
+        2: EXPIRE h 9000
+        pause eu-west
+        wait 6
+        3: HSET h b 2, HLEN h => 1
+        3: SETRANGE {h}1 300000 x, SETRANGE {h}2 300000 x, SETRANGE {h}3 300000 x
+        3: SETRANGE {h}4 300000 x, SETRANGE {h}5 300000 x, SETRANGE {h}6 300000 x
+        wait 60
+        interrupt 2 3
+        wait 5
+        get /v1/lag "paused"
+        back 3
+        wait 10
+        get /v1/lag "drained"
+        regions asia-pac
+        3: HMGET h a b => [1, 2])");
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
