@@ -66,6 +66,13 @@ Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
     co_return CO_TRY(co_await std::move(serving));
 }
 
+bool has_replica_on(const directory::Branch* branch, NodeId node) {
+    const auto is_there = [node](const auto& at) {
+        return at.second.node == node && !at.second.lost && !at.second.destroyed;
+    };
+    return branch != nullptr && std::ranges::any_of(branch->replicas, is_there);
+}
+
 }  // namespace
 
 Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
@@ -128,7 +135,10 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         co_await parts_.calls.ask(to, peer::Service::kPartitions, encode(Question{group, asked}),
                                   timeout, {&group, only_counts(asked) ? 0U : 1U});
     if (!bytes) {
-        if (bytes.error().code != Errc::kRetry) {
+        // A busy leader says kRetry, and should be asked again. But so does a call that could not
+        // be sent. If the node is dead or removed, no answer would ever correct the guess.
+        if (bytes.error().code != Errc::kRetry || is_out_of_reach(node) ||
+            !has_replica_on(parts_.directory().find(group), node)) {
             forget_guess(group, node);
         }
         co_return std::unexpected(bytes.error());

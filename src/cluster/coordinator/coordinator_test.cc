@@ -65,6 +65,26 @@ TEST(Coordinator, AWriteThatOutlastsItsBudgetIsUnknown) {
     });
 }
 
+// A call that cannot be sent fails with the same code as one that a busy leader has refused.
+TEST(Coordinator, ARemovedNodeIsNotTakenForTheLeaderForEver) {
+    in_each_form({}, [](SmallCluster& cluster, Asking how) {
+        const world::Address from = cluster.home_of("a");
+        const world::Address gone = cluster.home_of("c");
+        const base::GroupId group = cluster.group_of("d");
+        const directory::Branch branch = cluster.branch_of("d");
+        cluster.change(directory::Place{group, branch.change, gone.node, branch.initial.front()});
+        cluster.change(
+            directory::PreferLeader{group, cluster.branch_of("d").replicas.rbegin()->first});
+        cluster.crash(gone);
+        cluster.forget_address_of(gone);
+        how.timeout = 300ms;
+        EXPECT_EQ(cluster.say(from, "INCR d", how), "not done");
+        cluster.change(directory::Remove{.node = gone.node, .forced = true});
+        how.timeout = 5s;
+        EXPECT_EQ(cluster.say(from, "INCR d", how), "1");
+    });
+}
+
 // Each later write tells the partition which answers it may forget.
 TEST(Coordinator, ALostAnswerIsKeptWhileLaterWritesPass) {
     in_each_form({}, [](SmallCluster& cluster, const Asking& how) {

@@ -179,6 +179,9 @@ public:
         const base::GroupId group = group_of(key, region);
         return at(leader_of(group)).partitions.replicas.store().find(group)->now();
     }
+    [[nodiscard]] const directory::Branch& branch_of(base::ByteView key) const {
+        return *directory_.find(group_of(key));
+    }
     void change(const directory::Command& command) {
         const auto answer = directory_.apply(command);
         CHECK(answer.has_value(), answer.error().detail);
@@ -197,6 +200,18 @@ public:
     void restart(world::Address where) {
         crash(where);
         machine(where).start();
+    }
+    // From now on nothing can be sent to that node, as if the others had started after its removal.
+    void forget_address_of(world::Address gone) {
+        planet_.stage().peers_are_strangers = true;
+        for (const auto& [from, reactor] : reactors_) {
+            for (const auto& [to, other] : reactors_) {
+                if (to.node != gone.node) {
+                    EXPECT_TRUE(
+                        reactor->world.network().introduce(to, fmt::format("node-{}:1", to.node)));
+                }
+            }
+        }
     }
 
 private:
