@@ -42,6 +42,12 @@ Task<void> pause(world::World& world, time::Duration longest) {
     co_await world.sleep_for(up_to(world.rng(), longest));
 }
 
+bool Application::is_a_wall_ahead() const {
+    return std::ranges::any_of(bed_.joined, [this](base::NodeId node) {
+        return bed_.planet.node(node).clock().error(bed_.planet.stage().now()) > 10s;
+    });
+}
+
 Task<void> Application::until_settled(world::World& world) const {
     while (!is_settled()) {
         co_await world.sleep_for(100ms);

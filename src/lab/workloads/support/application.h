@@ -42,6 +42,10 @@ protected:
     // from falling asleep.
     [[nodiscard]] bool has_listeners() const { return bed_.rng.fork("listeners").below(2) == 0; }
 
+    // A node that starts alone cannot tell downtime from a wall clock that is ahead, and counts new
+    // lifetimes from that clock (decision 61). So a brief one might last until the end of the run.
+    [[nodiscard]] bool is_a_wall_ahead() const;
+
     // Returns whether every client has had the answer to its last write, or has given up.
     [[nodiscard]] bool is_settled() const { return bed_.now() > bed_.quiet_from() + kTimeout; }
     world::Task<void> until_settled(world::World& world) const;

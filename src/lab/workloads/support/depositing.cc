@@ -55,18 +55,6 @@ Task<void> Depositing::tend(node::Running& running) {
     }
 }
 
-namespace {
-
-// A node that starts alone cannot tell downtime from a wall clock that is ahead, and counts new
-// lifetimes from that clock (decision 61). So a brief one might outlast the run.
-bool is_a_wall_ahead(Testbed& bed) {
-    return std::ranges::any_of(bed.joined, [&](base::NodeId node) {
-        return bed.planet.node(node).clock().error(bed.planet.stage().now()) > 10s;
-    });
-}
-
-}  // namespace
-
 Task<void> Depositing::deposit(World& world) {
     RespClient client(world);
     for (; !bed_.is_quiet(); co_await pause(world, 800ms)) {
@@ -88,8 +76,7 @@ Task<void> Depositing::deposit(World& world) {
             keys_[names.back()] = Outcome::kUnknown;
             requests.push_back({"SET", names.back(), names.back()});
             if (run_.lifetimes && world.rng().below(2) == 0) {
-                const bool is_brief =
-                    world.rng().below(2) == 0 && !is_late() && !is_a_wall_ahead(bed_);
+                const bool is_brief = world.rng().below(2) == 0 && !is_late() && !is_a_wall_ahead();
                 requests.back().insert(requests.back().end(), {"EX", is_brief ? "2" : "90000"});
                 if (is_brief) {
                     brief_.insert(names.back());
