@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "crdt/counted.h"
+#include "orphans/together.h"
 
 namespace distkv::orphans {
 
@@ -122,16 +123,26 @@ Task<Result<void>> List::write_in_batches(std::vector<Op> ops) const {
 }
 
 Task<Result<void>> List::add(std::span<const Orphan> orphans) const {
-    std::vector<Op> ops;
-    for (Orphan orphan : orphans) {
+    std::vector<Orphan> entries(orphans.begin(), orphans.end());
+    std::vector<Op> values;
+    for (Orphan& orphan : entries) {
         orphan.value_bytes = orphan.value.size();
         if (orphan.value_bytes > kShortValueBytes) {
-            ops.push_back(put_if_absent(kValuePrefix + orphan.id(), orphan.value));
+            values.push_back(put_if_absent(kValuePrefix + orphan.id(), orphan.value));
             orphan.value.resize(kShortValueBytes);
         }
-        ops.push_back(put_if_absent(orphan.id(), encode(orphan)));
     }
-    return write_in_batches(std::move(ops));
+    CO_TRY(co_await write_in_batches(std::move(values)));
+    const std::vector<Orphan*> all = pointers_to(entries);
+    for (std::span<Orphan* const> rest = all; !rest.empty();) {
+        std::vector<Op> ops;
+        for (const Orphan* orphan : rest.first(count_of_step(rest))) {
+            ops.push_back(put_if_absent(orphan->id(), encode(*orphan)));
+        }
+        rest = rest.subspan(ops.size());
+        static_cast<void>(CO_TRY(co_await ask(std::move(ops), {})));
+    }
+    co_return Result<void>();
 }
 
 Task<Result<void>> List::remove(std::span<const Listed> orphans) const {

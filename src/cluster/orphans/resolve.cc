@@ -2,15 +2,18 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
 #include "base/mutant.h"
 #include "commands/coordination/sagas.h"
 #include "commands/scripts.h"
+#include "model/feature_level.h"
 #include "model/hidden.h"
 #include "orphans/fates.h"
 #include "orphans/rule.h"
+#include "orphans/together.h"
 
 namespace distkv::orphans {
 
@@ -21,7 +24,59 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kKeysAtOnce = 32;
-constexpr std::size_t kRepairBytes = std::size_t{2} << 20;  // Bounds the entries of one repair.
+constexpr int kListReadsMax = 8;
+
+// Runs `work` for 0, 1 and so on while it `goes_on`, a few at a time. Returns the last error.
+Task<Result<void>> in_parallel(world::World& world, auto goes_on, auto work) {
+    std::size_t next = 0;
+    Result<void> outcome;
+    const auto worker = [&]() -> Task<void> {
+        while (goes_on(next)) {
+            if (Result<void> done = co_await work(next++); !done) {
+                outcome = std::move(done);
+            }
+        }
+    };
+    world::Scope workers(world.scheduler());
+    for (std::size_t i = 0; i < kKeysAtOnce; ++i) {
+        workers.spawn("resolve", worker());
+    }
+    co_await workers.join();
+    co_return outcome;
+}
+
+// Joins keys into sets. The least key of a set stands for it.
+class KeySets {
+public:
+    void join(const base::Bytes& one, const base::Bytes& other) {
+        const auto [least, greater] = std::minmax({least_with(one), least_with(other)});
+        if (least != greater) {
+            lesser_[greater] = least;
+        }
+    }
+
+    base::Bytes least_with(const base::Bytes& key) {
+        base::Bytes least = key;
+        for (auto at = lesser_.find(least); at != lesser_.end(); at = lesser_.find(least)) {
+            least = at->second;
+        }
+        for (auto at = lesser_.find(key); at != lesser_.end();) {  // Shortens the next search.
+            at = lesser_.find(std::exchange(at->second, least));
+        }
+        return least;
+    }
+
+private:
+    std::map<base::Bytes, base::Bytes> lesser_;
+};
+
+std::map<base::ByteView, std::vector<Orphan*>> by_key(std::span<Orphan* const> orphans) {
+    std::map<base::ByteView, std::vector<Orphan*>> keys;
+    for (Orphan* one : orphans) {
+        keys[one->key].push_back(one);
+    }
+    return keys;
+}
 
 class Resolution {
 public:
@@ -33,92 +88,136 @@ public:
           changes_(changes_of(parts.directory.state(), list.keyspace())) {}
 
     Task<Result<Resolved>> run() {
-        CO_TRY(co_await read_keys());
-        std::size_t next = std::min<std::size_t>(order_.from, keys_.size());
-        Result<void> outcome;
-        const auto work = [&]() -> Task<void> {
-            while (next < keys_.size()) {
-                if (auto done = co_await resolve_key(keys_[next++]); !done) {
-                    outcome = std::move(done);
-                }
-                if (parts_.world.mono_now() >= order_.until) {
-                    break;
-                }
-            }
-        };
-        world::Scope workers(parts_.world.scheduler());
-        for (std::size_t i = 0; i < kKeysAtOnce; ++i) {
-            workers.spawn("resolve", work());
-        }
-        co_await workers.join();
-        CO_TRY(std::move(outcome));
-        resolved_.next = next < keys_.size() ? std::optional(next) : std::nullopt;
+        sort_into_groups(CO_TRY(co_await read_chosen()));
+        const std::size_t from = std::min<std::size_t>(order_.from, groups_.size());
+        std::size_t next = from;
+        CO_TRY(co_await in_parallel(
+            parts_.world,
+            [&](std::size_t i) {
+                return from + i < groups_.size() &&
+                       (i < kKeysAtOnce || parts_.world.mono_now() < order_.until);
+            },
+            [&](std::size_t /*i*/) { return resolve_group(groups_[next++]); }));
+        resolved_.next = next < groups_.size() ? std::optional(next) : std::nullopt;
         co_return resolved_;
     }
 
 private:
-    struct Key {
+    // The unresolved orphans of one key, and of all keys that lost requests tie to it.
+    struct Group {
         std::vector<Listed> open;
         std::map<model::ProposalId, std::vector<Listed>> interrupted;
-        std::map<time::Hlc, time::Hlc> restored;  // Maps a repair's stamp to its source's.
     };
 
-    Task<Result<void>> read_keys() {
-        std::map<base::Bytes, Key> keys;
-        std::vector<Listed> chosen;
-        std::vector<Listed> all = CO_TRY(co_await list_.read());
-        for (Listed& one : all) {
-            note_restored(one, keys[one.key]);
-            // A second failover may bring a write back, even one that was discarded.
-            if (one.state != State::kApplied && (order_.id.empty() || order_.id == one.id())) {
-                chosen.push_back(std::move(one));
+    // A long list is read in several requests. If it changed between them, half of a request or of
+    // a repair could seem to be the whole.
+    Task<Result<std::vector<Listed>>> read_unchanged() {
+        std::vector<Listed> before;
+        for (int reads = 0; reads < kListReadsMax; ++reads) {
+            std::vector<Listed> now = CO_TRY(co_await list_.read());
+            if (std::ranges::equal(before, now, std::equal_to<Orphan>())) {
+                co_return now;
             }
+            before = std::move(now);
         }
+        co_return base::fail(Errc::kRetry, "orphans are being listed or resolved by another node");
+    }
+
+    // An order for one orphan extends to the others of its repair. Unless it says what to do, it
+    // also extends to those of its request.
+    [[nodiscard]] bool extends_to(const Orphan& named, const Orphan& one) const {
+        if (named.state == State::kResolving) {
+            return one.state == State::kResolving && one.repair.id == named.repair.id;
+        }
+        return one.id() == order_.id ||
+               (!order_.rule && !order_.discards && are_of_one_request(named, one));
+    }
+
+    // Returns the unresolved orphans that the order is for, and removes those that are none.
+    Task<Result<std::vector<Listed>>> read_chosen() {
+        std::vector<Listed> chosen = CO_TRY(co_await read_unchanged());
+        for (const Listed& one : chosen) {
+            note_restored(one);
+            keys_.insert(one.key);
+        }
+        if (!order_.id.empty()) {
+            const auto found = std::ranges::find(chosen, order_.id, &Orphan::id);
+            const auto named = found == chosen.end() ? std::nullopt : std::optional<Orphan>(*found);
+            std::erase_if(chosen,
+                          [&](const Listed& one) { return !named || !extends_to(*named, one); });
+            keys_.clear();
+        }
+        // A second failover may bring a write back, even one that was discarded.
+        std::erase_if(chosen, [](const Listed& one) { return one.state == State::kApplied; });
         const std::vector<Orphan> asked(chosen.begin(), chosen.end());
         const auto fates = CO_TRY(co_await ask_fates(parts_, list_.keyspace(), asked));
         CHECK(fates.size() == chosen.size());
         std::vector<Listed> present;
+        std::vector<Listed> unresolved;
         for (std::size_t i = 0; i < chosen.size(); ++i) {
             Listed& one = chosen[i];
             if (fates[i] == partition::Fate::kPresent) {
                 present.push_back(std::move(one));
-                continue;
+            } else if (!one.is_resolved()) {
+                one.unsure = one.unsure || fates[i] == partition::Fate::kUnsure;
+                unresolved.push_back(std::move(one));
             }
-            if (one.is_resolved()) {
-                continue;
+        }
+        CO_TRY(co_await list_.remove(present));
+        co_return unresolved;
+    }
+
+    // Every key of the list has a group, even an empty one. So Order::from means the same in the
+    // next call.
+    void sort_into_groups(std::vector<Listed> orphans) {
+        KeySets tied;
+        std::map<model::ProposalId, base::Bytes> first_keys;
+        for (const Listed& one : orphans) {
+            const bool has_repair = one.state == State::kResolving;
+            if (has_repair || are_of_one_request(one, one)) {
+                const model::ProposalId& tie = has_repair ? one.repair.id : one.write.request;
+                tied.join(one.key, first_keys.try_emplace(tie, one.key).first->second);
             }
-            one.unsure = one.unsure || fates[i] == partition::Fate::kUnsure;
-            Key& key = keys[one.key];
-            const bool gives_up = order_.discards && !order_.id.empty();
-            auto& into =
-                one.state == State::kOpen || gives_up ? key.open : key.interrupted[one.repair.id];
+        }
+        std::map<base::Bytes, Group> groups;
+        for (const base::Bytes& key : keys_) {
+            groups.try_emplace(key);
+        }
+        const bool gives_up = order_.discards && !order_.id.empty();
+        for (Listed& one : orphans) {
+            Group& group = groups[tied.least_with(one.key)];
+            auto& into = one.state == State::kOpen || gives_up ? group.open
+                                                               : group.interrupted[one.repair.id];
             into.push_back(std::move(one));
         }
-        for (auto& [name, key] : keys) {
-            if (order_.id.empty() || !key.open.empty() || !key.interrupted.empty()) {
-                keys_.push_back(std::move(key));
+        for (auto& [key, group] : groups) {
+            groups_.push_back(std::move(group));
+        }
+    }
+
+    void note_restored(const Orphan& one) {
+        if (one.state == State::kApplied && one.repair.kind != Kind::kIncrement) {
+            restored_[{one.key, one.repaired_at}] = one.repair.source;
+        }
+    }
+
+    Task<Result<void>> resolve_group(Group& group) {
+        for (auto& [id, some] : group.interrupted) {
+            CO_TRY(co_await finish(some));
+        }
+        const std::vector<Orphan*> open = pointers_to(group.open);
+        std::set<base::ByteView> in_transactions;
+        for (const Orphan* one : open) {
+            if (one->part != Part::kNone) {
+                in_transactions.insert(one->key);
             }
         }
-        co_return co_await list_.remove(present);
-    }
-
-    static void note_restored(const Orphan& one, Key& key) {
-        if (one.state == State::kApplied && one.repair.kind != Kind::kIncrement) {
-            key.restored[one.repaired_at] = one.repair.source;
-        }
-    }
-
-    Task<Result<void>> resolve_key(Key& key) {
-        for (auto& [id, some] : key.interrupted) {
-            CO_TRY(co_await finish(some, key));
-        }
-        for (std::span<Listed> rest = key.open; !rest.empty();) {
-            const std::size_t each = rest.front().key.size() + 2 * List::kShortValueBytes;
+        for (std::size_t done = 0; done < open.size();) {
             const auto some =
-                rest.first(std::clamp<std::size_t>(kRepairBytes / each, 1, rest.size()));
-            rest = rest.subspan(some.size());
+                std::span(group.open).subspan(done, count_of_step(std::span(open).subspan(done)));
+            done += some.size();
             const std::vector<Listed> before(some.begin(), some.end());
-            CO_TRY(co_await decide_on(some, key));
+            CO_TRY(co_await decide_on(pointers_to(some), in_transactions));
             if (!std::ranges::equal(before, some, std::equal_to<Orphan>())) {
                 const bool saved = CO_TRY(co_await list_.save(some));
                 if (!saved) {
@@ -126,7 +225,7 @@ private:
                                          "another node is resolving the same orphans");
                 }
             }
-            CO_TRY(co_await finish(some, key));
+            CO_TRY(co_await finish(some));
         }
         co_return Result<void>();
     }
@@ -145,49 +244,68 @@ private:
         return first && state.find(*first)->is_active ? *first : base::GroupId{};
     }
 
-    Task<Result<void>> decide_on(std::span<Listed> some, const Key& key) {
-        std::vector<Orphan*> orphans;
-        for (Listed& one : some) {
-            CHECK(one.key == some.front().key, "one repair writes one key");
-            orphans.push_back(&one);
-            if (order_.discards) {
-                one.note = one.state == State::kOpen
-                               ? "an operator discarded it"
-                               : "an operator abandoned its repair, which may have been written";
-                one.state = State::kDiscarded;
+    Task<Result<void>> decide_on(std::vector<Orphan*> orphans,
+                                 const std::set<base::ByteView>& in_transactions) {
+        if (order_.discards) {
+            for (Orphan* one : orphans) {
+                one->note = one->state == State::kOpen
+                                ? "an operator discarded it"
+                                : "an operator abandoned its repair, which may have been written";
+                one->state = State::kDiscarded;
             }
         }
         if (order_.discards || rule_ == directory::OrphanRule::kReview) {
             co_return Result<void>();
         }
-        if (model::is_hidden(some.front().key)) {  // It cannot be read, and gets no repair.
+        const auto keys = by_key(orphans);
+        auto next = keys.begin();
+        CO_TRY(co_await in_parallel(
+            parts_.world, [&](std::size_t i) { return i < keys.size(); },
+            [&](std::size_t /*i*/) {
+                const auto& [key, its] = *next++;
+                return decide_on_key(its, in_transactions.contains(key));
+            }));
+        open_all_or_none(orphans);
+        // Release 1.0 would finish such a repair key by key, each under the one id. All but the
+        // first would get its answer, and write nothing.
+        if (keys.size() > 1 &&
+            parts_.directory.state().cluster().feature_level < model::kFeatureLevel2) {
+            withdraw_repairs(orphans,
+                             "a lost request wrote several keys; resolve it again when "
+                             "all nodes are upgraded");
+        }
+        const model::ProposalId id = CO_TRY(new_id());
+        for (Orphan* one : orphans) {
+            if (one->state == State::kResolving) {
+                one->repair.id = id;
+                one->repair.branch = branch_to_repair(one->slot);
+            }
+        }
+        co_return Result<void>();
+    }
+
+    Task<Result<void>> decide_on_key(const std::vector<Orphan*>& orphans, bool is_in_transaction) {
+        const Orphan& first = *orphans.front();
+        if (model::is_hidden(first.key)) {  // It cannot be read, and gets no repair.
             decide(rule_, false, {.has_other_type = true}, orphans);
             co_return Result<void>();
         }
-        std::vector<model::Op> get{{some.front().key, model::Get{}}};
-        const base::GroupId branch = branch_to_repair(some.front().slot);
+        std::vector<model::Op> get{{first.key, model::Get{}}};
         auto reply = CO_TRY(co_await parts_.coordinator.execute(
-            {.context = context(branch), .ops = std::move(get)}));
+            {.context = context(branch_to_repair(first.slot)), .ops = std::move(get)}));
         auto* value = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
-        Present present{
-            .value = value != nullptr ? std::move(*value) : std::nullopt,
-            .version = reply.answers.front().version,
-            .has_other_type = value == nullptr && rule_ != directory::OrphanRule::kSaga};
-        present.has_lost_transaction = std::ranges::any_of(
-            key.open, [](const Orphan& one) { return one.part != Part::kNone; });
-        if (const auto known = key.restored.find(present.version.hlc);
-            present.value && known != key.restored.end()) {
+        Present present{.value = value != nullptr ? std::move(*value) : std::nullopt,
+                        .version = reply.answers.front().version,
+                        .has_other_type = value == nullptr && rule_ != directory::OrphanRule::kSaga,
+                        .has_lost_transaction = is_in_transaction};
+        if (const auto known = restored_.find({first.key, present.version.hlc});
+            present.value && known != restored_.end()) {
             present.restored = known->second;
         }
         decide(rule_, order_.rule && !order_.id.empty(), present, orphans);
-        const model::ProposalId id = CO_TRY(new_id());
-        for (Listed& one : some) {
-            if (one.state == State::kResolving && rule_ == directory::OrphanRule::kSaga) {
-                CO_TRY(co_await begin_saga(one));
-            }
-            if (one.state == State::kResolving) {
-                one.repair.id = id;
-                one.repair.branch = branch;
+        for (Orphan* one : orphans) {
+            if (one->state == State::kResolving && rule_ == directory::OrphanRule::kSaga) {
+                CO_TRY(co_await begin_saga(*one));
             }
         }
         co_return Result<void>();
@@ -229,28 +347,40 @@ private:
             partition::kRepairIncarnation, TRY(parts_.clock.stamp_now()).word};
     }
 
-    Task<Result<model::Reply>> send_repair(const Orphan& any, std::span<const Listed> some) {
+    // Adds the write of one key to its repair.
+    Task<Result<void>> add_write(model::Request& request, const std::vector<Orphan*>& orphans) {
+        const Orphan& any = *orphans.front();
         CHECK(any.state == State::kResolving);
+        CHECK(any.repair.id == request.id, "the orphans of a step share one repair");
         const Repair& repair = any.repair;
         model::Op op{any.key, model::Remove{}};
         if (repair.kind == Kind::kSet) {
-            const auto source = std::ranges::find(some, repair.source,
-                                                  [](const Orphan& one) { return one.write.at; });
-            if (source == some.end()) {
+            const auto source = std::ranges::find(orphans, repair.source,
+                                                  [](const Orphan* one) { return one->write.at; });
+            if (source == orphans.end()) {
                 co_return base::fail(Errc::kRetry, "the orphan is being resolved with a later one");
             }
-            base::Bytes value = CO_TRY(co_await list_.whole_value(*source));
+            base::Bytes value = CO_TRY(co_await list_.whole_value(**source));
             op.action = model::Set{.value = std::move(value), .lifetime = repair.lifetime};
         } else if (repair.kind == Kind::kExpire) {
             op.action = model::Expire{.lifetime = repair.lifetime};
         }
-        model::Request request{.context = context(repair.branch), .id = repair.id};
         if (repair.kind == Kind::kIncrement) {
             op.action = model::Increment{repair.by};
         } else {
             request.watched.push_back({any.key, repair.watched});
         }
         request.ops.push_back(std::move(op));
+        co_return Result<void>();
+    }
+
+    // The reply has an answer for each key, in the order of the keys.
+    Task<Result<model::Reply>> send_repair(std::span<Orphan* const> orphans) {
+        const Repair& repair = orphans.front()->repair;
+        model::Request request{.context = context(repair.branch), .id = repair.id};
+        for (const auto& [key, its] : by_key(orphans)) {
+            CO_TRY(co_await add_write(request, its));
+        }
         if (MUTANT(orphans_repair_under_a_new_id)) {
             request.id = CO_TRY(new_id());
         }
@@ -260,31 +390,40 @@ private:
         auto reply = co_await parts_.coordinator.execute(std::move(request));
         if (!reply && reply.error().code == Errc::kOrphaned) {
             // The repair was written, and lost in another failover. It is now an orphan itself.
-            co_return model::Reply{.answers = {model::OpReply()}};
+            co_return model::Reply();
         }
         co_return reply;
     }
 
-    Task<Result<void>> finish(std::span<Listed> some, Key& key) {
-        const auto any = std::ranges::find(some, State::kResolving, &Orphan::state);
-        if (any != some.end()) {
-            const model::Reply reply = CO_TRY(co_await send_repair(*any, some));
-            const bool failed = reply.watched_changed ||
-                                std::holds_alternative<base::Error>(reply.answers.front().answer);
-            for (Listed& one : some) {
-                if (one.state == State::kResolving) {
-                    one.state = failed ? State::kOpen : State::kApplied;
-                    one.note = failed ? "the key changed while it was being resolved" : one.note;
-                    one.repaired_at = reply.at;
-                }
+    static void note_outcome(std::span<Orphan* const> orphans, const model::Reply& reply) {
+        const auto keys = by_key(orphans);
+        auto next = reply.answers.begin();
+        for (const auto& [key, its] : keys) {
+            const model::OpReply* const its_reply =
+                reply.answers.size() == keys.size() ? &*next++ : nullptr;
+            const bool failed =
+                reply.watched_changed ||
+                (its_reply != nullptr && std::holds_alternative<base::Error>(its_reply->answer));
+            for (Orphan* one : its) {
+                one->state = failed ? State::kOpen : State::kApplied;
+                one->note = failed ? "a key changed while it was being resolved" : one->note;
+                one->repaired_at = its_reply != nullptr ? its_reply->version.hlc : reply.at;
             }
+        }
+    }
+
+    Task<Result<void>> finish(std::span<Listed> some) {
+        std::vector<Orphan*> resolving = pointers_to(some);
+        std::erase_if(resolving, [](const Orphan* one) { return one->state != State::kResolving; });
+        if (!resolving.empty()) {
+            note_outcome(resolving, CO_TRY(co_await send_repair(resolving)));
             // The list's leader finishes every repair that it finds, and may come first. It has
             // sent the same request, so it has saved the same outcome.
             static_cast<void>(CO_TRY(co_await list_.save(some)));
         }
         for (const Listed& one : some) {
             CHECK(one.state != State::kResolving);
-            note_restored(one, key);
+            note_restored(one);
             ++(one.state == State::kApplied ? resolved_.applied
                : one.is_resolved()          ? resolved_.discarded
                                             : resolved_.open);
@@ -297,7 +436,10 @@ private:
     Order order_;
     directory::OrphanRule rule_;
     std::uint64_t changes_;
-    std::vector<Key> keys_;
+    std::set<base::Bytes> keys_;  // All of the list, if the order is for all orphans.
+    std::vector<Group> groups_;
+    // Maps a key and the stamp of its repair to the stamp of the orphan that was restored.
+    std::map<std::pair<base::Bytes, time::Hlc>, time::Hlc> restored_;
     Resolved resolved_;
 };
 

@@ -1,4 +1,5 @@
-// Resolves the orphans of one keyspace, key by key.
+// Resolves the orphans of one keyspace. Rules decide key by key, but the keys of one lost request
+// share their repair (together.h).
 //
 //     open ── decide() ──► resolving ── the repair is written ──► applied
 //      │ ▲                     │

@@ -144,7 +144,8 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
     if (!insists && std::ranges::any_of(orphans, &Orphan::unsure)) {
         return leave_open(
             orphans,
-            "a lost write to this key may have been retried at the new home, or had a fence");
+            "a lost write to this key may have been retried at the new home, had a fence, or is "
+            "part of a request that is too large for one repair");
     }
     if (rule == OrphanRule::kSaga) {
         return mark(orphans, State::kResolving, "a saga compensates it");

@@ -14,6 +14,7 @@
 #include "crdt/header.h"
 #include "crdt/types/sibling_values.h"
 #include "model/hidden.h"
+#include "orphans/together.h"
 #include "storage/version_walk.h"
 #include "time/skew_guard.h"
 
@@ -294,6 +295,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
     std::set<base::ByteView> replaced;
     auto increment = outcome.hints.increments.begin();
     const bool is_for_review = rests_on_hidden_keys(outcome);
+    const std::size_t first = found_.size();
     for (std::size_t place = 0; place < outcome.set.keys.size(); ++place) {
         const storage::KeyChange& change = outcome.set.keys[place];
         auto described = describe(change.name, change.effects, replaced.contains(change.name.key));
@@ -334,6 +336,11 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
                                     !outcome.hints.skips_standbys &&
                                     !may_have_lost(failovers_, orphan.write.at);
         add(std::move(orphan));
+    }
+    // No rule may apply a request that is too large for one repair.
+    const std::vector<Orphan*> its = pointers_to(std::span(found_).subspan(first));
+    if (part == Part::kNone && !its.empty() && count_of_step(its) < its.size()) {
+        std::ranges::for_each(its, [](Orphan* one) { one->unsure = true; });
     }
 }
 

@@ -145,11 +145,11 @@ private:
         // which it may need this branch as its standby.
         std::vector<partition::Fate> fates;
         if (!makes_cut(parts_, branch_, loss_)) {
-            const auto asked_end =
-                std::partition(found.begin(), found.end(),
-                               [](const Orphan& one) { return !one.is_of_an_owner(); });
-            fates =
-                CO_TRY(co_await ask_fates(parts_, keyspace_, std::span(found.begin(), asked_end)));
+            std::vector<Orphan> of_owners;
+            std::ranges::copy_if(found, std::back_inserter(of_owners), &Orphan::is_of_an_owner);
+            std::erase_if(found, std::mem_fn(&Orphan::is_of_an_owner));
+            fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+            std::ranges::move(of_owners, std::back_inserter(found));
         }
         fates.resize(found.size(), partition::Fate::kLost);
         std::vector<Orphan> lost;

@@ -57,9 +57,7 @@ std::string retried_after_the_listing() {
 }
 
 // Attempts overlap, and each is cancelled at a different step, as by a crash.
-std::string resolved_with_interruptions() {
-    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
-    lose_five(shop);
+void resolve_with_interruptions(SplitBrain& shop) {
     shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
         const orphans::Parts parts = node::orphan_parts(clerk.node);
         const auto lists = orphans::List::all(parts);
@@ -77,7 +75,19 @@ std::string resolved_with_interruptions() {
         }
         co_await all.join();
     });
+}
+
+std::string resolved_with_interruptions() {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+    lose_five(shop);
+    resolve_with_interruptions(shop);
     return ending_of(shop, Split::kSettled + 6s);
+}
+
+void lose_request(SplitBrain& shop, const std::vector<model::Op>& ops) {
+    shop.act(Split::kSplit, Split::kOldHome, [ops](Shopper one) -> Task<void> {
+        EXPECT_TRUE(co_await one.node.coordinator.execute({.context = one.context(), .ops = ops}));
+    });
 }
 
 TEST(Orphans, ARetriedRequestIsNoOrphan) {
@@ -112,6 +122,84 @@ TEST(Orphans, AnOperatorHearsTheOutcomeWhoeverFinishes) {
         }
     });
     shop.play();
+}
+
+TEST(Orphans, NoReadSeesHalfOfARestoredRequest) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    static constexpr int kKeys = 40;  // More than are resolved side by side.
+    std::vector<model::Op> writes;
+    std::vector<model::Op> reads;
+    for (int i = 0; i < kKeys; ++i) {
+        writes.push_back({std::to_string(i), model::Set{.value = std::string(2000, 'x')}});
+        reads.push_back({std::to_string(i), model::Get()});
+    }
+    lose_request(shop, writes);
+    std::ptrdiff_t restored = 0;
+    shop.act(Split::kReturns, Split::kNewHome, [&](Shopper one) -> Task<void> {
+        const auto is_there = [](const model::OpReply& read) {
+            return std::get<model::MaybeBytes>(read.answer).has_value();
+        };
+        for (; restored == 0; co_await one.node.world.sleep_for(10ms)) {
+            const auto read =
+                co_await one.node.coordinator.execute({.context = one.context(), .ops = reads});
+            restored = read ? std::ranges::count_if(read->answers, is_there) : 0;
+        }
+    });
+    shop.play();
+    EXPECT_EQ(restored, kKeys);
+}
+
+TEST(Orphans, ARequestStaysOpenWhileOneOfItsKeysDoes) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    lose_request(shop, {{"a", model::Set{.value = "lost"}}, {"n", model::Increment{5}}});
+    shop.expect(Split::kTakenOver, Split::kNewHome, {"a", model::Set{.value = "new"}}, "ok");
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const auto all = (co_await orphans::list_all(node::orphan_parts(clerk.node))).value();
+        EXPECT_TRUE(all.at(1).note.ends_with("first resolve the open orphan " + all.at(0).id()));
+        const std::string said = co_await clerk.resolve(R"({"id":")" + all.at(1).id() + "\"}");
+        EXPECT_TRUE(said.contains(R"("open":2)")) << said;
+        EXPECT_EQ(co_await clerk.get("n"), "nil");
+        co_await clerk.resolve(R"({"rule":"discard","id":")" + all.at(0).id() + "\"}");
+    });
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | discarded; 5 applied");
+}
+
+TEST(Orphans, ARequestThatIsTooLargeForOneRepairStaysOpen) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    const model::Set large{.value = std::string(2 << 20, 'x')};
+    lose_request(shop, {{"a", large}, {"b", large}});
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "state", "retried"}),
+                  "a open maybe; b open maybe");
+    });
+    shop.play();
+}
+
+// The counter ties all requests together, and they are too many for one repair.
+TEST(OrphansLong, ManyTiedRequestsAreRepairedInSteps) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    for (int request = 0; request < 8; ++request) {
+        std::vector<model::Op> ops{{"n", model::Increment{1}}};
+        for (int i = 0; i < 400; ++i) {
+            ops.push_back({fmt::format("{}:{}", request, i), model::Set{.value = "x"}});
+        }
+        lose_request(shop, ops);
+    }
+    shop.act(Split::kSettled + 10s, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const auto all = (co_await orphans::list_all(node::orphan_parts(clerk.node))).value();
+        EXPECT_EQ(std::ranges::count(all, orphans::State::kApplied, &orphans::Orphan::state), 3208);
+        EXPECT_EQ(co_await clerk.get("n"), "8");
+        EXPECT_EQ(co_await clerk.get("7:399"), "x");
+    });
+    shop.play();
+}
+
+TEST(OrphansLong, InterruptedResolutionsWriteEachKeyOfARequestOnce) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+    lose_request(shop, {{"m", model::Increment{2}}, {"n", model::Increment{5}}});
+    resolve_with_interruptions(shop);
+    shop.expect(Split::kSettled + 6s, Split::kThird, {"m", model::Get()}, "2");
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 6s), "5 | 2 applied; 5 applied");
 }
 
 TEST(Orphans, ASagaCompensatesALostWriteOnce) {
