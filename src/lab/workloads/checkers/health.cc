@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kHealthLiesAfter = 15s;
+constexpr time::Duration kHealthEvery = 500ms;
 constexpr std::string_view kStampsAhead = "A wrong clock has left stamps ahead";
 
 admin::Verdict verdict_of(const node::Running& running) {
@@ -71,14 +72,22 @@ private:
         });
     }
 
-    // Writes key after key, each until it succeeds, and reads this node's status meanwhile.
+    // The failures of one client since its last successful write.
+    struct Outage {
+        std::string last_error;
+        time::Duration called_healthy{};
+    };
+
+    // Writes key after key, each until it succeeds.
     Task<void> watch(node::Running& running, std::string_view name, time::Duration until) {
         World& world = running.world;
-        time::Duration truthful_at = bed_.now();
-        for (std::uint64_t key = 0; bed_.now() <= until; co_await world.sleep_for(500ms)) {
+        std::optional<Outage> outage;
+        world::Scope judging(world.scheduler());
+        judging.spawn("status", judge_status(running, name, outage));
+        for (std::uint64_t key = 0; bed_.now() <= until; co_await world.sleep_for(kHealthEvery)) {
             const auto keyspace = running.directory.state().keyspace_named(name);
             if (!keyspace) {
-                truthful_at = bed_.now();
+                outage.reset();
                 continue;
             }
             const auto written = co_await running.coordinator.execute(
@@ -88,12 +97,24 @@ private:
             key += written ? 1 : 0;
             // Bad weather can keep any write from finishing in time, with every node up.
             const bool is_calm = is_calm_run(run_) || bed_.planet.nemesis().healed();
-            if (written || !is_calm || !verdict_of(running).healthy) {
-                truthful_at = bed_.now();
-            } else if (bed_.now() - truthful_at > kHealthLiesAfter) {
+            if (written || !is_calm) {
+                outage.reset();
+            } else {
+                (outage ? *outage : outage.emplace()).last_error = written.error().detail;
+            }
+        }
+    }
+
+    // Adds up how long status is healthy during an outage. It has its own pace: a look after each
+    // failed write could fall into every gap of a row of short crashes.
+    Task<void> judge_status(const node::Running& running, std::string_view name,
+                            std::optional<Outage>& outage) {
+        for (;; co_await running.world.sleep_for(kHealthEvery)) {
+            if (outage && verdict_of(running).healthy &&
+                (outage->called_healthy += kHealthEvery) > kHealthLiesAfter) {
                 bed_.violate(
                     fmt::format("node {} reports healthy, but its clients cannot write to {}: {}",
-                                world.node(), name, written.error().detail));
+                                running.world.node(), name, outage->last_error));
             }
         }
     }
