@@ -217,7 +217,8 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
     if (!is_drained && !options.yes) {
         co_return base::fail(
             base::Errc::kInvalid,
-            fmt::format("{} is {}, and may have writes that others lack; --yes gives those up",
+            fmt::format("{} is {}, and may have writes that others lack; --yes gives those up, "
+                        "and keys that it has renewed but that have expired elsewhere",
                         scope.region, is_silent ? "silent" : "paused now"));
     }
     regions.pop_back();
