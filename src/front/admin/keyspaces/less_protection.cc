@@ -81,7 +81,8 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
     if (keyspace.has_active()) {
         return fmt::format(
             "'{}' would lose its copy in {}, with every write that has not reached a remaining "
-            "region; `distkv region drop` drains it first",
+            "region, and every renewal that has reached them too late; `distkv region drop` drains "
+            "it first",
             keyspace.name, left);
     }
     return "'" + keyspace.name + "' would lose its copy in " + left +
