@@ -217,7 +217,7 @@ private:
                 std::span(group.open).subspan(done, count_of_step(std::span(open).subspan(done)));
             done += some.size();
             const std::vector<Listed> before(some.begin(), some.end());
-            CO_TRY(co_await decide_on(pointers_to(some), in_transactions));
+            CO_TRY(co_await decide_on(std::span(open).first(done), some.size(), in_transactions));
             if (!std::ranges::equal(before, some, std::equal_to<Orphan>())) {
                 const bool saved = CO_TRY(co_await list_.save(some));
                 if (!saved) {
@@ -244,8 +244,11 @@ private:
         return first && state.find(*first)->is_active ? *first : base::GroupId{};
     }
 
-    Task<Result<void>> decide_on(std::vector<Orphan*> orphans,
+    // Decides on the last `count` orphans. Their writes rest on the earlier ones, so they stay open
+    // if one of those has.
+    Task<Result<void>> decide_on(std::span<Orphan* const> so_far, std::size_t count,
                                  const std::set<base::ByteView>& in_transactions) {
+        const std::span<Orphan* const> orphans = so_far.last(count);
         if (order_.discards) {
             for (Orphan* one : orphans) {
                 one->note = one->state == State::kOpen
@@ -265,7 +268,7 @@ private:
                 const auto& [key, its] = *next++;
                 return decide_on_key(its, in_transactions.contains(key));
             }));
-        open_all_or_none(orphans);
+        open_all_or_none(so_far);
         // Release 1.0 would finish such a repair key by key, each under the one id. All but the
         // first would get its answer, and write nothing.
         if (keys.size() > 1 &&

@@ -48,8 +48,8 @@ void open_all_or_none(std::span<Orphan* const> orphans) {
     const auto open = std::ranges::find(orphans, State::kOpen, &Orphan::state);
     if (open != orphans.end()) {
         withdraw_repairs(orphans,
-                         "a lost request wrote several keys, and a rule could apply half "
-                         "of it; first resolve the open orphan " +
+                         "a rule could apply half of what lost requests wrote together; "
+                         "first resolve the open orphan " +
                              (*open)->id());
     }
 }

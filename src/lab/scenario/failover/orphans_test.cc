@@ -176,7 +176,7 @@ TEST(Orphans, ARequestThatIsTooLargeForOneRepairStaysOpen) {
 }
 
 // The counter ties all requests together, and they are too many for one repair.
-TEST(OrphansLong, ManyTiedRequestsAreRepairedInSteps) {
+TEST(OrphansLong, ManyTiedRequestsAreRepairedInOrder) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
     for (int request = 0; request < 8; ++request) {
         std::vector<model::Op> ops{{"n", model::Increment{1}}};
@@ -185,9 +185,16 @@ TEST(OrphansLong, ManyTiedRequestsAreRepairedInSteps) {
         }
         lose_request(shop, ops);
     }
+    shop.expect(Split::kTakenOver, Split::kNewHome, {"0:0", model::Set{.value = "new"}}, "ok");
     shop.act(Split::kSettled + 10s, Split::kThird, [](Shopper clerk) -> Task<void> {
-        const auto all = (co_await orphans::list_all(node::orphan_parts(clerk.node))).value();
-        EXPECT_EQ(std::ranges::count(all, orphans::State::kApplied, &orphans::Orphan::state), 3208);
+        const orphans::Parts parts = node::orphan_parts(clerk.node);
+        auto all = (co_await orphans::list_all(parts)).value();
+        EXPECT_EQ(std::ranges::count(all, orphans::State::kOpen, &orphans::Orphan::state), 3208);
+        const std::string id = std::ranges::find(all, "0:0", &orphans::Orphan::key)->id();
+        co_await clerk.resolve(R"({"rule":"discard","id":")" + id + "\"}");
+        co_await parts.world.sleep_for(10s);
+        all = (co_await orphans::list_all(parts)).value();
+        EXPECT_EQ(std::ranges::count(all, orphans::State::kApplied, &orphans::Orphan::state), 3207);
         EXPECT_EQ(co_await clerk.get("n"), "8");
         EXPECT_EQ(co_await clerk.get("7:399"), "x");
     });
