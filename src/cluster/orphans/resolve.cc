@@ -45,31 +45,6 @@ Task<Result<void>> in_parallel(world::World& world, auto goes_on, auto work) {
     co_return outcome;
 }
 
-// Joins keys into sets. The least key of a set stands for it.
-class KeySets {
-public:
-    void join(const base::Bytes& one, const base::Bytes& other) {
-        const auto [least, greater] = std::minmax({least_with(one), least_with(other)});
-        if (least != greater) {
-            lesser_[greater] = least;
-        }
-    }
-
-    base::Bytes least_with(const base::Bytes& key) {
-        base::Bytes least = key;
-        for (auto at = lesser_.find(least); at != lesser_.end(); at = lesser_.find(least)) {
-            least = at->second;
-        }
-        for (auto at = lesser_.find(key); at != lesser_.end();) {  // Shortens the next search.
-            at = lesser_.find(std::exchange(at->second, least));
-        }
-        return least;
-    }
-
-private:
-    std::map<base::Bytes, base::Bytes> lesser_;
-};
-
 std::map<base::ByteView, std::vector<Orphan*>> by_key(std::span<Orphan* const> orphans) {
     std::map<base::ByteView, std::vector<Orphan*>> keys;
     for (Orphan* one : orphans) {
@@ -91,11 +66,12 @@ public:
         sort_into_groups(CO_TRY(co_await read_chosen()));
         const std::size_t from = std::min<std::size_t>(order_.from, groups_.size());
         std::size_t next = from;
+        const time::MonoTime until =
+            order_.lasts ? parts_.world.mono_now() + *order_.lasts : time::MonoTime::max();
         CO_TRY(co_await in_parallel(
             parts_.world,
             [&](std::size_t i) {
-                return from + i < groups_.size() &&
-                       (i < kKeysAtOnce || parts_.world.mono_now() < order_.until);
+                return from + i < groups_.size() && parts_.world.mono_now() < until;
             },
             [&](std::size_t /*i*/) { return resolve_group(groups_[next++]); }));
         resolved_.next = next < groups_.size() ? std::optional(next) : std::nullopt;
@@ -115,7 +91,8 @@ private:
         std::vector<Listed> before;
         for (int reads = 0; reads < kListReadsMax; ++reads) {
             std::vector<Listed> now = CO_TRY(co_await list_.read());
-            if (std::ranges::equal(before, now, std::equal_to<Orphan>())) {
+            if (std::ranges::all_of(now, &Orphan::is_resolved) ||
+                std::ranges::equal(before, now, std::equal_to<Orphan>())) {
                 co_return now;
             }
             before = std::move(now);
@@ -137,7 +114,7 @@ private:
     Task<Result<std::vector<Listed>>> read_chosen() {
         std::vector<Listed> chosen = CO_TRY(co_await read_unchanged());
         for (const Listed& one : chosen) {
-            note_restored(one);
+            repaired_.add(one);
             keys_.insert(one.key);
         }
         if (!order_.id.empty()) {
@@ -192,12 +169,6 @@ private:
         }
         for (auto& [key, group] : groups) {
             groups_.push_back(std::move(group));
-        }
-    }
-
-    void note_restored(const Orphan& one) {
-        if (one.state == State::kApplied && one.repair.kind != Kind::kIncrement) {
-            restored_[{one.key, one.repaired_at}] = one.repair.source;
         }
     }
 
@@ -268,14 +239,17 @@ private:
                 const auto& [key, its] = *next++;
                 return decide_on_key(its, in_transactions.contains(key));
             }));
-        open_all_or_none(so_far);
+        if (rule_ == directory::OrphanRule::kSaga) {
+            co_return Result<void>();  // Each orphan has its own saga, and none has a repair.
+        }
+        keep_together(so_far.first(so_far.size() - count), orphans);
         // Release 1.0 would finish such a repair key by key, each under the one id. All but the
         // first would get its answer, and write nothing.
-        if (keys.size() > 1 &&
+        if (keys.size() > 1 && std::ranges::count(orphans, State::kResolving, &Orphan::state) > 0 &&
             parts_.directory.state().cluster().feature_level < model::kFeatureLevel2) {
-            withdraw_repairs(orphans,
-                             "a lost request wrote several keys; resolve it again when "
-                             "all nodes are upgraded");
+            reopen(orphans,
+                   "a lost request wrote several keys; resolve it again when all nodes "
+                   "are upgraded");
         }
         const model::ProposalId id = CO_TRY(new_id());
         for (Orphan* one : orphans) {
@@ -293,6 +267,14 @@ private:
             decide(rule_, false, {.has_other_type = true}, orphans);
             co_return Result<void>();
         }
+        if (parts_.directory.state().holder_of(list_.keyspace(), first.key) != list_.keyspace()) {
+            for (Orphan* one : orphans) {
+                one->note =
+                    "a child keyspace has taken this key's prefix since; repair the key "
+                    "by hand, then discard this entry";
+            }
+            co_return Result<void>();
+        }
         std::vector<model::Op> get{{first.key, model::Get{}}};
         auto reply = CO_TRY(co_await parts_.coordinator.execute(
             {.context = context(branch_to_repair(first.slot)), .ops = std::move(get)}));
@@ -301,10 +283,7 @@ private:
                         .version = reply.answers.front().version,
                         .has_other_type = value == nullptr && rule_ != directory::OrphanRule::kSaga,
                         .has_lost_transaction = is_in_transaction};
-        if (const auto known = restored_.find({first.key, present.version.hlc});
-            present.value && known != restored_.end()) {
-            present.restored = known->second;
-        }
+        repaired_.explain(first, present);
         decide(rule_, order_.rule && !order_.id.empty(), present, orphans);
         for (Orphan* one : orphans) {
             if (one->state == State::kResolving && rule_ == directory::OrphanRule::kSaga) {
@@ -426,7 +405,7 @@ private:
         }
         for (const Listed& one : some) {
             CHECK(one.state != State::kResolving);
-            note_restored(one);
+            repaired_.add(one);
             ++(one.state == State::kApplied ? resolved_.applied
                : one.is_resolved()          ? resolved_.discarded
                                             : resolved_.open);
@@ -441,8 +420,7 @@ private:
     std::uint64_t changes_;
     std::set<base::Bytes> keys_;  // All of the list, if the order is for all orphans.
     std::vector<Group> groups_;
-    // Maps a key and the stamp of its repair to the stamp of the orphan that was restored.
-    std::map<std::pair<base::Bytes, time::Hlc>, time::Hlc> restored_;
+    Repaired repaired_;
     Resolved resolved_;
 };
 

@@ -19,9 +19,10 @@ namespace distkv::orphans {
 struct Order {
     std::optional<directory::OrphanRule> rule = {};  // nullopt: the keyspace's rule.
     bool discards = false;
-    std::string id = {};                           // Empty: all orphans.
-    std::uint64_t from = 0;                        // The number of keys to skip.
-    time::MonoTime until = time::MonoTime::max();  // After this, it begins no more keys.
+    std::string id = {};     // Empty: all orphans.
+    std::uint64_t from = 0;  // The number of keys to skip.
+    // It begins no more keys after this long. Reading the list does not count.
+    std::optional<time::Duration> lasts = {};
 };
 
 // Counts the chosen orphans that were unresolved before.

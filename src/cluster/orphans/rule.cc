@@ -114,6 +114,34 @@ void settle_conflict(OrphanRule rule, const Present& present, const Orphans& orp
 
 }  // namespace
 
+void Repaired::add(const Orphan& orphan) {
+    if (orphan.state != State::kApplied) {
+        return;
+    }
+    const Repair& repair = orphan.repair;
+    Written written{.source = orphan.write.at, .count = orphan.value};
+    if (repair.kind != Kind::kIncrement) {
+        const auto found = versions_.find({orphan.key, repair.watched.hlc});
+        const Written before = found == versions_.end() || found->second.count
+                                   ? Written{{}, repair.watched.hlc <= orphan.write.cutoff}
+                                   : found->second;
+        written = {repair.kind == Kind::kExpire ? before.source : repair.source,
+                   before.is_as_at_old_home};
+    }
+    versions_[{orphan.key, orphan.repaired_at}] = std::move(written);
+}
+
+void Repaired::explain(const Orphan& first, Present& present) const {
+    const auto found = versions_.find({first.key, present.version.hlc});
+    if (!present.value || found == versions_.end()) {
+        return;
+    }
+    const auto& [source, is_as_at_old_home, count] = found->second;
+    present.restored = count ? std::nullopt : std::optional(source);
+    present.is_as_at_old_home =
+        source < first.write.at && (count ? count == present.value : is_as_at_old_home);
+}
+
 void decide(OrphanRule rule, bool insists, const Present& present, Orphans orphans) {
     if (rule == OrphanRule::kReview) {
         return;
@@ -154,16 +182,17 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
     if (!present.value && first.key_existed && !insists && last_of(orphans).kind != Kind::kDelete) {
         return leave_open(orphans, "the key has been deleted or has expired since");
     }
+    if (present.restored > orphans.back()->write.at) {
+        return mark(orphans, State::kDiscarded, "a later lost write to the key is restored");
+    }
     const auto adds = [](const Orphan* one) {
         return one->kind == Kind::kIncrement && one->has_request() && !one->value.empty();
     };
     if (rule == OrphanRule::kSum && std::ranges::all_of(orphans, adds)) {
         return add_up(present, orphans);
     }
-    if (present.restored > orphans.back()->write.at) {
-        return mark(orphans, State::kDiscarded, "a later lost write to the key is restored");
-    }
     const bool is_untouched = present.version.hlc <= first.write.cutoff ||
+                              present.is_as_at_old_home ||
                               (present.restored && rule != OrphanRule::kMinimum);
     return is_untouched ? restore(present, orphans) : settle_conflict(rule, present, orphans);
 }

@@ -79,6 +79,8 @@ TEST(Rule, ARepairCountsAsTheWriteThatItRestored) {
     EXPECT_EQ(decided(kNewest, now, {lost(Kind::kSet, "b")}), "set b");
     now.restored = time::Hlc{25};
     EXPECT_EQ(decided(kFirstWrite, now, {lost(Kind::kSet, "b")}), "discard");
+    now.value = "9";
+    EXPECT_EQ(decided(kSum, now, {lost(Kind::kIncrement, "4", 3)}), "discard");
 }
 
 TEST(Rule, NoneTouchesAKeyOfALostTransaction) {

@@ -15,6 +15,24 @@ constexpr std::size_t kListEntryBytesMax = 2048;  // Without its key.
 
 }  // namespace
 
+void KeySets::join(const base::Bytes& one, const base::Bytes& other) {
+    const auto [least, greater] = std::minmax({least_with(one), least_with(other)});
+    if (least != greater) {
+        lesser_[greater] = least;
+    }
+}
+
+base::Bytes KeySets::least_with(const base::Bytes& key) {
+    base::Bytes least = key;
+    for (auto at = lesser_.find(least); at != lesser_.end(); at = lesser_.find(least)) {
+        least = at->second;
+    }
+    for (auto at = lesser_.find(key); at != lesser_.end();) {  // Shortens the next search.
+        at = lesser_.find(std::exchange(at->second, least));
+    }
+    return least;
+}
+
 bool are_of_one_request(const Orphan& one, const Orphan& other) {
     return one.has_request() && one.part == Part::kNone && one.write.request == other.write.request;
 }
@@ -44,19 +62,30 @@ std::size_t count_of_step(std::span<Orphan* const> orphans) {
     return orphans.size();
 }
 
-void open_all_or_none(std::span<Orphan* const> orphans) {
-    const auto open = std::ranges::find(orphans, State::kOpen, &Orphan::state);
-    if (open != orphans.end()) {
-        withdraw_repairs(orphans,
-                         "a rule could apply half of what lost requests wrote together; "
-                         "first resolve the open orphan " +
-                             (*open)->id());
+void keep_together(std::span<Orphan* const> earlier, std::span<Orphan* const> step) {
+    for (const std::span<Orphan* const> some : {earlier, step}) {
+        if (const auto open = std::ranges::find(some, State::kOpen, &Orphan::state);
+            open != some.end()) {
+            return reopen(step,
+                          "a rule could apply half of what lost requests wrote together; "
+                          "first resolve the open orphan " +
+                              (*open)->id());
+        }
+    }
+    const auto torn = std::ranges::adjacent_find(step, [](const Orphan* one, const Orphan* next) {
+        return are_of_one_request(*one, *next) && one->state != next->state;
+    });
+    if (torn != step.end()) {
+        const Orphan& discarded = *(torn[0]->state == State::kDiscarded ? torn[0] : torn[1]);
+        reopen(step, "the rule would apply only half of a lost request; first resolve the orphan " +
+                         discarded.id() + ", which it would discard");
     }
 }
 
-void withdraw_repairs(std::span<Orphan* const> orphans, const std::string& why) {
+void reopen(std::span<Orphan* const> orphans, const std::string& why) {
     for (Orphan* one : orphans) {
-        if (one->state == State::kResolving) {
+        if (one->state == State::kResolving ||
+            (one->state == State::kDiscarded && !one->never_acknowledged)) {
             one->state = State::kOpen;
             one->note = why;
             one->repair = {};

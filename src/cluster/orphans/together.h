@@ -6,6 +6,7 @@
 // as one request. So those stay together too.
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,6 +24,16 @@ std::vector<Orphan*> pointers_to(auto&& orphans) {
     return all;
 }
 
+// Joins keys into sets. The least key of a set stands for it.
+class KeySets {
+public:
+    void join(const base::Bytes& one, const base::Bytes& other);
+    base::Bytes least_with(const base::Bytes& key);
+
+private:
+    std::map<base::Bytes, base::Bytes> lesser_;
+};
+
 // Whether one request to one partition made both. No rule applies to the parts of a transaction.
 bool are_of_one_request(const Orphan& one, const Orphan& other);
 
@@ -30,10 +41,11 @@ bool are_of_one_request(const Orphan& one, const Orphan& other);
 // may take. That is at least one. It divides a request only if that is too large by itself.
 std::size_t count_of_step(std::span<Orphan* const> orphans);
 
-// If any of the orphans is open, opens those again that a rule has chosen for a repair.
-void open_all_or_none(std::span<Orphan* const> orphans);
+// Call it when a rule has decided each key of a step. Unless the rule applies each request wholly or
+// not at all, and no earlier orphan that is tied to them is open, the orphans are all open again.
+void keep_together(std::span<Orphan* const> earlier, std::span<Orphan* const> step);
 
-// Withdraws the repairs that a rule has chosen for these orphans.
-void withdraw_repairs(std::span<Orphan* const> orphans, const std::string& why);
+// Undoes what a rule has decided, except to discard what was never acknowledged.
+void reopen(std::span<Orphan* const> orphans, const std::string& why);
 
 }  // namespace distkv::orphans

@@ -166,7 +166,7 @@ Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveO
     // It writes whatever keys were lost.
     CO_TRY(call.authorize(ResolveOrphans(request).fields(), access::KeyUse::kReadWrite));
     orphans::Order order = CO_TRY(order_for(request));
-    order.until = parts.world.mono_now() + kResolveFor;
+    order.lasts = kResolveFor;
     const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
     orphans::Resolved done;
     const auto has_found = [&done] { return done.applied + done.discarded + done.open > 0; };

@@ -164,6 +164,29 @@ TEST(Orphans, ARequestStaysOpenWhileOneOfItsKeysDoes) {
     EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | discarded; 5 applied");
 }
 
+// To restore the one account and discard the write to the other would destroy money.
+TEST(Orphans, ARuleDoesNotDiscardHalfOfARequest) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
+    lose_request(shop, {{"n", model::Increment{-50}}, {"m", model::Increment{50}}});
+    shop.expect(Split::kTakenOver, Split::kNewHome, {"m", model::Increment{1}}, "1");
+    EXPECT_EQ(ending_of(shop), "nil | -50 open; 50 open");
+}
+
+// The large values make each request a step of its own.
+TEST(OrphansLong, ARuleKnowsItsOwnEarlierRepairs) {
+    const model::Set large{.value = std::string(2 << 20, 'x')};
+    const std::pair<OrphanRule, model::Action> cases[] = {
+        {OrphanRule::kMinimum, model::Increment{1}}, {OrphanRule::kSum, model::Set{.value = "3"}}};
+    for (const auto& [rule, last] : cases) {
+        SplitBrain shop(Acknowledge::kAsync, rule);
+        lose_request(shop, {{"n", model::Increment{1}}, {"a", large}});
+        lose_request(shop, {{"n", model::Increment{1}}, {"b", large}});
+        lose_request(shop, {{"n", last}, {"c", large}});
+        const std::string ending = ending_of(shop, Split::kSettled + 20s);
+        EXPECT_TRUE(ending.starts_with("3 |") && !ending.contains("open")) << ending;
+    }
+}
+
 TEST(Orphans, ARequestThatIsTooLargeForOneRepairStaysOpen) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
     const model::Set large{.value = std::string(2 << 20, 'x')};
