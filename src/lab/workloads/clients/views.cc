@@ -4,7 +4,7 @@
 //
 //  - After VIEW WAIT, the view has the session's event. It has counted no event twice.
 //  - INDEX shows the session's last rank, and no other.
-//  - A reader of the view never goes back, not even at a rebuild.
+//  - A reader of the view never goes back, not even at a rebuild, unless it has heard LOST.
 //  - At the end, both equal their source. That holds after a failover with loss too.
 #include "admin/api/views.h"
 
@@ -115,6 +115,8 @@ private:
                     stale_.push_back(fmt::format("a reader of a view went back to {}", total));
                 }
                 count("totals of a view read");
+            } else if (reply.error().detail.starts_with("LOST ")) {
+                seen = 0;  // A view can fail over with loss even if its source has lost nothing.
             }
         }
     }
