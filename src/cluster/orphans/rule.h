@@ -22,8 +22,8 @@ struct Present {
     bool has_lost_transaction = false;
 };
 
-// Knows which versions of keys repairs have written. Many orphans of a key take several repairs, and
-// a rule must not mistake an earlier one for a write of the new home.
+// Knows which versions of keys repairs have written. Many orphans of a key take several repairs,
+// and a rule must not mistake an earlier one for a write of the new home.
 class Repaired {
 public:
     // Takes orphans in any state, oldest first.

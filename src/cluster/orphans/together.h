@@ -41,8 +41,8 @@ bool are_of_one_request(const Orphan& one, const Orphan& other);
 // may take. That is at least one. It divides a request only if that is too large by itself.
 std::size_t count_of_step(std::span<Orphan* const> orphans);
 
-// Call it when a rule has decided each key of a step. Unless the rule applies each request wholly or
-// not at all, and no earlier orphan that is tied to them is open, the orphans are all open again.
+// Call it when a rule has decided each key of a step. It opens the whole step again if the rule
+// would apply only a part of a request, or if an orphan of this step or an earlier one is open.
 void keep_together(std::span<Orphan* const> earlier, std::span<Orphan* const> step);
 
 // Undoes what a rule has decided, except to discard what was never acknowledged.
