@@ -12,6 +12,7 @@
 #include "commands/table.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
+#include "model/feature_level.h"
 #include "model/slot.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -85,9 +86,13 @@ struct Coordinator::Batch {
         for (std::size_t i = 0; i < part.places.size(); ++i) {
             request.ops[i] = ops[part.places[i].op];
         }
-        if (request.writes()) {
+        const bool is_write = request.writes();
+        if (is_write) {
             consistency::make_strong(request.context);
         }
+        request.is_pipeline =
+            is_write && request.ops.size() > 1 &&
+            owner.parts_.directory().cluster().feature_level >= model::kFeatureLevel2;
         if (part.route().is_active()) {
             owner.prepare_for_active(request.context, part.route());
         }

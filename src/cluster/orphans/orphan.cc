@@ -64,10 +64,16 @@ void fields(auto& f, base::Like<Orphan> auto& orphan) {
     if (auto& id = orphan.transaction; orphan.part != Part::kNone) {
         f(id.coordinator, id.incarnation, id.sequence);
     }
-    const auto is_active = [&] { return orphan.was_dropped || orphan.repair.branch.value > 0; };
-    if (f.goes_on(is_active())) {
+    const auto has_more = [&] {
+        return orphan.was_dropped || orphan.repair.branch.value > 0 || orphan.was_pipelined;
+    };
+    if (f.goes_on(has_more())) {
         f(orphan.was_dropped, orphan.repair.branch);
-        f.check(is_active(), "an orphan ends with empty fields");
+        if (f.goes_on(orphan.was_pipelined)) {
+            f(orphan.was_pipelined);
+            f.check(orphan.was_pipelined, "an orphan ends with an empty field");
+        }
+        f.check(has_more(), "an orphan ends with empty fields");
     }
 }
 

@@ -5,6 +5,7 @@
 //     bytes   key, value, name of the client, note
 //     byte    part; unless it is 0, the transaction: varint coordinator, incarnation, sequence
 //     byte    only if one of the two is set: 1 was dropped, else 0; varint branch of the repair
+//     byte    only if it was part of a pipeline: 1. The line above is then there too.
 #pragma once
 
 #include <cstdint>
@@ -69,6 +70,7 @@ struct Orphan {
     bool never_acknowledged = false;  // If false, it may have been acknowledged.
     bool unsure = false;              // See partition::Fate.
     bool was_dropped = false;         // Its region has left an active keyspace. No home judges it.
+    bool was_pipelined = false;       // It is independent of the other writes of its request.
     Part part = Part::kNone;
     partition::AttemptId transaction = {};
 

@@ -28,6 +28,10 @@ TEST(Orphan, KeepsItsBytesAndItsId) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_FALSE(decode_orphan(bytes.substr(0, size)).has_value());
     }
+    Orphan pipelined = orphan;
+    pipelined.was_pipelined = true;
+    EXPECT_EQ(encode(pipelined), bytes + "\0\0\1"s);
+    EXPECT_EQ(decode_orphan(encode(pipelined)).value(), pipelined);
     EXPECT_FALSE(decode_orphan("\1\7" + bytes.substr(2)).has_value());
 }
 

@@ -248,8 +248,8 @@ private:
         if (keys.size() > 1 && std::ranges::count(orphans, State::kResolving, &Orphan::state) > 0 &&
             parts_.directory.state().cluster().feature_level < model::kFeatureLevel2) {
             reopen(orphans,
-                   "a lost request wrote several keys; resolve it again when all nodes "
-                   "are upgraded");
+                   "a lost request wrote several keys; no rule applies to it until all nodes are "
+                   "upgraded");
         }
         const model::ProposalId id = CO_TRY(new_id());
         for (Orphan* one : orphans) {
@@ -429,6 +429,7 @@ private:
 std::uint64_t changes_of(const directory::State& state, model::KeyspaceId id) {
     const directory::Keyspace* const keyspace = state.find(id);
     std::uint64_t sum = keyspace == nullptr ? 0 : keyspace->policy_version;
+    sum += state.cluster().feature_level;
     for (const base::GroupId home : state.branches_in(id)) {
         sum += state.find(home)->epoch;
     }

@@ -37,7 +37,7 @@ struct Resolved {
 // brought back. After an error some keys may be resolved; it is safe to call it again.
 world::Task<base::Result<Resolved>> resolve(const Parts& parts, List list, Order order);
 
-// Returns a number that grows when a home of the keyspace or its policy changes.
+// Returns a number that grows when a home of the keyspace, its policy or the level changes.
 std::uint64_t changes_of(const directory::State& state, model::KeyspaceId keyspace);
 
 }  // namespace distkv::orphans

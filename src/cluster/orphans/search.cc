@@ -331,6 +331,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
         orphan.write.request = outcome.request;
         orphan.number = numbers[change.name.key]++;
         orphan.client = outcome.client;
+        orphan.was_pipelined = outcome.hints.is_pipeline;
         // A repair stands for the writes that it repeats.
         orphan.never_acknowledged = outcome.request.incarnation != partition::kRepairIncarnation &&
                                     !outcome.hints.skips_standbys &&
@@ -339,7 +340,8 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
     }
     // No rule may apply a request that is too large for one repair.
     const std::vector<Orphan*> its = pointers_to(std::span(found_).subspan(first));
-    if (part == Part::kNone && !its.empty() && count_of_step(its) < its.size()) {
+    if (!its.empty() && are_of_one_request(*its.front(), *its.back()) &&
+        count_of_step(its) < its.size()) {
         std::ranges::for_each(its, [](Orphan* one) { one->unsure = true; });
     }
 }

@@ -34,7 +34,8 @@ base::Bytes KeySets::least_with(const base::Bytes& key) {
 }
 
 bool are_of_one_request(const Orphan& one, const Orphan& other) {
-    return one.has_request() && one.part == Part::kNone && one.write.request == other.write.request;
+    return one.has_request() && one.part == Part::kNone && !one.was_pipelined &&
+           one.write.request == other.write.request;
 }
 
 std::size_t count_of_step(std::span<Orphan* const> orphans) {

@@ -2,8 +2,8 @@
 // orphans enter the list in one write, and one repair writes all their keys again. Otherwise a
 // client could read half of it, and for good if a rule could decide only one of the keys.
 //
-// The log does not tell such a request from a pipeline, whose writes to one partition also travel
-// as one request. So those stay together too.
+// The commands of a pipeline also travel to a partition as one request. The log marks those, and
+// they are resolved one by one, unless one of them is a script or may write a second key.
 #pragma once
 
 #include <map>
@@ -34,7 +34,8 @@ private:
     std::map<base::Bytes, base::Bytes> lesser_;
 };
 
-// Whether one request to one partition made both. No rule applies to the parts of a transaction.
+// Whether one request to one partition made both, and it was no pipeline. The parts of a
+// transaction do not count either, since no rule applies to them.
 bool are_of_one_request(const Orphan& one, const Orphan& other);
 
 // Returns how many of the orphans, which come oldest first, one write of the list and one repair

@@ -244,7 +244,8 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     bool has_snapshot = context.snapshot != time::Hlc{};
     bool has_moment = context.moment != time::Hlc{};
     bool has_elsewhere = !context.elsewhere.empty();
-    f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere, context.wants_vector);
+    f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere, context.wants_vector,
+           request.is_pipeline);
     if (has_elsewhere) {
         f(context.elsewhere);
         f.check(!context.elsewhere.empty(), "stamps of regions are announced, and none follow");

@@ -54,6 +54,9 @@ struct Request {
     // data of a later home: the asker has not checked what that one lost. 0: any home will do.
     std::uint64_t epoch = 0;
     std::optional<Replay> replay = {};
+    // The operations only travel together, as those of a pipeline do. So after a failover has lost
+    // them, each may be made again by itself (orphans/together.h). It needs feature level 2.
+    bool is_pipeline = false;
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -112,6 +115,7 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     varint  policy version
 //     byte    level, of kBounded: varint greatest age in milliseconds
 //     byte    1 as of + 2 seen + 4 snapshot + 8 moment, then 8 bytes for each of these stamps
+//             + 16 elsewhere, then those stamps first; + 32 wants the vector + 64 is a pipeline
 //     bytes   name of the client, varint region
 //     byte    1 wants explanation + 2 write level + 8 is repeated + 16 has an epoch
 //     varint  the epoch, if it has one

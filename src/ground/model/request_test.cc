@@ -70,6 +70,9 @@ TEST(Request, GoldenBytesOfItsHead) {
     past.is_repeated = true;
     EXPECT_EQ(encode(past), then.substr(0, 15) + "\x08" + then.substr(16));
     EXPECT_EQ(decode_request(encode(past)).value(), past);
+    past.is_pipeline = true;
+    EXPECT_EQ(encode(past).at(4), '\x41');
+    EXPECT_EQ(decode_request(encode(past)).value(), past);
     Request request = request_of({});
     request.watched = {{"w", kDot}, {"", {}}};
     const Bytes golden = head() + "\x02\x01w" + dot_bytes() + Bytes(11, '\0') + Bytes(2, '\0');

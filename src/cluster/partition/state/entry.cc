@@ -159,6 +159,13 @@ void fields(auto& f, Like<Changes> auto& changes, SpaceOfKeys space) {
         for (auto& outcome : changes.outcomes) {
             hint_fields(f, outcome);
         }
+        const auto is_pipeline = [](const Outcome& one) { return one.hints.is_pipeline; };
+        if (f.goes_on(std::ranges::any_of(changes.outcomes, is_pipeline))) {
+            for (auto& outcome : changes.outcomes) {
+                f.flag(outcome.hints.is_pipeline);
+            }
+            f.check(std::ranges::any_of(changes.outcomes, is_pipeline), "no request is a pipeline");
+        }
         f.check(has_hints(changes), "an entry ends with empty hints");
     }
 }

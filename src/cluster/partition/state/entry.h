@@ -31,6 +31,7 @@
 //         sum; varint number of summaries, bytes of each; the messages (model/event.h); the steps
 //         (transactions.h); the span's two stamps; the labels, varint cause; the stamp of the
 //         decision
+//       then, if any request is a pipeline, of each: byte 1 it is, else 0. That needs level 2.
 #pragma once
 
 #include <cstdint>
@@ -77,6 +78,7 @@ struct Hints {
     bool is_strong = false;       // It is acknowledged as one that survives the loss of a region.
     std::vector<crdt::Summary> summaries = {};  // What each summary of the change set replaces.
     bool is_guarded = false;                    // The request has an idempotency key or a fence.
+    bool is_pipeline = false;  // As in model::Request, and no operation may write a second key.
 
     bool operator==(const Hints&) const = default;
 };

@@ -97,6 +97,15 @@ TEST(PartitionEntry, LabelsHaveGoldenBytes) {
     EXPECT_EQ(decode_entry(encode(entry), {1}).value(), entry);
 }
 
+TEST(PartitionEntry, APipelineHasGoldenBytes) {
+    Entry entry = changes_of_two();
+    std::get<Changes>(entry.what).outcomes[1].hints.is_pipeline = true;
+    const Bytes with_hints = encode(changes_of_two()) + Bytes(6, '\0');
+    EXPECT_EQ(encode(entry), with_hints + Bytes("\0\1", 2));
+    EXPECT_EQ(decode_entry(encode(entry), {1}).value(), entry);
+    EXPECT_FALSE(decode_entry(with_hints + Bytes(2, '\0'), {1}).has_value());
+}
+
 TEST(PartitionEntry, GoldenBytes) {
     const struct {
         Entry entry;

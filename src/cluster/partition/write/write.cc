@@ -83,6 +83,8 @@ Entry entry_of(model::EntryHeader&& header, const GroupState& state, const Reque
         for (const auto& [place, by, sum] : written.increments) {
             hints.increments.push_back({.place = place, .by = by, .sum = sum});
         }
+        hints.is_pipeline =
+            request.is_pipeline && std::ranges::none_of(request.ops, model::is_wide);
     }
     if (state.has_branches) {
         hints.summaries = std::move(written.summaries);

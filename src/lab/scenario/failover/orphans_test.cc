@@ -164,6 +164,16 @@ TEST(Orphans, ARequestStaysOpenWhileOneOfItsKeysDoes) {
     EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | discarded; 5 applied");
 }
 
+TEST(Orphans, TheCommandsOfAPipelineAreResolvedOneByOne) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+        const model::Op ops[] = {{"a", model::Set{.value = "lost"}}, {"n", model::Increment{5}}};
+        EXPECT_TRUE((co_await one.node.coordinator.execute_each(one.context(), ops)).back());
+    });
+    shop.expect(Split::kTakenOver, Split::kNewHome, {"a", model::Set{.value = "new"}}, "ok");
+    EXPECT_EQ(ending_of(shop), "5 | open; 5 applied");
+}
+
 // To restore the one account and discard the write to the other would destroy money.
 TEST(Orphans, ARuleDoesNotDiscardHalfOfARequest) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
