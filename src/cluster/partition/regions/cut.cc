@@ -46,6 +46,7 @@ TxnStep inverse_of(TxnStep step, const Outcome& outcome) {
     if (auto* const intent = std::get_if<Intent>(&step.what); intent && step.commits()) {
         Outcome changes = outcome;
         changes.steps.clear();
+        changes.decided_at = {};
         intent->changes = encode(changes);
     }
     step.removes = !step.removes;

@@ -141,7 +141,9 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     }
     if (has_decision) {
         f(outcome.decided_at);
-        f.check(outcome.decided_at != time::Hlc{} && has_steps, "only a finish names a decision");
+        // Only a finish needs it, but release 1.0 leaves it in an intent that a cut restores.
+        f.check(outcome.decided_at != time::Hlc{},
+                "a decision is announced, and its stamp is zero");
     }
 }
 

@@ -106,6 +106,12 @@ TEST(PartitionEntry, APipelineHasGoldenBytes) {
     EXPECT_FALSE(decode_entry(with_hints + Bytes(2, '\0'), {1}).has_value());
 }
 
+TEST(PartitionEntry, AnIntentThatTheFirstReleaseHasRestoredCanBeRead) {
+    Outcome changes_of_intent = std::get<Changes>(changes().what).outcomes[0];
+    changes_of_intent.decided_at = {7};
+    EXPECT_TRUE(skim_outcome(encode(changes_of_intent)).has_value());
+}
+
 TEST(PartitionEntry, GoldenBytes) {
     const struct {
         Entry entry;

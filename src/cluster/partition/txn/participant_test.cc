@@ -315,6 +315,7 @@ TEST(Participant, ACutRestoresWhatEachStepRemoved) {
     on_a_leader([](Leader& leader) -> Task<void> {
         GroupState state = state_of(0, model::kSlots);
         state.has_branches = true;
+        state.journal_ms = 60'000;  // So a finish names its decision, which no intent does.
         EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
         const std::uint64_t from = leader.store.find(kGroup)->now().mark.at.index;
         std::vector<std::map<AttemptId, Intent>> intents(1);
@@ -323,7 +324,7 @@ TEST(Participant, ACutRestoresWhatEachStepRemoved) {
         for (int step = 0; step < 4; ++step) {
             co_await (step == 0   ? finished.prepare("a", "v")
                       : step == 1 ? aborted.prepare("b", "v")
-                      : step == 2 ? finished.ask(Finish{})
+                      : step == 2 ? finished.ask(Finish{finished.commit_stamp()})
                                   : aborted.ask(Abort{}));
             intents.push_back(transactions_at(leader).intents());
         }
