@@ -1,7 +1,8 @@
 """Remembers on which sources each step of `./dev test` has passed, so that `--deep` need not repeat it.
 
-The record of a step is a file in build/passed. It holds a digest of the files that the step reads, as
-they were in the working tree, whether committed or not. tools/steps.txt says which files those are.
+The record of a pass is an empty file. Its name has a digest of the files that the step reads, as they
+were in the working tree, whether committed or not. tools/steps.txt says which files those are. The deep
+test takes hours, so the records lie outside of the tree, and any clone on this machine can go on with it.
 """
 import functools
 import hashlib
@@ -9,7 +10,7 @@ import os
 import pathlib
 import subprocess
 
-RECORDS = pathlib.Path("build/passed")
+RECORDS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "distkv/passed")
 DEEP_PASSED = pathlib.Path("build/deep-passed")
 NO_CODE = ("clients/", "docs/", "examples/", "monitoring/", "tests/",
            "tools/bench/", "tools/compose/", "tools/faults/", "tools/package/")
@@ -45,25 +46,25 @@ class Sources:
         self.settings = sorted(item for item in os.environ.items()
                                if item[0].startswith(("DISTKV_", "GTEST_", "PROGRAM")))
 
-    def digest(self, step):
+    def record(self, step):
         kind, *also = step.reads
         read = [item for item in self.files.items() if READS[kind](item[0]) or item[0] in also]
-        return hashlib.sha256(repr([read, self.settings]).encode()).hexdigest()
+        return RECORDS / step.name / hashlib.sha256(repr([read, self.settings]).encode()).hexdigest()
 
     def have_passed(self, step):
-        record = RECORDS / step.name
-        return is_clone() and record.exists() and record.read_text() == self.digest(step)
+        return is_clone() and self.record(step).exists()
 
 
-def forget(step):
-    (RECORDS / step.name).unlink(missing_ok=True)
+def forget(step, sources):
+    sources.record(step).unlink(missing_ok=True)
 
 
 def remember(step, before):
     """`before` are the sources from before the build. If they have changed since, the pass proves nothing."""
-    if Sources().digest(step) == before.digest(step):
-        RECORDS.mkdir(parents=True, exist_ok=True)
-        (RECORDS / step.name).write_text(before.digest(step))
+    record = before.record(step)
+    if Sources().record(step) == record:
+        record.parent.mkdir(parents=True, exist_ok=True)
+        record.touch()
 
 
 def conclude(deep_steps):
@@ -79,5 +80,6 @@ def conclude(deep_steps):
         return f"{len(left)} steps of the deep test have not passed on these sources, in the parts: {parts}"
     if not is_committed:
         return "the deep test has passed; commit, and ./dev test --deep writes build/deep-passed at once"
+    DEEP_PASSED.parent.mkdir(exist_ok=True)
     DEEP_PASSED.write_text(commit)
     return f"the deep test has passed on {commit[:8]}: build/deep-passed is written"

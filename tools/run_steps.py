@@ -111,7 +111,8 @@ class Run:
 
     def start(self, step):
         step.began = time.monotonic()
-        passed_steps.forget(step)
+        if step.reads:
+            passed_steps.forget(step, self.sources)
         with open(step.file("txt"), "wb") as log:
             step.process = subprocess.Popen(
                 [SUPERVISE, *self.prefix[step.lane], "./dev", "test", "--step", step.name],

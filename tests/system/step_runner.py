@@ -2,6 +2,7 @@
 """Tries tools/run_steps.py in a made-up repository. It decides which steps need not run again, and
 whether the deep test has passed, so a mistake in it would let an untested commit look tested.
 """
+import contextlib
 import os
 import pathlib
 import re
@@ -85,6 +86,15 @@ def changes_count():
     expect("a pass during an edit does not count", run("--deep")[0] == "build compute")
 
 
+def clones_share_passes():
+    subprocess.run(["git", "clone", "-q", ".", "build/clone"], check=True)
+    with contextlib.chdir("build/clone"):
+        expect("a clone of tested sources needs no step", run("--deep")[0] == "" and PASSED.exists())
+        write("src/new.cc", "other")
+        expect("its own change does", run("--deep")[0] == "build compute page server")
+    expect("that takes no pass from the first clone", run("--deep")[0] == "")
+
+
 def orphans_count_and_end():
     write("build/orphan.does", LEAVES_AN_ORPHAN)
     expect("the CPU time of an orphan counts", re.search(r"CPU +0m0[1-9]s", run("other")[1]))
@@ -95,6 +105,7 @@ def orphans_count_and_end():
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
+        os.environ["XDG_CACHE_HOME"] = f"{folder}/build/cache"
         subprocess.run(["git", "init", "-q"], check=True)
         write(".gitignore", "build\n")
         write("tools/steps.txt", TABLE)
@@ -102,5 +113,6 @@ if __name__ == "__main__":
         os.chmod("dev", 0o755)
         parts_add_up()
         changes_count()
+        clones_share_passes()
         orphans_count_and_end()
         expect("a misspelt step is named", "did you mean server?" in run("--only sever", code=1)[1])
