@@ -102,9 +102,9 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
     // It was sealed when the mode changed. On an older disk it may have made newer writes since.
     const bool lacks_seal = now.is_active() && !now.sealed && branch->is_home();
     const bool reigns = now.is_home() && !now.is_active();
-    // Other branches know the reigns of a home only once they have its copy. A reign from before
-    // the last change of mode has inherited less.
-    const bool is_old_reign = reigns && branch->mode_changes > 0 && now.epoch < branch->epoch &&
+    // An old disk may show an earlier reign of the same branch, from before the home moved away and
+    // back, or the mode changed. That reign has inherited less than the directory says.
+    const bool is_old_reign = reigns && now.epoch < branch->epoch &&
                               machine->now().reigns.last().inherited < branch->inherits;
     if (!lacks_seal && !is_old_reign &&
         (reigns || machine->now().seen.newest() >= branch->inherits)) {

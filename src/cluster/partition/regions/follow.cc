@@ -155,6 +155,12 @@ Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) 
     if (taken_from(home.source, record) > 0 && record.seen.newest() > home.reigns.last().above) {
         co_return Result<void>();
     }
+    // This branch has a later reign, so the home or the directory has forgotten it. The receipt
+    // lets the home find out which (replication/history.h). If the home resigns, this branch keeps
+    // its writes. Otherwise it gets a copy, and lists them then.
+    if (record.tip().reign > home.reigns.last().epoch) {
+        co_return Result<void>();
+    }
     if (!record.reigns.may_join(record.seen.newest(), home.reigns)) {
         co_return check_listed(*leading, record, home.reigns);
     }

@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "directory/branch.h"
+#include "node/orphan_parts.h"
 #include "orphans/search.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "workloads/support/ledger.h"
@@ -60,17 +61,29 @@ public:
         }
     }
 
+    void move_home(time::Duration when, const char* region) {
+        order(when, [=, this] {
+            directory::FailOver move{.cause = FailoverCause::kPlanned,
+                                     .to = *state().region_named(region)};
+            for (const base::GroupId home : state().branches_in(kDefault)) {
+                move.homes[home] = state().find(home)->epoch;
+            }
+            return move;
+        });
+    }
+
     // The nodes lose their power, and start on their disks as of kBackedUpAt.
-    void go_back(const std::vector<std::uint64_t>& nodes, time::Duration down) {
+    void go_back(const std::vector<std::uint64_t>& nodes, time::Duration down,
+                 time::Duration when = kDiskFailsAt) {
         for (const std::uint64_t node : nodes) {
             sim::Node& its = planet().node({node});
             sim::DiskImage::Backup& backup = backups_[node];
             at(kBackedUpAt, [&its, &backup](ThreeNodes&) { backup = its.disk().back_up(); });
-            at(kDiskFailsAt, [&its, &backup](ThreeNodes&) {
+            at(when, [&its, &backup](ThreeNodes&) {
                 its.crash();
                 its.disk().restore(backup);
             });
-            at(kDiskFailsAt + down, [&its](ThreeNodes&) { its.start(); });
+            at(when + down, [&its](ThreeNodes&) { its.start(); });
         }
     }
 
@@ -184,14 +197,7 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     sim::Node& next = planet.planet().node({2});
     std::optional<sim::DiskImage::Backup> backup;
     planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = next.disk().back_up(); });
-    planet.order(kDiskFailsAt, [&planet] {
-        directory::FailOver move{.cause = FailoverCause::kPlanned,
-                                 .to = *planet.state().region_named("eu-west")};
-        for (const base::GroupId home : planet.state().branches_in({1})) {
-            move.homes[home] = planet.state().find(home)->epoch;
-        }
-        return move;
-    });
+    planet.move_home(kDiskFailsAt, "eu-west");
     for (time::Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
         planet.at(when, [&](ThreeNodes&) {
             const directory::State& state = planet.running(1)->directory.state();
@@ -204,6 +210,39 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
         });
     }
     EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 15s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+// The home goes to Ireland and back, and Virginia then starts on a disk of its first reign. No
+// branch can contradict it, because both are paused. But the directory knows what it has inherited.
+TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
+    Disks planet(1, 36s);
+    planet.make_async();
+    planet.move_home(kDiskFailsAt, "eu-west");
+    planet.move_home(kDiskFailsAt + 4s, "us-east");
+    planet.pause_the_others(kDiskFailsAt + 8s, true);
+    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
+    planet.pause_the_others(kDiskFailsAt + 18s, false);
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 11s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+// Here the home returns to Ireland by a failover with one survivor, for which the directory records
+// no inheritance. Only Virginia can then tell Ireland what it has forgotten. It must do so without
+// listing those writes as lost, because it will take over with them.
+TEST(OldDiskLong, ABranchOfALaterReignDeposesItsHomeAndListsNothing) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
+    planet.move_home(kDiskFailsAt, "us-east");
+    planet.at(kDiskFailsAt + 4s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+    planet.go_back({2}, 4s, kDiskFailsAt + 12s);
+    planet.at(kDiskFailsAt + 13s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
+    planet.act(kDiskFailsAt + 40s, planet.far(), [](node::Running& running) -> Task<void> {
+        EXPECT_EQ((co_await orphans::list_all(node::orphan_parts(running))).value().size(), 0U);
+    });
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 17s), kNothingWrong);
     EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
     planet.expect_all_is_well();
 }
