@@ -141,10 +141,16 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     }
     if (has_decision) {
         f(outcome.decided_at);
-        // Only a finish needs it, but release 1.0 leaves it in an intent that a cut restores.
         f.check(outcome.decided_at != time::Hlc{},
                 "a decision is announced, and its stamp is zero");
     }
+}
+
+// This holds for entries, but not for the changes of an intent: release 1.0 leaves the decision in
+// an intent that a cut restores.
+void check_decision(auto& f, const Outcome& outcome) {
+    f.check(outcome.decided_at == time::Hlc{} || !outcome.steps.empty(),
+            "only a finish names a decision");
 }
 
 constexpr auto whole_outcome_fields(SpaceOfKeys space) {
@@ -160,6 +166,7 @@ void fields(auto& f, Like<Changes> auto& changes, SpaceOfKeys space) {
     if (f.goes_on(has_hints(changes))) {
         for (auto& outcome : changes.outcomes) {
             hint_fields(f, outcome);
+            check_decision(f, outcome);
         }
         const auto is_pipeline = [](const Outcome& one) { return one.hints.is_pipeline; };
         if (f.goes_on(std::ranges::any_of(changes.outcomes, is_pipeline))) {
@@ -216,6 +223,7 @@ void fields(auto& f, Like<Merged> auto& merged, SpaceOfKeys space) {
     f(merged.write, merged.adds_to_seen);
     f.maybe(merged.peering, "changes the peering");
     whole_outcome_fields(space)(f, merged.outcome);
+    check_decision(f, merged.outcome);
 }
 
 // All that follows the header.

@@ -110,6 +110,11 @@ TEST(PartitionEntry, AnIntentThatTheFirstReleaseHasRestoredCanBeRead) {
     Outcome changes_of_intent = std::get<Changes>(changes().what).outcomes[0];
     changes_of_intent.decided_at = {7};
     EXPECT_TRUE(skim_outcome(encode(changes_of_intent)).has_value());
+
+    Entry entry = changes();  // An entry has no such allowance.
+    std::get<Changes>(entry.what).outcomes[0] = changes_of_intent;
+    std::get<Changes>(entry.what).outcomes[0].hints.is_strong = true;
+    EXPECT_FALSE(decode_entry(encode(entry), {1}).has_value());
 }
 
 TEST(PartitionEntry, GoldenBytes) {
