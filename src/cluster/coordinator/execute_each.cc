@@ -91,7 +91,7 @@ struct Coordinator::Batch {
             consistency::make_strong(request.context);
         }
         request.is_pipeline =
-            is_write && request.ops.size() > 1 &&
+            context.is_pipeline && is_write && request.ops.size() > 1 &&
             owner.parts_.directory().cluster().feature_level >= model::kFeatureLevel2;
         if (part.route().is_active()) {
             owner.prepare_for_active(request.context, part.route());

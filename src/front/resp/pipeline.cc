@@ -79,6 +79,7 @@ bool Pipeline::is_full() const {
 }
 
 Task<void> Pipeline::run(RespService& service, model::Context context, Connection& client) {
+    context.is_pipeline = true;
     done_ = co_await service.cluster().run_each(context, ops_);
     CHECK(done_.size() == ops_.size());
     if (!std::ranges::all_of(done_, &Result<Done>::has_value)) {

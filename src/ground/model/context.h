@@ -43,6 +43,7 @@ struct Context {
     OnLag on_lag = OnLag::kRedirect;
     OnPartition on_partition = OnPartition::kConsistent;
     bool passes_closed = false;  // See Access::kClosed.
+    bool is_pipeline = false;    // Each operation is a command of its own, unlike those of an MSET.
 
     // If not 0, reads of several partitions fail once their answers together are larger than this.
     // Not encoded.

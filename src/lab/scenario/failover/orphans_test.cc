@@ -1,6 +1,7 @@
 // Each lost write is listed once and takes effect once, whatever happens in between.
 #include <gtest/gtest.h>
 
+#include "admin/keyspaces/new_keyspace.h"
 #include "base/mutant.h"
 #include "node/orphan_parts.h"
 #include "orphans/resolve.h"
@@ -164,14 +165,65 @@ TEST(Orphans, ARequestStaysOpenWhileOneOfItsKeysDoes) {
     EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | discarded; 5 applied");
 }
 
-TEST(Orphans, TheCommandsOfAPipelineAreResolvedOneByOne) {
+// Sends the commands to the old home at once. The new home then writes the key "a".
+std::string ending_of_lost(const std::vector<std::vector<std::string>>& commands) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
-    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        RespClient client(one.node.world);
+        EXPECT_TRUE(co_await client.connect("node-1:6379", 1s));
+        EXPECT_TRUE(co_await client.ask({"SELECT", "shop"}, 1s));
+        EXPECT_TRUE((co_await client.ask_all(commands, 1s)).back());
+    });
+    shop.expect(Split::kTakenOver, Split::kNewHome, {"a", model::Set{.value = "new"}}, "ok");
+    return ending_of(shop);
+}
+
+TEST(Orphans, APipelineIsResolvedOneByOneButAnMsetIsNot) {
+    EXPECT_EQ(ending_of_lost({{"SET", "a", "x"}, {"SET", "n", "5"}}), "5 | open; applied");
+    EXPECT_EQ(ending_of_lost({{"MSET", "a", "x", "n", "5"}}), "nil | open; open");
+}
+
+TEST(Orphans, APipelineKeepsItsMarkOnItsWayToAnotherNode) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    shop.expect(Split::kBefore, Split::kThird, {"n", model::Get()}, "nil");
+    shop.act(Split::kSplit, Split::kThird, [](Shopper one) -> Task<void> {
         const model::Op ops[] = {{"a", model::Set{.value = "lost"}}, {"n", model::Increment{5}}};
-        EXPECT_TRUE((co_await one.node.coordinator.execute_each(one.context(), ops)).back());
+        model::Context context = one.context();
+        context.is_pipeline = true;
+        EXPECT_FALSE((co_await one.node.coordinator.execute_each(context, ops)).back());
     });
     shop.expect(Split::kTakenOver, Split::kNewHome, {"a", model::Set{.value = "new"}}, "ok");
     EXPECT_EQ(ending_of(shop), "5 | open; 5 applied");
+}
+
+TEST(Orphans, BelowFeatureLevel2ARequestOfSeveralKeysStaysOpen) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    shop.configure = [](node::AssemblyOptions& options) {
+        options.enrolment.info.feature_level = 1;
+        if (options.enrolment.founds) {
+            options.enrolment.founds->feature_level = 1;
+        }
+    };
+    lose_request(shop, {{"l", model::Increment{1}}, {"m", model::Increment{2}}});
+    shop.expect(Split::kSplit + 1s, Split::kOldHome, {"n", model::Increment{5}}, "5");
+    EXPECT_EQ(ending_of(shop), "5 | 1 open; 2 open; 5 applied");
+}
+
+TEST(Orphans, ARequestStaysOpenIfAChildHasTakenOneOfItsKeys) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    lose_request(shop, {{"m", model::Increment{2}}, {"n", model::Increment{5}}});
+    shop.act(Split::kTakenOver, Split::kNewHome, [](Shopper one) -> Task<void> {
+        node::Running& its = one.node;
+        const directory::State& state = its.directory.state();
+        const admin::NewKeyspace child{
+            .name = "child", .partitions = 1, .regions = {state.region_named("eu-west").value()}};
+        auto create = admin::planned(child, its.clock, state, its.probes).value();
+        create.policy.protection.acknowledge = Acknowledge::kAsync;
+        create.policy.parent = one.context().keyspace;
+        create.policy.prefix = "m";
+        co_await ThreeNodes::submit(its, create);
+    });
+    EXPECT_EQ(ending_of(shop), "nil | 2 open; 5 open");
 }
 
 // To restore the one account and discard the write to the other would destroy money.
