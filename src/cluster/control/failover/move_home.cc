@@ -16,6 +16,7 @@
 #include "control/failover/succession.h"
 #include "control/reconcile/reconciler.h"
 #include "directory/global.h"
+#include "model/feature_level.h"
 
 namespace distkv::control {
 
@@ -57,6 +58,28 @@ std::vector<GroupId> next_standbys(const directory::State& state, GroupId home, 
     }
     std::erase(all, home);
     return all;
+}
+
+// If the branch was chosen as the home and has lost writes since, returns up to where it has all.
+std::optional<time::Hlc> whole_until(const directory::Branch& branch,
+                                     const partition::Record& record) {
+    const GroupState& now = record.state;
+    // An old disk may show an earlier reign of the same branch, from before the home moved away and
+    // back, or the mode changed. That reign has inherited less than the directory says. It ceases
+    // to be an earlier one when the group takes the directory's `after`, and goes on with the loss.
+    const bool is_old_reign =
+        now.after < branch.after && record.reigns.last().inherited < branch.inherits;
+    const bool reigns = now.is_home() && !now.is_active();
+    if (branch.is_active || (reigns ? !is_old_reign : record.seen.newest() >= branch.inherits)) {
+        return std::nullopt;
+    }
+    // An earlier reign may have taken new writes since its start on that disk.
+    const auto& tenures = record.tenures.all;
+    const auto since_start =
+        std::ranges::upper_bound(tenures, branch.inherits, {}, &partition::Tenures::Start::first);
+    const time::Hlc last =
+        since_start == tenures.end() ? record.seen.newest() : since_start->inherited;
+    return last <= branch.inherits ? last : record.reigns.last().inherited;
 }
 
 }  // namespace
@@ -101,13 +124,7 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
     const GroupState& now = machine->now().state;
     // It was sealed when the mode changed. On an older disk it may have made newer writes since.
     const bool lacks_seal = now.is_active() && !now.sealed && branch->is_home();
-    const bool reigns = now.is_home() && !now.is_active();
-    // An old disk may show an earlier reign of the same branch, from before the home moved away and
-    // back, or the mode changed. That reign has inherited less than the directory says.
-    const bool is_old_reign = reigns && now.epoch < branch->epoch &&
-                              machine->now().reigns.last().inherited < branch->inherits;
-    if (!lacks_seal && !is_old_reign &&
-        (reigns || machine->now().seen.newest() >= branch->inherits)) {
+    if (!lacks_seal && !whole_until(*branch, machine->now())) {
         return false;
     }
     const auto is_given_up = [&](GroupId other) {
@@ -117,6 +134,31 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
                });
     };
     return !std::ranges::all_of(state.followers_of(group), is_given_up);
+}
+
+// A home goes on without its inheritance if no other branch is left that could take over. Sessions,
+// feeds and the operator learn of that loss from the directory, so it comes before any new write.
+Task<Result<void>> Reconciler::report_lost_inheritance(GroupId group) {
+    const auto kept_until = [&] {
+        const directory::Branch* const branch = client_.state().find(group);
+        const partition::StoreMachine* const machine = store_.find(group);
+        return branch != nullptr && machine != nullptr ? whole_until(*branch, machine->now())
+                                                       : std::nullopt;
+    };
+    if (!kept_until() || client_.state().cluster().feature_level < model::kFeatureLevel2) {
+        co_return Result<void>();
+    }
+    // A new leader may lack only what it has not applied yet.
+    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
+    if (const std::optional<time::Hlc> kept = kept_until()) {
+        directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{group, 0}},
+                                   .to = client_.state().find(group)->region,
+                                   .at = time::Hlc::at(clock_.stamping_wall()),
+                                   .forgotten_from = {kept->word + 1}};
+        static_cast<void>(CO_TRY(co_await submit(std::move(report))));
+    }
+    co_return Result<void>();
 }
 
 // Has a home deposed that lacks what its branches have. The directory's leader picks the successor.

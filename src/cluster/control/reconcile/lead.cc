@@ -159,7 +159,12 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
         leader != nullptr && has_forgotten_voters(client_.state(), *leader)) {
         co_return base::fail(base::Errc::kRetry, "the group has voters that this replica forgot");
     }
-    CO_TRY(co_await (lacks_inheritance(group) ? resign(group, term) : configure(group)));
+    if (lacks_inheritance(group)) {
+        CO_TRY(co_await resign(group, term));
+    } else {
+        CO_TRY(co_await report_lost_inheritance(group));
+        CO_TRY(co_await configure(group));
+    }
     CO_TRY(co_await reconcile_home(group, term));
     const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {

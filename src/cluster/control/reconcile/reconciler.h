@@ -83,6 +83,7 @@ private:
     // move_home.cc
     world::Task<base::Result<void>> reconcile_home(base::GroupId group, std::uint64_t term);
     [[nodiscard]] bool lacks_inheritance(base::GroupId group) const;
+    world::Task<base::Result<void>> report_lost_inheritance(base::GroupId group);
     world::Task<base::Result<void>> resign(base::GroupId group, std::uint64_t term);
     [[nodiscard]] std::optional<base::GroupId> next_home(base::GroupId group) const;
     world::Task<base::Result<void>> move_home(base::GroupId group, std::uint64_t term);

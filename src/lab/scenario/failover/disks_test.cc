@@ -229,6 +229,24 @@ TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
     planet.expect_all_is_well();
 }
 
+// The same with two regions, of which Ireland is dead. Nobody can take over, so Virginia goes on.
+TEST(OldDiskLong, AHomeThatHasForgottenItsReturnAndIsAloneReportsTheLoss) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
+    planet.make_async();
+    planet.move_home(kDiskFailsAt, "eu-west");
+    planet.move_home(kDiskFailsAt + 4s, "us-east");
+    planet.at(kDiskFailsAt + 10s, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
+    planet.run();
+    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 30s);
+    const auto& all = planet.keyspace().failovers;
+    ASSERT_EQ(all.size(), 4U) << "two moves, one resignation, and the loss";
+    EXPECT_TRUE(all.back().is_of_forgotten_writes());
+    EXPECT_LT(all.back().kept_until, all.front().finished);
+    EXPECT_GT(all.back().kept_until.ahead_by(6s), all.front().finished);
+}
+
 // Here the home returns to Ireland by a failover with one survivor, for which the directory records
 // no inheritance. Only Virginia can then tell Ireland what it has forgotten. It must do so without
 // listing those writes as lost, because it will take over with them.
