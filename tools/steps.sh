@@ -106,7 +106,8 @@ step_mixed_swarm() { mixed_swarm "$MIXED_SEEDS"; }
 step_feature_swarm() {
     swarm lone-active "$PLANET_SEEDS" cluster --active --regions 3 --nodes-per-region 1
     swarm events "$PLANET_SEEDS" cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
-    swarm journals "$PLANET_SEEDS" cluster --feeds --event-streams
+    # Every fourth seed is audited, and not each of those gets as far as to verify an anchor.
+    swarm journals $((PLANET_SEEDS * 3)) cluster --feeds --event-streams
     swarm places "$PLANET_SEEDS" cluster --global --places --regions 3 --nodes-per-region 1 --disasters
     has_counted journals "journals verified"
     has_counted places "deposits found"
