@@ -229,7 +229,8 @@ TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
     planet.expect_all_is_well();
 }
 
-// The same with two regions, of which Ireland is dead. Nobody can take over, so Virginia goes on.
+// Virginia starts on a disk from before the home went to Ireland and back. Ireland has the only
+// other branch, and is dead. So Virginia must go on as the home, and report its loss once.
 TEST(OldDiskLong, AHomeThatHasForgottenItsReturnAndIsAloneReportsTheLoss) {
     Disks planet(1, 44s);
     planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
