@@ -1,13 +1,11 @@
 // Tests what clients and operators notice when disks go back in time, hang or fill up. The keyspace
 // has the defaults, unless a test says async.
+#include "scenario/failover/disks_test.h"
+
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
 #include "directory/branch.h"
-#include "node/orphan_parts.h"
-#include "orphans/search.h"
-#include "scenario/nodes/three_nodes_test.h"
-#include "workloads/support/ledger.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -15,146 +13,7 @@ namespace {
 using directory::FailoverCause;
 using world::Task;
 
-constexpr time::Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
-constexpr time::Duration kDiskFailsAt = 40s;
-constexpr time::Duration kTakesOverWithin = 15s;
 constexpr std::uint64_t kSimulatedFreeBytes = std::uint64_t{1} << 40U;
-
-// Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
-class Disks : public ThreeNodes {
-public:
-    Disks(std::uint64_t each, time::Duration after)
-        : ThreeNodes(1, kDiskFailsAt + after, regions_of(each), true),
-          each_(each),
-          ends_(kDiskFailsAt + after) {
-        keep_defaults();
-        at(ends_ - 2s, [this](ThreeNodes&) { note_newest(); });
-    }
-
-    [[nodiscard]] std::vector<std::uint64_t> region(std::uint64_t number) const {
-        std::vector<std::uint64_t> nodes;
-        while (nodes.size() < each_) {
-            nodes.push_back(number * each_ + nodes.size() + 1);
-        }
-        return nodes;
-    }
-    [[nodiscard]] std::uint64_t far() const { return 3 * each_; }
-    [[nodiscard]] const directory::State& state() { return running(far())->directory.state(); }
-    [[nodiscard]] const directory::Keyspace& keyspace() { return *state().find(kDefault); }
-
-    void order(time::Duration when, std::function<directory::Command()> command) {
-        spawn_at(when, far(), [command = std::move(command)](node::Running& running) {
-            return submit(running, command(), 5s);
-        });
-    }
-    void make_async() {
-        order(kBackedUpAt - 4s, [this] {
-            return directory::set_policy(kDefault, keyspace(), &directory::Policy::protection,
-                                         {.acknowledge = directory::Acknowledge::kAsync});
-        });
-    }
-    void pause_the_others(time::Duration when, bool paused) {
-        for (const char* const name : {"eu-west", "asia-pac"}) {
-            order(when, [=, this] {
-                return directory::PauseRegion{kDefault, *state().region_named(name), paused};
-            });
-        }
-    }
-
-    void move_home(time::Duration when, const char* region) {
-        order(when, [=, this] {
-            directory::FailOver move{.cause = FailoverCause::kPlanned,
-                                     .to = *state().region_named(region)};
-            for (const base::GroupId home : state().branches_in(kDefault)) {
-                move.homes[home] = state().find(home)->epoch;
-            }
-            return move;
-        });
-    }
-
-    // The nodes lose their power, and start on their disks as of kBackedUpAt.
-    void go_back(const std::vector<std::uint64_t>& nodes, time::Duration down,
-                 time::Duration when = kDiskFailsAt) {
-        for (const std::uint64_t node : nodes) {
-            sim::Node& its = planet().node({node});
-            sim::DiskImage::Backup& backup = backups_[node];
-            at(kBackedUpAt, [&its, &backup](ThreeNodes&) { backup = its.disk().back_up(); });
-            at(when, [&its, &backup](ThreeNodes&) {
-                its.crash();
-                its.disk().restore(backup);
-            });
-            at(when + down, [&its](ThreeNodes&) { its.start(); });
-        }
-    }
-
-    Task<void> write(node::Running& running) { return ledger_.write(running); }
-
-    // Writes between the backup and the failure, and reads each key once, as soon as it can.
-    // Returns what is wrong with the answers.
-    std::vector<std::string> run_with_ledger(time::Duration reads_from = kDiskFailsAt) {
-        for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
-            spawn_at(when, far(), [this](node::Running& running) { return write(running); });
-        }
-        for (time::Duration when = reads_from; when < ends_; when += 1s) {
-            spawn_at(when, far(),
-                     [this](node::Running& running) { return ledger_.read_back(running); });
-        }
-        run();
-        for (const workloads::Ledger::Write& write : ledger_.writes()) {
-            EXPECT_TRUE(write.acknowledged && write.at_the_end) << write.key;
-        }
-        return ledger_.check(time::kHlcMax);
-    }
-
-    [[nodiscard]] std::optional<FailoverCause> first_failover() {
-        const auto& all = keyspace().failovers;
-        return all.empty() ? std::nullopt : std::optional(all.front().cause);
-    }
-
-    // Every replica has what any had a moment ago, and every node has the whole directory.
-    void expect_all_is_well() {
-        for (std::uint64_t node = 1; node <= far(); ++node) {
-            EXPECT_TRUE(verdict_at(node).healthy) << verdict_at(node).text;
-            EXPECT_EQ(running(node)->directory.state().revision(), state().revision()) << node;
-            for (const auto& [group, machine] : running(node)->store.machines()) {
-                const partition::Record& record = machine->now();
-                EXPECT_GE(record.seen.newest(), newest_.at(partition_of(record)))
-                    << "node " << node << ", group " << group.value;
-            }
-        }
-    }
-    void expect_writes_go_on() {
-        EXPECT_LE(noticed(far(), kDiskFailsAt, 1h).longest / 1ms, kTakesOverWithin / 1ms);
-        expect_writes(far(), 4, kDiskFailsAt + kTakesOverWithin);
-    }
-
-private:
-    static constexpr model::KeyspaceId kDefault{1};
-
-    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
-    static Partition partition_of(const partition::Record& record) {
-        return {record.state.keyspace, record.state.slots.from};
-    }
-    void note_newest() {
-        for (std::uint64_t node = 1; node <= far(); ++node) {
-            if (running(node) == nullptr) {
-                continue;
-            }
-            for (const auto& [group, machine] : running(node)->store.machines()) {
-                time::Hlc& newest = newest_[partition_of(machine->now())];
-                newest = std::max(newest, machine->now().seen.newest());
-            }
-        }
-    }
-
-    std::uint64_t each_;
-    std::map<Partition, time::Hlc> newest_;
-    time::Duration ends_;
-    workloads::Ledger ledger_{kDefault, [] { return 0; }};
-    std::map<std::uint64_t, sim::DiskImage::Backup> backups_;
-};
-
-const std::vector<std::string> kNothingWrong = {};
 
 void expect_deposed(std::uint64_t each) {
     Disks planet(each, 20s);
@@ -188,81 +47,6 @@ TEST(OldDisk, AnAsyncHomeAnswersNothingBeforeItHasCompared) {
     planet.make_async();
     planet.go_back({1}, 100ms);
     EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
-    planet.expect_all_is_well();
-}
-
-// It goes back after its last receipt, at the moment when the directory makes it the home.
-TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
-    Disks planet(1, 24s);
-    sim::Node& next = planet.planet().node({2});
-    std::optional<sim::DiskImage::Backup> backup;
-    planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = next.disk().back_up(); });
-    planet.move_home(kDiskFailsAt, "eu-west");
-    for (time::Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
-        planet.at(when, [&](ThreeNodes&) {
-            const directory::State& state = planet.running(1)->directory.state();
-            const auto& moves = state.find(model::KeyspaceId{1})->failovers;
-            if (backup && !moves.empty() && moves.front().settled > 0) {
-                next.crash();
-                next.disk().restore(*std::exchange(backup, std::nullopt));
-                next.start();
-            }
-        });
-    }
-    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 15s), kNothingWrong);
-    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
-    planet.expect_all_is_well();
-}
-
-// The home goes to Ireland and back, and Virginia then starts on a disk of its first reign. No
-// branch can contradict it, because both are paused. But the directory knows what it has inherited.
-TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
-    Disks planet(1, 36s);
-    planet.make_async();
-    planet.move_home(kDiskFailsAt, "eu-west");
-    planet.move_home(kDiskFailsAt + 4s, "us-east");
-    planet.pause_the_others(kDiskFailsAt + 8s, true);
-    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
-    planet.pause_the_others(kDiskFailsAt + 18s, false);
-    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 11s), kNothingWrong);
-    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
-    planet.expect_all_is_well();
-}
-
-// Virginia starts on a disk from before the home went to Ireland and back. Ireland has the only
-// other branch, and is dead. So Virginia must go on as the home, and report its loss once.
-TEST(OldDiskLong, AHomeThatHasForgottenItsReturnAndIsAloneReportsTheLoss) {
-    Disks planet(1, 44s);
-    planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
-    planet.make_async();
-    planet.move_home(kDiskFailsAt, "eu-west");
-    planet.move_home(kDiskFailsAt + 4s, "us-east");
-    planet.at(kDiskFailsAt + 10s, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
-    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
-    planet.run();
-    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 30s);
-    const auto& all = planet.keyspace().failovers;
-    ASSERT_EQ(all.size(), 4U) << "two moves, one resignation, and the loss";
-    EXPECT_TRUE(all.back().is_of_forgotten_writes());
-    EXPECT_LT(all.back().kept_until, all.front().finished);
-    EXPECT_GT(all.back().kept_until.ahead_by(6s), all.front().finished);
-}
-
-// Here the home returns to Ireland by a failover with one survivor, for which the directory records
-// no inheritance. Only Virginia can then tell Ireland what it has forgotten. It must do so without
-// listing those writes as lost, because it will take over with them.
-TEST(OldDiskLong, ABranchOfALaterReignDeposesItsHomeAndListsNothing) {
-    Disks planet(1, 44s);
-    planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
-    planet.move_home(kDiskFailsAt, "us-east");
-    planet.at(kDiskFailsAt + 4s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
-    planet.go_back({2}, 4s, kDiskFailsAt + 12s);
-    planet.at(kDiskFailsAt + 13s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
-    planet.act(kDiskFailsAt + 40s, planet.far(), [](node::Running& running) -> Task<void> {
-        EXPECT_EQ((co_await orphans::list_all(node::orphan_parts(running))).value().size(), 0U);
-    });
-    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 17s), kNothingWrong);
-    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
     planet.expect_all_is_well();
 }
 

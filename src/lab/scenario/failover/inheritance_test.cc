@@ -1,0 +1,90 @@
+// A home starts on a disk that lacks the writes which it has taken over from another region.
+#include <gtest/gtest.h>
+
+#include "node/orphan_parts.h"
+#include "orphans/search.h"
+#include "scenario/failover/disks_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::FailoverCause;
+using world::Task;
+
+// It goes back after its last receipt, at the moment when the directory makes it the home.
+TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
+    Disks planet(1, 24s);
+    sim::Node& next = planet.planet().node({2});
+    std::optional<sim::DiskImage::Backup> backup;
+    planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = next.disk().back_up(); });
+    planet.move_home(kDiskFailsAt, "eu-west");
+    for (time::Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
+        planet.at(when, [&](ThreeNodes&) {
+            const directory::State& state = planet.running(1)->directory.state();
+            const auto& moves = state.find(model::KeyspaceId{1})->failovers;
+            if (backup && !moves.empty() && moves.front().settled > 0) {
+                next.crash();
+                next.disk().restore(*std::exchange(backup, std::nullopt));
+                next.start();
+            }
+        });
+    }
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 15s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+// The home goes to Ireland and back, and Virginia then starts on a disk of its first reign. No
+// branch can contradict it, because both are paused. But the directory knows what it has inherited.
+TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
+    Disks planet(1, 36s);
+    planet.make_async();
+    planet.move_home(kDiskFailsAt, "eu-west");
+    planet.move_home(kDiskFailsAt + 4s, "us-east");
+    planet.pause_the_others(kDiskFailsAt + 8s, true);
+    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
+    planet.pause_the_others(kDiskFailsAt + 18s, false);
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 11s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+// Virginia starts on a disk from before the home went to Ireland and back. Ireland has the only
+// other branch, and is dead. So Virginia must go on as the home, and report its loss once.
+TEST(OldDiskLong, AHomeThatHasForgottenItsReturnAndIsAloneReportsTheLoss) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
+    planet.make_async();
+    planet.move_home(kDiskFailsAt, "eu-west");
+    planet.move_home(kDiskFailsAt + 4s, "us-east");
+    planet.at(kDiskFailsAt + 10s, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
+    planet.run();
+    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 30s);
+    const auto& all = planet.keyspace().failovers;
+    ASSERT_EQ(all.size(), 4U) << "two moves, one resignation, and the loss";
+    EXPECT_TRUE(all.back().is_of_forgotten_writes());
+    EXPECT_LT(all.back().kept_until, all.front().finished);
+    EXPECT_GT(all.back().kept_until.ahead_by(6s), all.front().finished);
+}
+
+// Here the home returns to Ireland by a failover with one survivor, for which the directory records
+// no inheritance. Only Virginia can then tell Ireland what it has forgotten. It must do so without
+// listing those writes as lost, because it will take over with them.
+TEST(OldDiskLong, ABranchOfALaterReignDeposesItsHomeAndListsNothing) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
+    planet.move_home(kDiskFailsAt, "us-east");
+    planet.at(kDiskFailsAt + 4s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+    planet.go_back({2}, 4s, kDiskFailsAt + 12s);
+    planet.at(kDiskFailsAt + 13s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
+    planet.act(kDiskFailsAt + 40s, planet.far(), [](node::Running& running) -> Task<void> {
+        EXPECT_EQ((co_await orphans::list_all(node::orphan_parts(running))).value().size(), 0U);
+    });
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 17s), kNothingWrong);
+    EXPECT_EQ(planet.keyspace().failovers.back().cause, FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
