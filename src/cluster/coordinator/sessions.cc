@@ -23,25 +23,28 @@ bool writes_elsewhere(const directory::State& directory, model::RegionId region,
 model::Losses losses_in(const directory::State& directory) {
     model::Losses losses{.keyspaces = directory.contents().keyspaces.size()};
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
+        const directory::Keyspace* const parent = directory.find(keyspace.parent);
+        const auto add = [&](model::Losses::Loss loss) {
+            loss.keyspace = keyspace.name;
+            loss.parent = parent == nullptr ? "" : parent->name;
+            losses.all.push_back(std::move(loss));
+        };
         for (const directory::Failover& failover : keyspace.failovers) {
             if (keyspace.protection.strong_only) {
                 break;
             }
             if (failover.lossy > 0) {
-                losses.all.push_back({failover.loss_revision, keyspace.name, failover.kept_until});
+                add({.revision = failover.loss_revision, .kept_until = failover.kept_until});
             }
             if (failover.quorum_kept_until) {
-                losses.all.push_back({.revision = failover.loss_revision,
-                                      .keyspace = keyspace.name,
-                                      .kept_until = *failover.quorum_kept_until,
-                                      .only_quorum = true});
+                add({.revision = failover.loss_revision,
+                     .kept_until = *failover.quorum_kept_until,
+                     .only_quorum = true});
             }
             losses.latest = std::max(losses.latest, failover.loss_revision);
         }
         for (const directory::Drop& drop : keyspace.drops) {
-            losses.all.push_back(
-                {.revision = drop.revision,
-                 .keyspace = keyspace.name,
+            add({.revision = drop.revision,
                  .kept_until = drop.kept_until,
                  .region = drop.region,
                  .writes_elsewhere = writes_elsewhere(directory, drop.region, id)});

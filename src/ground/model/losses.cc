@@ -47,6 +47,7 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         return std::nullopt;
     }
     std::map<std::string_view, time::Hlc> cuts;
+    bool is_affected = false;
     bool keeps_later_writes = false;
     bool has_failed_over = false;
     RegionStamps regions = session.regions;
@@ -54,6 +55,8 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         if (concerns(loss, session)) {
             time::Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
             cut = std::min(cut, loss.kept_until);
+            is_affected = is_affected || loss.keyspace == keyspace ||
+                          (!loss.parent.empty() && loss.parent == keyspace);
             const bool is_drop = loss.region != RegionId{};
             keeps_later_writes = keeps_later_writes || loss.only_quorum || is_drop;
             has_failed_over = has_failed_over || !is_drop;
@@ -61,7 +64,7 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
             regions = is_drop && !loss.writes_elsewhere ? regions.without(loss.region) : regions;
         }
     }
-    if (!cuts.contains(keyspace)) {
+    if (!is_affected) {
         return std::nullopt;
     }
     std::string where;

@@ -27,11 +27,12 @@ namespace distkv::model {
 struct Losses {
     struct Loss {
         std::uint64_t revision = 0;
-        std::string keyspace;
+        std::string keyspace = {};
         time::Hlc kept_until;
         bool only_quorum = false;       // Only writes at the level quorum may be lost.
         RegionId region = {};           // If not 0, this region was dropped.
         bool writes_elsewhere = false;  // That region is in another active keyspace.
+        std::string parent = {};        // Of a child, whose keys clients use under this name.
     };
     std::vector<Loss> all;
     std::uint64_t latest = 0;   // The greatest revision among them.
@@ -43,7 +44,8 @@ struct Losses {
     // Returns one session that stands for both.
     [[nodiscard]] SessionToken join(SessionToken one, SessionToken other) const;
 
-    // Returns what the session must be told before it uses the keyspace, and updates it.
+    // Returns what the session must be told before it uses the keyspace or its children, and
+    // updates the session.
     [[nodiscard]] std::optional<std::string> check(SessionToken& session,
                                                    std::string_view keyspace) const;
 };

@@ -42,6 +42,15 @@ TEST(Losses, OtherKeyspacesKeepTheirPromise) {
     EXPECT_EQ(session, (SessionToken{{200}, 9}));
 }
 
+TEST(Losses, AParentAnswersForItsChild) {
+    Losses losses = loss_of_default(3);
+    losses.all[0].parent = "shop";
+    SessionToken session{{200}, 0};
+    EXPECT_FALSE(losses.check(session, "bank"));
+    EXPECT_TRUE(losses.check(session, "shop"));
+    EXPECT_FALSE(losses.check(session, "default"));
+}
+
 TEST(Losses, JoiningTokensNeitherHidesNorInventsALoss) {
     EXPECT_EQ(loss_of_default().join({{50}, 0}, {{300}, 9}), (SessionToken{{300}, 9}));
     EXPECT_EQ(loss_of_default().join({{150}, 0}, {{300}, 9}), (SessionToken{{300}, 0}));

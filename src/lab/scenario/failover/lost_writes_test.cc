@@ -34,6 +34,7 @@ struct Story {
     std::string heard;
     std::string value = "old";  // Of `key` afterwards.
     std::string key = "{a}";
+    std::string keyspace = "shop";
 };
 
 void tell(SplitBrain& shop, const Story& story) {
@@ -43,7 +44,7 @@ void tell(SplitBrain& shop, const Story& story) {
         RespClient client(world);
         EXPECT_TRUE((co_await client.connect("node-1:6379", 1s)).has_value());
         Commands commands = {
-            {"SELECT", "shop"}, {"CONSISTENCY", "strong"}, {"SET", story.key, "old"}};
+            {"SELECT", story.keyspace}, {"CONSISTENCY", "strong"}, {"SET", story.key, "old"}};
         EXPECT_EQ(co_await replies_to(client, commands), "OK OK OK");
         co_await world.sleep_until(split + 500ms);
         for (const auto& reply : co_await client.ask_all(story.writes, 1s)) {
@@ -113,6 +114,17 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?level=strong"});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?history=true"});
     tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys?level=strong"});
+    shop.play();
+}
+
+// Clients use only the parent, which has lost nothing itself.
+TEST(LostWrites, OfAChildAreToldThroughItsParent) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview, 3, 1, "k:");
+    tell(shop, {.writes = {{"SET", "k:a", "new"}},
+                .waits = {{"GET", "k:a"}},
+                .heard = "LOST",
+                .key = "k:a",
+                .keyspace = "default"});
     shop.play();
 }
 
