@@ -147,6 +147,7 @@ void fields(auto& f, Like<FailOver> auto& command) {
     f.table(command.homes, kPartitionsMax, "home");
     f(command.to, command.at, command.silent_ms);
     f.since(model::kFeatureLevel2, command.forgotten_from, time::Hlc{});
+    f.since(model::kFeatureLevel2, command.forgotten_until, time::Hlc{});
 }
 
 void fields(auto& f, Like<Rejoin> auto& command) {

@@ -249,7 +249,8 @@ struct FailOver {
     RegionId to;  // Set only for a planned failover, and for forgotten writes.
     time::Hlc at;
     std::uint64_t silent_ms = 0;
-    time::Hlc forgotten_from = {};  // No earlier write is lost. Needs feature level 2.
+    time::Hlc forgotten_from = {};   // No earlier write is lost. Needs feature level 2.
+    time::Hlc forgotten_until = {};  // Nor is any later one.
     bool operator==(const FailOver&) const = default;
 };
 

@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/state.h"
+#include "model/feature_level.h"
 
 namespace distkv::directory {
 
@@ -76,17 +77,23 @@ Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
 }
 
 // Each partition reports by itself, and may repeat that. Reports share the record that was made
-// since their writes, which therefore counts all partitions. Returns whether anything has changed.
+// since their first write, which therefore counts all partitions. If a report reaches further back
+// than that record, or names writes from after it, sessions and feeds must check themselves again.
+// Returns whether anything has changed.
 bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& keyspace) {
     const time::Hlc kept_until{command.forgotten_from.word - 1};
     for (Failover& known : keyspace.failovers) {
         if (known.is_of_forgotten_writes() && known.from == command.to &&
             known.decided >= command.forgotten_from &&
             command.at <= known.decided.ahead_by(kSameLossWithin)) {
-            if (known.kept_until <= kept_until) {
+            const bool has_later_writes = command.forgotten_until > known.decided;
+            if (known.kept_until <= kept_until && !has_later_writes) {
                 return false;
             }
-            known.kept_until = kept_until;
+            if (has_later_writes) {
+                known.decided = known.finished = std::max(command.at, command.forgotten_until);
+            }
+            known.kept_until = std::min(known.kept_until, kept_until);
             known.loss_revision = revision;
             return true;
         }
@@ -188,7 +195,9 @@ base::Result<Answer> State::run(const MoveHome& command) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
         next.standbys = first_standbys(keyspace, command);
         next.cut = command.cuts ? command.kept_until : time::Hlc{};
-        next.inherits = command.cuts ? time::Hlc{} : command.inherits;
+        // Release 1.0 would take the writes that a cut removes for a lost inheritance.
+        const bool knows_cuts = cluster().feature_level >= model::kFeatureLevel2;
+        next.inherits = command.cuts && !knows_cuts ? time::Hlc{} : command.inherits;
         home.cut = home.inherits = {};
         home.standbys = {};
         if (was_deposed && !keyspace.protection.fails_back &&

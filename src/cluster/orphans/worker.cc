@@ -189,6 +189,7 @@ private:
             const bool is_exact = one.kind != Kind::kGap && one.part == Part::kNone;
             report.forgotten_from = std::min(
                 report.forgotten_from, is_exact ? one.write.at : time::Hlc{loss_.cutoff.word + 1});
+            report.forgotten_until = std::max(report.forgotten_until, one.write.at);
         }
         static_cast<void>(
             CO_TRY(co_await parts_.directory.submit(std::move(report), parts_.budget())));

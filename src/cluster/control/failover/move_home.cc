@@ -60,6 +60,16 @@ std::vector<GroupId> next_standbys(const directory::State& state, GroupId home, 
     return all;
 }
 
+// Whether a branch that does not reign yet has all that it is to keep. A cut takes back the last
+// writes of its inheritance, and the record notes where that has ended.
+bool has_inheritance(const directory::Branch& branch, const partition::Record& record) {
+    const time::Hlc newest = record.seen.newest();
+    const auto ends_here = [newest](const auto& cut) { return cut.second == newest; };
+    return newest >= branch.inherits ||
+           (branch.cut != time::Hlc{} &&
+            (newest >= branch.cut || std::ranges::any_of(record.cuts.made, ends_here)));
+}
+
 // If the branch was chosen as the home and has lost writes since, returns up to where it has all.
 std::optional<time::Hlc> whole_until(const directory::Branch& branch,
                                      const partition::Record& record) {
@@ -70,7 +80,7 @@ std::optional<time::Hlc> whole_until(const directory::Branch& branch,
     const bool is_old_reign =
         now.after < branch.after && record.reigns.last().inherited < branch.inherits;
     const bool reigns = now.is_home() && !now.is_active();
-    if (branch.is_active || (reigns ? !is_old_reign : record.seen.newest() >= branch.inherits)) {
+    if (branch.is_active || (reigns ? !is_old_reign : has_inheritance(branch, record))) {
         return std::nullopt;
     }
     // An earlier reign may have taken new writes since its start on that disk.
@@ -145,18 +155,24 @@ Task<Result<void>> Reconciler::report_lost_inheritance(GroupId group) {
         return branch != nullptr && machine != nullptr ? whole_until(*branch, machine->now())
                                                        : std::nullopt;
     };
-    if (!kept_until() || client_.state().cluster().feature_level < model::kFeatureLevel2) {
+    if (!kept_until() || led_groups_[group].has_reported_loss ||
+        client_.state().cluster().feature_level < model::kFeatureLevel2) {
         co_return Result<void>();
     }
     // A new leader may lack only what it has not applied yet.
     static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    if (const std::optional<time::Hlc> kept = kept_until()) {
+    if (const std::optional<time::Hlc> last = kept_until()) {
+        const time::Hlc kept = std::min(*last, agrees_until(client_.state(), group, *last, *last));
+        // It may have gone on from an old disk before, and taken writes until a moment ago.
+        const time::Hlc now = time::Hlc::at(clock_.stamping_wall());
         directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
                                    .homes = {{group, 0}},
                                    .to = client_.state().find(group)->region,
-                                   .at = time::Hlc::at(clock_.stamping_wall()),
-                                   .forgotten_from = {kept->word + 1}};
+                                   .at = now,
+                                   .forgotten_from = {kept.word + 1},
+                                   .forgotten_until = now};
         static_cast<void>(CO_TRY(co_await submit(std::move(report))));
+        led_groups_[group].has_reported_loss = true;
     }
     co_return Result<void>();
 }

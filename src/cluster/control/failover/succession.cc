@@ -9,6 +9,7 @@
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 #include "directory/branch.h"
+#include "model/feature_level.h"
 #include "time/skew_guard.h"
 
 namespace distkv::control {
@@ -64,26 +65,12 @@ time::Hlc closed_of(const directory::State& state, const directory::MoveHome& mo
     return closed;
 }
 
-// Returns the stamp up to which the successor agrees with the home that it replaces. One that has
-// never joined that home may hold writes that an earlier failover gave up. They come back, so
-// feeds, views and backups must go back to where that failover kept all.
-time::Hlc agrees_until(const directory::State& state, GroupId home, const Survivor& successor) {
-    const directory::Branch& home_branch = *state.find(home);
-    time::Hlc until = time::kHlcMax;
-    if (successor.closed > home_branch.after) {
-        return until;
-    }
-    for (const directory::Failover& earlier : state.find(home_branch.keyspace)->failovers) {
-        const time::Hlc kept = std::min(earlier.lossy > 0 ? earlier.kept_until : time::kHlcMax,
-                                        earlier.quorum_kept_until.value_or(time::kHlcMax));
-        // The home that it replaced has closed no later time; see `after` in successor_of().
-        if (kept < successor.tip.newest &&
-            successor.closed <= std::max(earlier.finished.ahead_by(time::SkewLimits{}.lease),
-                                         kept.ahead_by(kDirectoryPermission))) {
-            until = std::min(until, kept);
-        }
-    }
-    return until;
+// Below feature level 2 a successor cannot report that it has lost its inheritance. It can only
+// resign, which is of use only if another survivor has those writes.
+time::Hlc inheritance_of(const directory::State& state, const directory::MoveHome& move,
+                         const Survivor& successor) {
+    const bool can_report = state.cluster().feature_level >= model::kFeatureLevel2;
+    return can_report || !move.level.empty() ? successor.tip.newest : time::Hlc{};
 }
 
 constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
@@ -105,6 +92,25 @@ base::Bytes encode(const Survivors& survivors) {
 
 base::Result<Survivors> decode_survivors(base::ByteView bytes) {
     return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
+}
+
+time::Hlc agrees_until(const directory::State& state, GroupId home, time::Hlc newest,
+                       time::Hlc closed) {
+    const directory::Branch& home_branch = *state.find(home);
+    time::Hlc until = time::kHlcMax;
+    if (closed > home_branch.after) {
+        return until;
+    }
+    for (const directory::Failover& earlier : state.find(home_branch.keyspace)->failovers) {
+        const time::Hlc kept = std::min(earlier.lossy > 0 ? earlier.kept_until : time::kHlcMax,
+                                        earlier.quorum_kept_until.value_or(time::kHlcMax));
+        // The home that it replaced has closed no later time; see `after` in successor_of().
+        if (kept < newest && closed <= std::max(earlier.finished.ahead_by(time::SkewLimits{}.lease),
+                                                kept.ahead_by(kDirectoryPermission))) {
+            until = std::min(until, kept);
+        }
+    }
+    return until;
 }
 
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors,
@@ -184,15 +190,17 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     CHECK(std::ranges::all_of(fenced, [&](GroupId one) { return tip_of(one) <= tip_of(move.to); }),
           "no fenced branch is ahead of the successor");
     const Survivor& successor = survivors.at(move.to);
-    move.kept_until = move.lossy ? std::min(successor.closed, agrees_until(state, home, successor))
-                                 : successor.closed;
+    move.kept_until =
+        move.lossy ? std::min(successor.closed,
+                              agrees_until(state, home, successor.tip.newest, successor.closed))
+                   : successor.closed;
     std::ranges::copy_if(fenced, std::back_inserter(move.level), [&](GroupId branch) {
         return branch != move.to && tip_of(branch) == tip_of(move.to);
     });
     if (since < kLevelFor && (unfenced > 0 || move.level.size() + 1 < fenced.size())) {
         return std::nullopt;
     }
-    move.inherits = move.level.empty() ? time::Hlc{} : tip_of(move.to).newest;
+    move.inherits = inheritance_of(state, move, successor);
     std::erase_if(move.level, [&](GroupId branch) { return state.is_paused(*state.find(branch)); });
     sort_as_standbys(state, move.to, move.level);
     return move;
@@ -223,9 +231,11 @@ void cut_together(const directory::State& state, const Survivors& survivors, tim
     time::Hlc stable = time::kHlcMax;
     time::Hlc firm;
     for (const directory::MoveHome& move : moves) {
-        stable = std::min({stable, closed_of(state, move, survivors),
-                           agrees_until(state, move.group, survivors.at(move.to))});
-        firm = std::max(firm, survivors.at(move.to).firm);
+        const Survivor& successor = survivors.at(move.to);
+        stable =
+            std::min({stable, closed_of(state, move, survivors),
+                      agrees_until(state, move.group, successor.tip.newest, successor.closed)});
+        firm = std::max(firm, successor.firm);
     }
     const time::Hlc cut = failover->is_cut ? failover->kept_until : stable;
     if (cut == time::Hlc{} || cut < firm || cut > stable) {

@@ -30,6 +30,13 @@ using CanWrite = std::function<bool(base::GroupId)>;
 // The branches whose stamps would be ahead (Probes::runs_ahead). Only force makes one the home.
 using BranchesAhead = std::set<base::GroupId>;
 
+// A branch has writes up to `newest`, and knows of no later ones up to `closed`. Returns the stamp
+// up to which it agrees with the home. If it has never joined that home, it may hold writes that an
+// earlier failover gave up. They come back when it becomes the home, so feeds, views and backups
+// must go back to where that failover kept all.
+time::Hlc agrees_until(const directory::State& state, base::GroupId home, time::Hlc newest,
+                       time::Hlc closed);
+
 // True if no branch hears the home any more, and one may take over by the keyspace's rule. A home
 // that cannot write may be heard; it needs a successor that can.
 bool may_depose(const directory::State& state, base::GroupId home, const Survivors& survivors,

@@ -125,6 +125,7 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
         led_group.life = life;
         led_group.read_in_life = 0;
         led_group.has_logged_outdated = false;
+        led_group.has_reported_loss = false;
         led_group.membership = here->core.membership();
     }
     if (here->core.membership() != led_group.membership) {

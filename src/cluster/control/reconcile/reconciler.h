@@ -57,6 +57,7 @@ private:
         raft::Membership membership;       // The last that was logged.
         bool busy = false;                 // A task is reconciling the group.
         bool has_logged_outdated = false;  // It has logged that the home is outdated.
+        bool has_reported_loss = false;    // The directory knows that it lacks its inheritance.
         time::MonoTime move_again{};       // The earliest retry of a move or a change of mode.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;

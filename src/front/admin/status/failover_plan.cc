@@ -183,11 +183,13 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
 
 // A later failover that keeps no more than an earlier one has promoted a region that never joined
 // the home in between. It may have writes that the earlier one lost, and only a cut removes them.
+// So may an old disk from before that failover. A second old disk only loses the same writes again.
 std::optional<std::uint64_t> reviver_of(const directory::Failover& earlier,
                                         const directory::Keyspace& keyspace) {
     for (const directory::Failover& later : joined_failovers(keyspace)) {
         if (earlier.lossy > 0 && later.id > earlier.id && later.lossy > 0 && !later.is_cut &&
-            !later.is_of_forgotten_writes() && later.kept_until <= earlier.kept_until) {
+            !(later.is_of_forgotten_writes() && earlier.is_of_forgotten_writes()) &&
+            later.kept_until <= earlier.kept_until) {
             return later.id;
         }
     }

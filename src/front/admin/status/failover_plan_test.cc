@@ -71,20 +71,25 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
         << report;
 }
 
-TEST_F(FailoverPlanTest, ReportsOfForgottenWritesShareARowAndMoveNothing) {
+void raise_feature_level(directory::State& state) {
     for (auto [node, member] : std::map(state.contents().members)) {
         member.info.feature_level = model::kFeatureLevel2;
         test::apply(state, directory::UpdateMember{
                                node, member.incarnation, member.info, {member.said.word + 1}});
     }
     test::apply(state, directory::SetFeatureLevel{model::kFeatureLevel2});
+}
+
+TEST_F(FailoverPlanTest, ReportsOfForgottenWritesShareARowAndMoveNothing) {
+    raise_feature_level(state);
     for (const std::uint64_t from : {50U, 30U, 50U}) {
         const directory::Command report =
             directory::FailOver{.cause = directory::FailoverCause::kOldDisk,
                                 .homes = {{homes[0], 0}},
                                 .to = {2},
                                 .at = {100},
-                                .forgotten_from = {from}};
+                                .forgotten_from = {from},
+                                .forgotten_until = {60}};
         EXPECT_EQ(feature_level_of(report), model::kFeatureLevel2);
         EXPECT_EQ(directory::decode_command(encode(report)).value(), report);
         test::apply(state, report);
@@ -92,6 +97,24 @@ TEST_F(FailoverPlanTest, ReportsOfForgottenWritesShareARowAndMoveNothing) {
     EXPECT_EQ(failover_infos(state).size(), 1U);
     EXPECT_EQ(state.find(test::kDefault)->failovers.at(0).kept_until.word, 29U);
     EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kNo);
+}
+
+TEST_F(FailoverPlanTest, AnOldDiskMayReviveWhatAFailoverHasLost) {
+    raise_feature_level(state);
+    test::apply(state, commands_for(state, plan({2})).at(0));
+    test::apply(state, directory::MoveHome{.group = homes[0],
+                                           .to = state.branches_in(test::kDefault, {2}).at(0),
+                                           .epoch = state.find(homes[0])->epoch,
+                                           .lossy = true,
+                                           .kept_until = {40}});
+    for (const std::uint64_t from : {42U, 41U}) {
+        test::apply(state, directory::FailOver{.cause = directory::FailoverCause::kOldDisk,
+                                               .homes = {{homes[0], 0}},
+                                               .to = {2},
+                                               .at = {100},
+                                               .forgotten_from = {from}});
+        EXPECT_EQ(failover_infos(state).at(0).revived_by.has_value(), from == 41);
+    }
 }
 
 TEST_F(FailoverPlanTest, OnlyALossWithoutACutMayTearTransactions) {

@@ -29,6 +29,8 @@ public:
     // Returns what is wrong with the keys in the clerk's region.
     Task<std::string> audit(Shopper clerk) const {
         const directory::Failover failover = last_failover(clerk);
+        EXPECT_EQ(clerk.node.directory.state().find(clerk.context().keyspace)->failovers.size(), 1U)
+            << "what a cut takes back is no loss to an old disk";
         const auto kept =
             std::ranges::count_if(stamps_, [&](time::Hlc at) { return at <= failover.kept_until; });
         model::Context context = clerk.context();

@@ -6,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "directory/branch.h"
+#include "orphans/search.h"
 
 namespace distkv::scenario::test {
 namespace {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/check.h"
 #include "directory/branch.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "workloads/support/ledger.h"
@@ -40,10 +41,11 @@ public:
             return submit(running, command(), 5s);
         });
     }
-    void make_async() {
-        order(kBackedUpAt - 4s, [this] {
-            return directory::set_policy(kDefault, keyspace(), &directory::Policy::protection,
-                                         {.acknowledge = directory::Acknowledge::kAsync});
+    void make_async(directory::FailoverRule rule = directory::Protection().failover) {
+        order(kBackedUpAt - 4s, [this, rule] {
+            return directory::set_policy(
+                kDefault, keyspace(), &directory::Policy::protection,
+                {.acknowledge = directory::Acknowledge::kAsync, .failover = rule});
         });
     }
     void pause_the_others(time::Duration when, bool paused) {
@@ -102,6 +104,15 @@ public:
     [[nodiscard]] std::optional<directory::FailoverCause> first_failover() {
         const auto& all = keyspace().failovers;
         return all.empty() ? std::nullopt : std::optional(all.front().cause);
+    }
+
+    // Returns the first failover away from a silent home.
+    [[nodiscard]] directory::Failover takeover() {
+        const auto& all = keyspace().failovers;
+        const auto found =
+            std::ranges::find(all, directory::FailoverCause::kSilence, &directory::Failover::cause);
+        CHECK(found != all.end());
+        return *found;
     }
 
     // Every replica has what any had a moment ago, and every node has the whole directory.

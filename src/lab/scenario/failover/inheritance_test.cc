@@ -11,6 +11,15 @@ namespace {
 using directory::FailoverCause;
 using world::Task;
 
+// Returns the last record of writes that an old disk has lost; an empty one if there is none.
+directory::Failover forgotten_in(Disks& planet) {
+    directory::Failover last;
+    for (const directory::Failover& one : planet.keyspace().failovers) {
+        last = one.is_of_forgotten_writes() ? one : last;
+    }
+    return last;
+}
+
 // It goes back after its last receipt, at the moment when the directory makes it the home.
 TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     Disks planet(1, 24s);
@@ -68,11 +77,88 @@ TEST(OldDiskLong, AHomeThatHasForgottenItsReturnAndIsAloneReportsTheLoss) {
     EXPECT_GT(all.back().kept_until.ahead_by(6s), all.front().finished);
 }
 
-// Here the home returns to Ireland by a failover with one survivor, for which the directory records
-// no inheritance. Only Virginia can then tell Ireland what it has forgotten. It must do so without
-// listing those writes as lost, because it will take over with them.
+// The same disk is used twice. Sessions that have written in between must hear of the second loss.
+TEST(OldDiskLong, ASecondStartOnTheSameDiskIsASecondLoss) {
+    Disks planet(1, 60s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
+    planet.make_async();
+    planet.move_home(kDiskFailsAt, "eu-west");
+    planet.move_home(kDiskFailsAt + 4s, "us-east");
+    planet.at(kDiskFailsAt + 10s, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 10s);
+    std::uint64_t first = 0;
+    planet.at(kDiskFailsAt + 29s,
+              [&](ThreeNodes&) { first = planet.keyspace().failovers.back().loss_revision; });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 30s);
+    planet.run();
+    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 50s);
+    EXPECT_GT(first, 0U);
+    EXPECT_GT(forgotten_in(planet).loss_revision, first);
+}
+
+// Ireland dies, and its standby Virginia takes over. Then Virginia goes back to a disk from before
+// the last writes. Ireland returns too late to take over, so they are orphans. They were
+// acknowledged, and a rule would discard them if they were listed as never acknowledged.
+TEST(OldDiskLong, AnOnlySurvivorReportsWhatItHadTakenOver) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 14s);
+    planet.run();
+    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 34s);
+    const directory::Failover takeover = planet.takeover();
+    EXPECT_EQ(takeover.lossy, 0U);
+    const time::Hlc kept_until = forgotten_in(planet).kept_until;
+    EXPECT_GT(kept_until.ahead_by(10s), takeover.decided);
+    EXPECT_LT(kept_until.ahead_by(2s), takeover.decided);
+    EXPECT_TRUE(orphans::may_have_lost(planet.keyspace().failovers, kept_until.ahead_by(1s)));
+}
+
+// The same with a cut. A successor that only takes back what is above the cut has lost nothing.
+TEST(OldDiskLong, ASuccessorReportsWhatItHadBelowItsCut) {
+    Disks planet(1, 44s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
+    planet.make_async(directory::FailoverRule::kAlways);
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.at(kDiskFailsAt + 19s, [&](ThreeNodes&) {
+        EXPECT_TRUE(planet.takeover().is_cut);
+        EXPECT_EQ(forgotten_in(planet).lossy, 0U);
+    });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 20s);
+    planet.run();
+    EXPECT_GT(forgotten_in(planet).lossy, 0U);
+    EXPECT_LT(forgotten_in(planet).kept_until.ahead_by(2s), planet.takeover().kept_until);
+}
+
+// Virginia's old disk has writes that a failover to Ireland gave up. They are back when it goes on
+// alone, so feeds must read again from where that failover kept all.
+TEST(OldDiskLong, TheReportCoversWritesThatAnOldDiskRevives) {
+    Disks planet(1, 64s);
+    planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
+    planet.make_async(directory::FailoverRule::kAlways);
+    const auto pause_ireland = [&](time::Duration when, bool paused) {
+        planet.order(when, [&planet, paused] {
+            return directory::PauseRegion{{1}, *planet.state().region_named("eu-west"), paused};
+        });
+    };
+    pause_ireland(kBackedUpAt - 3s, true);
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+    planet.at(kDiskFailsAt + 16s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
+    pause_ireland(kDiskFailsAt + 18s, false);
+    planet.move_home(kDiskFailsAt + 30s, "us-east");
+    planet.at(kDiskFailsAt + 40s, [](ThreeNodes& its) { its.planet().node({2}).kill(); });
+    planet.go_back({1}, 100ms, kDiskFailsAt + 40s);
+    planet.run();
+    EXPECT_EQ(forgotten_in(planet).kept_until, planet.takeover().kept_until);
+}
+
+// Here the home returns to Ireland by a failover with one survivor. Below feature level 2 the
+// directory records no inheritance for that, so only Virginia can tell Ireland what it has
+// forgotten. It must do so without listing those writes as lost, because it will take over with
+// them.
 TEST(OldDiskLong, ABranchOfALaterReignDeposesItsHomeAndListsNothing) {
     Disks planet(1, 44s);
+    planet.stay_at_feature_level_1();
     planet.set_regions_at(kBackedUpAt - 6s, 1, {"eu-west", "us-east"});
     planet.move_home(kDiskFailsAt, "us-east");
     planet.at(kDiskFailsAt + 4s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });

@@ -198,12 +198,7 @@ TEST(Orphans, APipelineKeepsItsMarkOnItsWayToAnotherNode) {
 
 TEST(Orphans, BelowFeatureLevel2ARequestOfSeveralKeysStaysOpen) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
-    shop.configure = [](node::AssemblyOptions& options) {
-        options.enrolment.info.feature_level = 1;
-        if (options.enrolment.founds) {
-            options.enrolment.founds->feature_level = 1;
-        }
-    };
+    shop.stay_at_feature_level_1();
     lose_request(shop, {{"l", model::Increment{1}}, {"m", model::Increment{2}}});
     shop.expect(Split::kSplit + 1s, Split::kOldHome, {"n", model::Increment{5}}, "5");
     EXPECT_EQ(ending_of(shop), "5 | 1 open; 2 open; 5 applied");

@@ -57,6 +57,15 @@ public:
 
     // Tells the keyspace nothing, neither its regions nor async. Call it before run().
     void keep_defaults() { keeps_defaults_ = true; }
+    // As while a node still runs release 1.0. This replaces `configure`.
+    void stay_at_feature_level_1() {
+        configure = [](node::AssemblyOptions& options) {
+            options.enrolment.info.feature_level = 1;
+            if (options.enrolment.founds) {
+                options.enrolment.founds->feature_level = 1;
+            }
+        };
+    }
 
     // Sets the counts of the first nodes. Call it before run(). Acts run on first reactors.
     void set_reactors(const std::vector<std::size_t>& counts);
