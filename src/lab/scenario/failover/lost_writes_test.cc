@@ -35,6 +35,7 @@ struct Story {
     std::string value = "old";  // Of `key` afterwards.
     std::string key = "{a}";
     std::string keyspace = "shop";
+    time::Duration pause = kUntilRefused;  // From the split until `waits` are sent.
 };
 
 void tell(SplitBrain& shop, const Story& story) {
@@ -50,7 +51,7 @@ void tell(SplitBrain& shop, const Story& story) {
         for (const auto& reply : co_await client.ask_all(story.writes, 1s)) {
             EXPECT_TRUE(reply.has_value());
         }
-        co_await world.sleep_until(split + kUntilRefused);
+        co_await world.sleep_until(split + story.pause);
         EXPECT_EQ(co_await replies_to(client, story.waits), story.heard) << story.waits.back()[0];
         commands = {{"GET", story.key}};
         EXPECT_EQ(co_await replies_to(client, commands), story.value) << story.waits.back()[0];
@@ -117,14 +118,16 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     shop.play();
 }
 
-// Clients use only the parent, which has lost nothing itself.
+// Clients use only the parent, which has lost nothing itself. This one asks after the failover, so
+// the front must tell it.
 TEST(LostWrites, OfAChildAreToldThroughItsParent) {
     SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview, 3, 1, "k:");
     tell(shop, {.writes = {{"SET", "k:a", "new"}},
                 .waits = {{"GET", "k:a"}},
                 .heard = "LOST",
                 .key = "k:a",
-                .keyspace = "default"});
+                .keyspace = "default",
+                .pause = SplitBrain::kSettled - SplitBrain::kSplit});
     shop.play();
 }
 
