@@ -110,8 +110,11 @@ private:
     Task<void> judge_status(const node::Running& running, std::string_view name,
                             std::optional<Outage>& outage) {
         for (;; co_await running.world.sleep_for(kHealthEvery)) {
-            if (outage && verdict_of(running).healthy &&
-                (outage->called_healthy += kHealthEvery) > kHealthLiesAfter) {
+            if (!outage || !verdict_of(running).healthy) {
+                continue;
+            }
+            outage->called_healthy += kHealthEvery;
+            if (outage->called_healthy > kHealthLiesAfter) {
                 bed_.violate(
                     fmt::format("node {} reports healthy, but its clients cannot write to {}: {}",
                                 running.world.node(), name, outage->last_error));
