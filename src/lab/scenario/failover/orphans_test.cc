@@ -15,6 +15,7 @@ using directory::Acknowledge;
 using directory::OrphanRule;
 using world::Task;
 using Split = SplitBrain;
+constexpr time::Duration kResolved = Split::kSettled + 20s;
 
 void lose_five(SplitBrain& shop) {
     shop.expect(Split::kSplit, Split::kOldHome, {"n", model::Increment{5}}, "5");
@@ -57,32 +58,39 @@ std::string retried_after_the_listing() {
     return ending_of(shop);
 }
 
-// Attempts overlap, and each is cancelled at a different step, as by a crash.
-void resolve_with_interruptions(SplitBrain& shop) {
-    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
-        const orphans::Parts parts = node::orphan_parts(clerk.node);
-        const auto lists = orphans::List::all(parts);
-        const auto list =
-            std::ranges::find(lists, clerk.context().keyspace, &orphans::List::keyspace);
-        const auto attempt = [&](time::Duration lasts) -> Task<void> {
-            static_cast<void>(co_await world::with_deadline(
-                parts.world.scheduler(), parts.world.mono_now() + lasts,
-                orphans::resolve(parts, *list, {.rule = OrphanRule::kSum})));
-        };
-        world::Scope all(parts.world.scheduler());
-        for (time::Duration lasts = 2s; lasts > 0s; lasts -= 50ms) {
-            all.spawn("attempt", attempt(lasts));
-            co_await parts.world.sleep_for(30ms);
-        }
-        co_await all.join();
-    });
+// Attempts overlap, and each is cancelled at a different step, as by a crash. The last one is not.
+Task<void> interrupt_resolving(Shopper clerk, time::Duration longest, bool& has_finished) {
+    const orphans::Parts parts = node::orphan_parts(clerk.node);
+    const auto lists = orphans::List::all(parts);
+    const auto list = std::ranges::find(lists, clerk.context().keyspace, &orphans::List::keyspace);
+    const auto attempt = [&](time::Duration lasts) -> Task<void> {
+        const auto resolved = co_await world::with_deadline(
+            parts.world.scheduler(), parts.world.mono_now() + lasts,
+            orphans::resolve(parts, *list, {.rule = OrphanRule::kSum}));
+        has_finished = has_finished || (resolved && resolved->applied > 0);
+    };
+    world::Scope all(parts.world.scheduler());
+    for (time::Duration lasts = longest; lasts > 0s; lasts -= 50ms) {
+        all.spawn("attempt", attempt(lasts));
+        co_await parts.world.sleep_for(30ms);
+    }
+    co_await all.join();
+    EXPECT_TRUE(co_await orphans::resolve(parts, *list, {.rule = OrphanRule::kSum}));
 }
 
-std::string resolved_with_interruptions() {
-    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
-    lose_five(shop);
-    resolve_with_interruptions(shop);
-    return ending_of(shop, Split::kSettled + 6s);
+// How long a resolution takes depends on the code, so each play allows more time, until one ends.
+std::set<std::string> endings_with_interruptions(const std::function<void(SplitBrain&)>& lose) {
+    std::set<std::string> endings;
+    bool has_finished = false;
+    for (time::Duration longest = 100ms; !has_finished && longest <= 10s; longest += 100ms) {
+        SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+        lose(shop);
+        shop.act(Split::kSettled, Split::kThird,
+                 [&](Shopper clerk) { return interrupt_resolving(clerk, longest, has_finished); });
+        endings.insert(ending_of(shop, kResolved));
+    }
+    EXPECT_TRUE(has_finished) << "no attempt had the time for all steps";
+    return endings;
 }
 
 void lose_request(SplitBrain& shop, const std::vector<model::Op>& ops) {
@@ -100,7 +108,7 @@ TEST(OrphansLong, ALateRetryIsRefused) {
 }
 
 TEST(OrphansLong, InterruptedResolutionsWriteOnce) {
-    EXPECT_EQ(resolved_with_interruptions(), "5 | 5 applied");
+    EXPECT_EQ(endings_with_interruptions(lose_five), std::set<std::string>{"5 | 5 applied"});
 }
 
 // The operator is far from the list, so its leader often finishes the repair first.
@@ -282,11 +290,11 @@ TEST(OrphansLong, ManyTiedRequestsAreRepairedInOrder) {
 }
 
 TEST(OrphansLong, InterruptedResolutionsWriteEachKeyOfARequestOnce) {
-    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
-    lose_request(shop, {{"m", model::Increment{2}}, {"n", model::Increment{5}}});
-    resolve_with_interruptions(shop);
-    shop.expect(Split::kSettled + 6s, Split::kThird, {"m", model::Get()}, "2");
-    EXPECT_EQ(ending_of(shop, Split::kSettled + 6s), "5 | 2 applied; 5 applied");
+    const auto endings = endings_with_interruptions([](SplitBrain& shop) {
+        lose_request(shop, {{"m", model::Increment{2}}, {"n", model::Increment{5}}});
+        shop.expect(kResolved, Split::kThird, {"m", model::Get()}, "2");
+    });
+    EXPECT_EQ(endings, std::set<std::string>{"5 | 2 applied; 5 applied"});
 }
 
 TEST(Orphans, ASagaCompensatesALostWriteOnce) {
@@ -454,7 +462,7 @@ TEST(OrphansLong, ALateRetryThatCountsIsCaught) {
 
 TEST(OrphansLong, ASecondRepairIsCaught) {
     const base::PlantedBug bug("orphans_repair_under_a_new_id");
-    EXPECT_GT(std::stoll(resolved_with_interruptions()), 5);
+    EXPECT_TRUE(endings_with_interruptions(lose_five).contains("10 | 5 applied"));
 }
 
 #endif
