@@ -19,6 +19,7 @@ import argparse
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -28,6 +29,10 @@ import time
 
 from pipelines import Pipeline, judge_pipelines
 from real_nodes import PROGRAM, ROOT, TOOLS, Node, free_ports
+
+# A node survives a failed sync of the clock's ceiling or of its rounds (node/assembly/folders.h), and of
+# their folder, because it writes such a file again whole. The fault `sync` then fails the next sync too.
+WRITTEN_AGAIN = re.compile(r"\.|reactor-\d+|(reactor-\d+/)?(clock\.[ab]|round)\.new")
 
 WAN_TOOL = ROOT / "tools" / "faults" / "wan.sh"
 WAN = f"dkv{os.getpid()}n"  # The prefix of the hosts' names.
@@ -91,22 +96,22 @@ class Torture:
         node.have("skewclock", self.chance.randint(-2000, 2000))
 
     def fault_sync(self, node):
-        # The clock's ceiling survives the failure of one of its two files. Then fail the next sync.
-        def survived():
-            return node.log.read_text().count("clock_ceiling_not_saved")
+        def failed():
+            return [os.path.relpath(path, node.data.resolve())
+                    for path in re.findall(r"failsync: (.*)\n", node.log.read_text())]
 
-        before = survived()
+        survived = len(failed())
         node.have("failsync", 1)
         due = time.monotonic() + 30
         while node.process.poll() is None and time.monotonic() < due:
-            if survived() > before:
-                before = survived()
+            if any(WRITTEN_AGAIN.fullmatch(path) for path in failed()[survived:survived + 1]):
+                survived += 1
                 node.have("failsync", 1)
             time.sleep(0.1)
         try:
             code = node.process.wait(0)
         except subprocess.TimeoutExpired:
-            sys.exit(f"node {node.number} went on although a sync had failed")
+            sys.exit(f"node {node.number} went on although a sync had failed: {failed()[survived:]}")
         if code == 0:
             sys.exit(f"node {node.number} found nothing wrong with a sync that had failed")
         node.start()
