@@ -1,13 +1,11 @@
-// One attempt at a question to a partition, on this node or another.
+// One attempt at a question: on this reactor, on another of this node, or on another node. Each
+// failure also corrects the guess of who leads.
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/format.h"
-#include "base/overloaded.h"
-#include "coordinator/clear.h"
-#include "coordinator/coordinator.h"
-#include "world/deadline.h"
+#include "coordinator/errand.h"
 
 namespace distkv::coordinator {
 
@@ -61,11 +59,6 @@ std::optional<Answered> match(const Query& query, Answer& answer) {
     return typed == nullptr ? std::nullopt : std::optional<Answered>(std::move(*typed));
 }
 
-template <class Query>
-Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
-    co_return CO_TRY(co_await std::move(serving));
-}
-
 bool has_replica_on(const directory::Branch* branch, NodeId node) {
     const auto is_there = [node](const auto& at) {
         return at.second.node == node && !at.second.lost && !at.second.destroyed;
@@ -74,29 +67,6 @@ bool has_replica_on(const directory::Branch* branch, NodeId node) {
 }
 
 }  // namespace
-
-Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
-    partition::Reads& reads = parts_.partitions.reads;
-    const base::Overloaded serve{
-        [&](const model::Request& request) {
-            if (request.clears && !request.context.as_of) {
-                return clear_here(parts_.partitions, group, request);
-            }
-            // read() refuses a write to the past.
-            return request.writes() && !request.context.as_of
-                       ? parts_.partitions.writes.submit(group, request)
-                       : reads.read(group, request);
-        },
-        [&](const model::Scan& scan) { return reads.scan(group, scan); },
-        [&](const model::PastQuery& query) { return reads.versions(group, query); },
-        [&](const model::EventQuery& query) { return reads.listen(group, query); },
-        [&](const model::JournalQuery& query) { return reads.read_journal(group, query); },
-        [&](const partition::TxnCall& call) {
-            return parts_.partitions.participant.serve(group, call);
-        }};
-    return std::visit(
-        [&]<class Query>(const Query& query) { return as_answered<Query>(serve(query)); }, asked);
-}
 
 time::Duration Coordinator::timeout_for(GroupId group) const {
     time::Duration farthest{};
@@ -109,66 +79,141 @@ time::Duration Coordinator::timeout_for(GroupId group) const {
     return kAttempt + kRoundTrips * farthest;
 }
 
-// Makes one attempt, and updates the guess of the leader from its answer.
-Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const Asked& asked,
-                                            time::Budget budget) {
+Errand::~Errand() {
+    if (trip_ != nullptr) {
+        trip_->sender = nullptr;
+    }
+}
+
+void Errand::hold(std::shared_ptr<Trip> trip) {
+    trip_ = std::move(trip);
+    request_ = std::get_if<model::Request>(&trip_->asked);
+    context_ = level_context_of(trip_->asked);
+}
+
+void Errand::send(NodeId node, time::MonoTime now) {
     CHECK(node != NodeId{});
-    const time::MonoTime now = parts_.world.mono_now();
+    partition::Partitions& partitions = owner_.parts_.partitions;
+    node_ = node;
+    sent_ = whole_ != nullptr ? world_.mono_now() : now;
+    trip_->group = where_.group;
+    const world::Address to = world::replica_address(owner_.parts_.directory(), where_.group, node);
+    const bool is_here = to == world_.address();
+    if (is_here && read_at_once(partitions, *trip_)) {
+        return take(std::move(trip_->answer));
+    }
     const time::Duration timeout =
-        std::min(timeout_for(group) + time_for_size(asked), budget.left(now));
-    const world::Address to = world::replica_address(parts_.directory(), group, node);
-    if (to == parts_.world.address()) {
-        auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + timeout,
-                                                    ask_here(group, asked));
-        if (!answer &&
-            (answer.error().code == Errc::kRedirect || answer.error().code == Errc::kUnknown)) {
-            forget_guess(group, node);
-        }
-        co_return answer;
+        std::min(owner_.timeout_for(where_.group) + time_for_size(trip_->asked), budget_.left(now));
+    if (node != world_.node() || to.reactor.value >= world_.reactor_count()) {
+        return task_.spawn("call", call(to, timeout));
     }
+    due_ = now + timeout;
+    errands_.changed_.wake_all();
+    if (is_here) {
+        local_.emplace(partitions, *trip_, [this] { take_local({}); });
+    } else {
+        send_by_lane(to.reactor);
+    }
+}
+
+// The client may leave while the trip is away, so the trip must point to nothing of the client's.
+void Errand::send_by_lane(base::ReactorId to) {
+    trip_->due = due_;
+    if (!owner_.lanes_.send(to, trip_)) {
+        return take(base::fail(Errc::kRetry, "a reactor of this node is stuck or overloaded"));
+    }
+    trip_->sender = this;
+    if (context_ != nullptr) {
+        session_ = std::exchange(context_->session, nullptr);
+        certificate_ = std::exchange(context_->certificate, nullptr);
+        explanation_ = context_->explanation;
+        context_->explanation = explanation_ != nullptr ? &(trip_->how = {}) : nullptr;
+    }
+}
+
+void Errand::leave_lane() {
+    trip_->sender = nullptr;
+    if (context_ != nullptr) {
+        context_->session = session_;
+        context_->certificate = certificate_;
+        context_->explanation = explanation_;
+    }
+}
+
+void Errand::take_back() {
+    leave_lane();
+    if (whole_ != nullptr && trip_->answer) {
+        steps_.add_remote(std::move(trip_->how), model::Span::of(sent_, world_.mono_now()));
+    }
+    take_local(trip_->leader);
+}
+
+// A reactor that is stuck keeps the trip, and may still read it. So the errand goes on with a copy.
+void Errand::time_out() {
+    local_.reset();
+    if (std::exchange(trip_->sender, nullptr) != nullptr) {
+        hold(std::make_shared<Trip>(Trip{.asked = trip_->asked, .is_plain = trip_->is_plain}));
+        leave_lane();
+    }
+    trip_->answer = base::fail(Errc::kUnknown, std::string(kNoAnswerInTime));
+    take_local({});
+}
+
+// A reactor that does not answer may have lost its leaderships to other nodes.
+void Errand::take_local(NodeId leader) {
+    if (!trip_->answer && trip_->answer.error().code == Errc::kRedirect) {
+        owner_.redirect_guess(where_.group, node_, leader);
+    } else if (!trip_->answer && trip_->answer.error().code == Errc::kUnknown) {
+        owner_.forget_guess(where_.group, node_);
+    }
+    take(std::move(trip_->answer));
+}
+
+Task<void> Errand::call(world::Address to, time::Duration timeout) {
+    const Asked& asked = trip_->asked;
     // Silence would use up the time in which the nearest replica could answer.
-    if (may_do_without_home(asked) && is_out_of_reach(node)) {
-        forget_guess(group, node);
-        co_return base::fail(Errc::kRetry, fmt::format("node {} is out of reach", node));
+    if (may_do_without_home(asked) && owner_.is_out_of_reach(node_)) {
+        owner_.forget_guess(where_.group, node_);
+        co_return take(base::fail(Errc::kRetry, fmt::format("node {} is out of reach", node_)));
     }
-    const auto bytes =
-        co_await parts_.calls.ask(to, peer::Service::kPartitions, encode(Question{group, asked}),
-                                  timeout, {&group, only_counts(asked) ? 0U : 1U});
+    take(read_answer(co_await owner_.parts_.calls.ask(
+        to, peer::Service::kPartitions, encode(where_.group, asked), timeout,
+        {&where_.group, only_counts(asked) ? 0U : 1U})));
+}
+
+Result<Answered> Errand::read_answer(const Result<base::Bytes>& bytes) {
+    const GroupId group = where_.group;
     if (!bytes) {
         // A busy leader says kRetry, and should be asked again. But so does a call that could not
         // be sent. If the node is dead or removed, no answer would ever correct the guess.
-        if (bytes.error().code != Errc::kRetry || is_out_of_reach(node) ||
-            !has_replica_on(parts_.directory().find(group), node)) {
-            forget_guess(group, node);
+        if (bytes.error().code != Errc::kRetry || owner_.is_out_of_reach(node_) ||
+            !has_replica_on(owner_.parts_.directory().find(group), node_)) {
+            owner_.forget_guess(group, node_);
         }
-        co_return std::unexpected(bytes.error());
+        return std::unexpected(bytes.error());
     }
-    Answer answer = CO_TRY(decode_answer(*bytes));
-    if (auto* elsewhere = std::get_if<Elsewhere>(&answer)) {
-        if (elsewhere->node != NodeId{} && elsewhere->node != node) {
-            guesses_[group] = elsewhere->node;
-        } else {
-            forget_guess(group, node);
-        }
-        co_return base::fail(Errc::kRedirect, std::move(elsewhere->why));
+    Answer answer = TRY(decode_answer(*bytes));
+    if (auto* const elsewhere = std::get_if<Elsewhere>(&answer)) {
+        owner_.redirect_guess(group, node_, elsewhere->node);
+        return base::fail(Errc::kRedirect, std::move(elsewhere->why));
     }
-    if (auto* explained = std::get_if<Explained>(&answer)) {
-        if (model::Explanation* const how = explanation_of(asked)) {
-            how->add_remote(std::move(explained->how),
-                            model::Span::of(now, parts_.world.mono_now()));
+    if (auto* const explained = std::get_if<Explained>(&answer)) {
+        if (whole_ != nullptr) {
+            steps_.add_remote(std::move(explained->how), model::Span::of(sent_, world_.mono_now()));
         }
         answer = Answer(model::Reply(std::move(explained->reply)));
     }
-    auto answered = std::visit([&](const auto& query) { return match(query, answer); }, asked);
+    auto answered =
+        std::visit([&](const auto& query) { return match(query, answer); }, trip_->asked);
     if (!answered) {
-        co_return base::fail(Errc::kCorrupt,
-                             fmt::format("the reply of node {} does not match the request", node));
+        return base::fail(Errc::kCorrupt,
+                          fmt::format("the reply of node {} does not match the request", node_));
     }
     // Any other answer may be a follower's.
-    if (need_of(asked).who == consistency::Answerer::kHomeLeader) {
-        guesses_[group] = node;
+    if (need_of(trip_->asked).who == consistency::Answerer::kHomeLeader) {
+        owner_.guesses_[group] = node_;
     }
-    co_return *std::move(answered);
+    return *std::move(answered);
 }
 
 }  // namespace distkv::coordinator

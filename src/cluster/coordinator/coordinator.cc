@@ -29,13 +29,10 @@ Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
     Question question = CO_TRY(decode_question(bytes, &how));
     const GroupId group = question.group;
     const time::MonoTime began = parts_.world.pass_began();
-    Result<Answered> answer = co_await ask_here(group, question.asked);
+    Result<Answered> answer = co_await ask_here(parts_.partitions, group, question.asked);
     auto* const reply = answer ? std::get_if<model::Reply>(&*answer) : nullptr;
     if (reply != nullptr && explanation_of(question.asked) != nullptr) {
-        how.enclose(0, {.kind = model::StepKind::kServed,
-                        .node = parts_.world.node(),
-                        .group = group,
-                        .span = model::Span::of(began, parts_.world.mono_now())});
+        explain_serving(parts_.world, group, began, how);
         co_return encode(Answer(Explained{std::move(how), std::move(*reply)}));
     }
     if (answer) {

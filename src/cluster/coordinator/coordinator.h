@@ -1,7 +1,8 @@
 // Brings the requests of this node's clients to the nodes that lead their partitions, and back.
 //
 // A request keeps its id over all attempts, so it takes effect once. It is retried, on any node,
-// until its budget is spent. If its outcome is still unknown then, the answer is kUnknown.
+// until its budget is spent. If its outcome is still unknown then, the answer is kUnknown. All
+// functions here only split their work, and wait for its parts. errand.h shows the way of each.
 #pragma once
 
 #include <functional>
@@ -60,10 +61,6 @@ public:
     // A request whose session must hear of a loss first gets model::lost_in_failover().
     world::Task<base::Result<model::Reply>> execute(model::Request request);
 
-    // Like execute(), for a read that the local replica can answer at once. Else returns nullopt.
-    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
-                                                       std::span<const model::Op> ops);
-
     // The fast path of most GETs (partition::Reads::get_now).
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
                                             base::ByteView key);
@@ -71,6 +68,7 @@ public:
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     // If an operation may touch keys beside its own, all go in one request, to keep their order.
+    // In a pipeline, the reads of slots that it does not write are requests of their own.
     // At a level with snapshots, operations that all read are as of one moment.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);
@@ -147,8 +145,9 @@ private:
                        : epoch;
         }
     };
-    struct Batch;
-    struct Errand;
+    struct Split;
+    friend class Errand;
+    friend class Errands;
 
     // coordinator.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
@@ -167,8 +166,7 @@ private:
                                                  model::SlotId slot) const;
     // Routes to the branch in the client's region, or in this node's if the client's is unknown. If
     // that region has no branch, routes to the nearest one.
-    [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
-                                                   model::SlotId slot) const;
+    [[nodiscard]] Route nearby(const model::Context& context, model::SlotId slot, Route home) const;
     // Returns nullopt if no branch is in reach, or the partition has only one.
     [[nodiscard]] std::optional<base::GroupId> nearest_branch(
         base::GroupId home, const std::set<base::GroupId>& but = {}) const;
@@ -187,9 +185,12 @@ private:
                                                            base::GroupId group);
     [[nodiscard]] bool is_out_of_reach(base::NodeId node) const;
     [[nodiscard]] bool is_out_of_reach(base::GroupId group) const;
+    // Whether this node has a replica of the group, and most of the others are silent.
+    [[nodiscard]] bool is_in_a_minority(base::GroupId group) const;
     // Records the answer's level, age and node in the request's certificate, if it has one.
     void certify(const model::Request& request, base::GroupId group, base::NodeId node,
                  const model::Reply& reply);
+    void redirect_guess(base::GroupId group, base::NodeId tried, base::NodeId leader);
     void forget_guess(base::GroupId group, base::NodeId tried);
 
     // sessions.cc
@@ -207,29 +208,18 @@ private:
     void prepare_for_active(model::Context& context, const Route& where) const;
 
     // attempt.cc
-    world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
     [[nodiscard]] time::Duration timeout_for(base::GroupId group) const;
-    world::Task<base::Result<Answered>> attempt(base::NodeId node, base::GroupId group,
-                                                const Asked& asked, time::Budget budget);
-
-    // keep_trying.cc
-    world::Task<base::Result<Answered>> keep_trying(model::SlotId slot, Asked asked,
-                                                    time::Budget budget);
 
     // execute.cc
-    world::Task<base::Result<Answered>> explain_trying(model::SlotId slot, model::Request request);
-    std::optional<base::Result<model::Reply>> explain_read_now(const Route& where);
-    void count_request(model::KeyspaceId keyspace, std::span<const model::Op> ops) {
-        ++counts_.requests;
-        for (const model::Op& op : ops) {
-            if (heat_.samples()) {
-                add_heat(keyspace, op);
-            }
-        }
-    }
+    // Refuses a request that can never succeed, and raises its level to what it needs.
+    base::Result<void> prepare(model::Request& request, model::SlotId slot, bool writes,
+                               time::MonoTime now);
+    // These two wait for a single errand: see Errands::submit() and submit_to().
+    world::Task<base::Result<Answered>> ask(model::SlotId slot, Asked asked, time::Budget budget);
+    world::Task<base::Result<Answered>> ask_once(base::NodeId node, base::GroupId group,
+                                                 Asked asked, time::Budget budget);
+    std::shared_ptr<Trip> trip_with(Asked&& asked);
     void add_heat(model::KeyspaceId keyspace, const model::Op& op);
-    [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
-                                                    const model::Request& request) const;
     [[nodiscard]] bool has_strong_script(const model::Context& context,
                                          std::span<const model::Op> ops) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
@@ -247,14 +237,14 @@ private:
     Parts parts_;
     std::map<base::GroupId, base::NodeId> guesses_;
     std::set<std::uint64_t> outstanding_;
-    model::Request asked_now_;  // Reused by requests that do not wait, to save allocations.
     RetryBudget retries_;
     model::Losses losses_;
     std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
     CoordinatorCounts counts_;
     Heat heat_{parts_.world.rng().fork("heat")};
     Polls polls_;
-    Lanes lanes_{parts_.world, parts_.partitions};
+    Lanes lanes_{parts_.world, parts_.partitions,
+                 [this](base::GroupId group) { return leader_of(group); }};
     Border border_{parts_.world.node(), parts_.calls, parts_.directory};
 };
 

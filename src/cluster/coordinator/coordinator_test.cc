@@ -54,6 +54,46 @@ TEST(Coordinator, AWriteThatOutlastsItsFirstAttemptCountsOnce) {
     });
 }
 
+// The stuck reactor still has the first attempt, and runs it when it goes on.
+TEST(Coordinator, AWriteThatAStuckReactorHoldsCountsOnceAndReachesTheSession) {
+    in_each_form({}, [](SmallCluster& cluster, const Asking& how) {
+        const world::Address from = cluster.home_of("b");
+        cluster.machine(from).stall(cluster.home_of("a").reactor, 2500ms);
+        const model::Reply reply = cluster.await(cluster.send(from, ops_of("INCR a"), how)).value();
+        EXPECT_EQ(text_of(reply), "1");
+        EXPECT_EQ(how.context.session->seen, reply.at);
+        EXPECT_GE(cluster.at(from).coordinator.counts().retries, 2U);
+        EXPECT_EQ(cluster.say("GET a"), "1");
+    });
+}
+
+TEST(Coordinator, NothingIsEncodedForAnotherReactor) {
+    in_each_form({}, [](SmallCluster& cluster, const Asking& how) {
+        const world::Address from = cluster.home_of("b");
+        EXPECT_EQ(cluster.say(from, "INCR a", how), "1");
+        cluster.restart(from);
+        EXPECT_EQ(cluster.say(from, "GET a", how), "1") << "it waits for a leader";
+        model::Context context{.keyspace = kKeyspace};
+        context.budget = time::Budget::starting(cluster.at(from).world.mono_now(), 5s);
+        Coordinator& coordinator = cluster.at(from).coordinator;
+        EXPECT_TRUE(cluster.await(cluster.start(from, coordinator.versions(context, "a", {}, 1))));
+        EXPECT_EQ(cluster.at(from).calls.counts().asked, 0U);
+    });
+}
+
+// The keys a and e are in one partition, but in two slots.
+TEST(Coordinator, AReadOfAPipelineWaitsOnlyForTheWritesToItsSlot) {
+    in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
+        ASSERT_EQ(cluster.group_of("a"), cluster.group_of("e"));
+        EXPECT_EQ(cluster.say("INCR e"), "1");
+        cluster.machine(cluster.home_of("a")).disk().hang_for(1s);
+        how.timeout = 500ms;
+        how.context.is_pipeline = how.is_pipeline;
+        EXPECT_EQ(cluster.say(from, "INCR a, GET e, GET a", how),
+                  how.is_pipeline ? "unknown 1 unknown" : "unknown");
+    });
+}
+
 TEST(Coordinator, AWriteThatOutlastsItsBudgetIsUnknown) {
     in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
         EXPECT_EQ(cluster.say(from, "INCR a", how), "1");

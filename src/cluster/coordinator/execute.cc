@@ -1,4 +1,4 @@
-// Executes clients' operations on keys.
+// Single questions, and the checks that each request passes before its first attempt.
 #include <algorithm>
 #include <utility>
 
@@ -6,13 +6,11 @@
 #include "base/format.h"
 #include "commands/scripts.h"
 #include "commands/table.h"
-#include "coordinator/coordinator.h"
-#include "coordinator/outstanding.h"
+#include "coordinator/errand.h"
 #include "directory/places/freed_prefixes.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
 #include "time/duration_text.h"
-#include "world/deadline.h"
 
 namespace distkv::coordinator {
 
@@ -101,75 +99,75 @@ bool Coordinator::has_strong_script(const model::Context& context, std::span<con
            !route(context.keyspace, model::slot_of(ops.front().key)).value_or(Route()).is_active();
 }
 
-// A write gets an id, so that it takes effect once, however often it is tried.
-Task<Result<Reply>> Coordinator::execute(Request request) {
-    const std::optional<model::SlotId> first = request.slot();
-    if (!first) {
-        co_return base::fail(Errc::kInvalid, "a request needs at least one operation");
-    }
-    const model::SlotId slot = *first;
-    CO_TRY(model::check(request));
-    if (request.context.as_of) {
-        CO_TRY(check_past_of_prefixes(parts_.directory(), request));
+Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool writes,
+                                  time::MonoTime now) {
+    model::Context& context = request.context;
+    TRY(model::check(request));
+    if (context.as_of) {
+        TRY(check_past_of_prefixes(parts_.directory(), request));
     }
     // Only the leaders of homes take part in transactions.
-    if (request.writes() || !request.watched.empty() ||
-        has_strong_script(request.context, request.ops)) {
-        consistency::make_strong(request.context);
+    if (writes || !request.watched.empty() || has_strong_script(context, request.ops)) {
+        consistency::make_strong(context);
     } else if (spans_partitions(request, slot)) {
-        const consistency::Need need = consistency::need_of(request.context);
+        const consistency::Need need = consistency::need_of(context);
         const bool would_not_wait =
-            need.takes_anything() || request.context.on_partition == model::OnPartition::kAvailable;
-        if (would_not_wait && is_out_of_reach(CO_TRY(route_write(request.context, slot)).group)) {
-            co_return base::fail(
+            need.takes_anything() || context.on_partition == model::OnPartition::kAvailable;
+        if (would_not_wait && is_out_of_reach(TRY(route_write(context, slot)).group)) {
+            return base::fail(
                 Errc::kRetry,
                 "only the home can combine keys of several partitions, and it is out of reach; "
                 "give them one {hash tag}, or use MGET at the level prefix");
         }
         if (!need.is_snapshot) {
-            consistency::make_strong(request.context);
+            consistency::make_strong(context);
         }
     }
-    const time::Budget budget = request.context.budget;
-    const bool is_new = request.id.sequence == 0;
-    if (is_new) {  // Otherwise it may have happened, and must not be refused as if it had not.
-        count_request(request.context.keyspace, request.ops);
-        CO_TRY(check_feasible(slot, request));
+    if (request.id.sequence != 0) {
+        return {};  // It may have happened, and must not be refused as if it had not.
     }
-    std::optional<Outstanding> outstanding;
-    if (is_new && request.writes()) {
-        const auto stamp = co_await world::with_deadline(parts_.world.scheduler(),
-                                                         budget.deadline(), parts_.clock.stamp());
-        if (!stamp) {
-            co_return base::fail(
-                Errc::kRetry, "this node's clock cannot issue timestamps; its disk may be stuck");
-        }
-        request.id = id_of(*stamp);
-        request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
-    }
-    // A read may become a transaction too. With an id it keeps its age, and its retries join it.
-    const auto is_call = [](const Op& op) {
-        return std::holds_alternative<model::Call>(op.action);
-    };
-    if (request.id.sequence == 0 &&
-        (request.ops.size() > 1 || std::ranges::any_of(request.ops, is_call))) {
-        if (const Result<time::Hlc> stamp = parts_.clock.stamp_now()) {
-            request.id = id_of(*stamp);
+    ++counts_.requests;
+    for (const Op& op : request.ops) {
+        if (heat_.samples()) {
+            add_heat(context.keyspace, op);
         }
     }
-    co_return answer_to<Request>(co_await (request.context.explanation != nullptr
-                                               ? explain_trying(slot, std::move(request))
-                                               : keep_trying(slot, std::move(request), budget)));
+    const time::Duration left = context.budget.left(now);
+    return left >= kAroundTheWorld
+               ? Result<void>()
+               : check_deadline(parts_, TRY(route_write(context, slot)).group, request, left);
 }
 
-// Other parts of the client's request may run meanwhile, so this one collects its own steps.
-Task<Result<Answered>> Coordinator::explain_trying(model::SlotId slot, Request request) {
-    model::Explanation part;
-    model::Explanation& whole = *std::exchange(request.context.explanation, &part);
-    const time::Budget budget = request.context.budget;
-    Result<Answered> answer = co_await keep_trying(slot, std::move(request), budget);
-    whole.add_part(std::move(part));
+Task<Result<Answered>> Coordinator::ask(model::SlotId slot, Asked asked, time::Budget budget) {
+    Result<Answered> answer;
+    Errands errands(*this, [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
+    errands.submit(trip_with(std::move(asked)), slot, budget);
+    co_await errands.join();
     co_return answer;
+}
+
+Task<Result<Answered>> Coordinator::ask_once(base::NodeId node, GroupId group, Asked asked,
+                                             time::Budget budget) {
+    Result<Answered> answer;
+    Errands errands(*this, [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
+    errands.submit_to(node, group, trip_with(std::move(asked)), budget);
+    co_await errands.join();
+    co_return answer;
+}
+
+std::shared_ptr<Trip> Coordinator::trip_with(Asked&& asked) {
+    std::shared_ptr<Trip> trip = lanes_.new_trip();
+    trip->asked = std::move(asked);
+    return trip;
+}
+
+Task<Result<Reply>> Coordinator::execute(Request request) {
+    const std::optional<model::SlotId> slot = request.slot();
+    if (!slot) {
+        co_return base::fail(Errc::kInvalid, "a request needs at least one operation");
+    }
+    const time::Budget budget = request.context.budget;
+    co_return answer_to<Request>(co_await ask(*slot, std::move(request), budget));
 }
 
 void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
@@ -180,15 +178,6 @@ void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
                       parts_.world.mono_now());
         }
     }
-}
-
-Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& request) const {
-    const time::Duration left = request.context.budget.left(parts_.world.mono_now());
-    if (left < kAroundTheWorld) {
-        const GroupId home = TRY(route_write(request.context, slot)).group;
-        TRY(check_deadline(parts_, home, request, left));
-    }
-    return {};
 }
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
@@ -202,20 +191,18 @@ Task<Result<model::PastPage>> Coordinator::versions(const model::Context& contex
                            .key = std::move(key),
                            .until = until,
                            .versions_max = versions_max};
-    co_return answer_to<model::PastQuery>(
-        co_await keep_trying(slot, std::move(query), context.budget));
+    co_return answer_to<model::PastQuery>(co_await ask(slot, std::move(query), context.budget));
 }
 
 Task<Result<model::JournalPage>> Coordinator::read_journal(model::JournalQuery query) {
     CHECK(query.context.level == model::Level::kPrefix);
-    co_return answer_to<model::JournalQuery>(
-        co_await keep_trying(query.slot, query, query.context.budget));
+    co_return answer_to<model::JournalQuery>(co_await ask(query.slot, query, query.context.budget));
 }
 
 Task<Result<partition::TxnReply>> Coordinator::ask_partition(partition::TxnCall call,
                                                              time::Budget budget) {
     const model::SlotId slot = call.slot;
-    co_return answer_to<partition::TxnCall>(co_await keep_trying(slot, std::move(call), budget));
+    co_return answer_to<partition::TxnCall>(co_await ask(slot, std::move(call), budget));
 }
 
 model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
@@ -226,63 +213,22 @@ model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
             .sequence = stamp.word};
 }
 
-std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context,
-                                                   std::span<const Op> ops) {
-    const auto is_slow = [](const Op& op) {
-        return model::writes(op.action) || model::is_hidden(op.key);
-    };
-    if (ops.empty() || std::ranges::any_of(ops, is_slow) || has_strong_script(context, ops)) {
-        return std::nullopt;
+// The first node of a branch may answer only that another one leads it.
+Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
+    const model::Context context{.keyspace = query.keyspace};
+    Result<Answered> answer;
+    for (const bool is_nearby : {true, true, false}) {
+        const Route home = CO_TRY(route_write(context, query.slot));
+        const Route where = is_nearby ? nearby(context, query.slot, home) : home;
+        query.policy_version = where.policy_version;
+        answer = co_await ask_once(
+            likely_leader(where.group), where.group, query,
+            time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
+        if (answer) {
+            break;
+        }
     }
-    const Result<Route> where = route_read(context, model::slot_of(ops.front().key));
-    if (!where) {
-        return std::unexpected(where.error());
-    }
-    if (parts_.host.find(where->group) == nullptr) {
-        return std::nullopt;
-    }
-    asked_now_.context = context;
-    if (where->is_active()) {
-        prepare_for_active(asked_now_.context, *where);
-    }
-    asked_now_.policy_version = where->policy_version;
-    asked_now_.epoch = where->epoch_for(context);
-    asked_now_.ops.assign(ops.begin(), ops.end());
-    auto reply = context.explanation == nullptr
-                     ? parts_.partitions.reads.read_now(where->group, asked_now_)
-                     : explain_read_now(*where);
-    if (reply && !*reply) {
-        return std::nullopt;  // The slow path may still succeed.
-    }
-    if (reply) {
-        certify(asked_now_, where->group, parts_.world.node(), **reply);
-        add_snapshot(context, **reply);
-        add_region(asked_now_.context, *where, (*reply)->at, (*reply)->vector);
-        count_request(context.keyspace, ops);
-        ++counts_.local;
-    }
-    return reply;
-}
-
-// A read that has to wait after all leaves no steps here.
-std::optional<Result<Reply>> Coordinator::explain_read_now(const Route& where) {
-    model::Explanation part;
-    model::Explanation& whole = *std::exchange(asked_now_.context.explanation, &part);
-    const time::MonoTime began = parts_.world.mono_now();
-    auto reply = parts_.partitions.reads.read_now(where.group, asked_now_);
-    asked_now_.context.explanation = nullptr;
-    if (reply && *reply) {
-        part.enclose(
-            0, {.node = parts_.world.node(),
-                .group = where.group,
-                .span = model::Span::of(began, parts_.world.mono_now()),
-                .at = (*reply)->at,
-                .asked = parts_.world.node(),
-                .choice = choice_for(consistency::need_of(asked_now_.context), where.is_active()),
-                .age_us = (*reply)->age_us});
-        whole.add_part(std::move(part));
-    }
-    return reply;
+    co_return answer_to<model::EventQuery>(std::move(answer));
 }
 
 std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,

@@ -50,7 +50,7 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
 Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
     const SlotId slot = scan.from.slot();
     const time::Budget budget = scan.context.budget;
-    co_return answer_to<model::Scan>(co_await keep_trying(slot, std::move(scan), budget));
+    co_return answer_to<model::Scan>(co_await ask(slot, std::move(scan), budget));
 }
 
 // Asks at all places at once, and joins the pages in order, while each reaches the end of its
@@ -197,7 +197,7 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
                            .policy_version = parts_.directory().policy_version_of(*branch),
                            .from = ScanPlace::at(branch->slots.from),
                            .keys_min = 0};
-    Result<Answered> page = co_await attempt(likely_leader(group), group, scan, budget);
+    Result<Answered> page = co_await ask_once(likely_leader(group), group, scan, budget);
     co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }
 

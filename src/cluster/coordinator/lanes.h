@@ -1,82 +1,74 @@
-// Carries the first attempts of pipelines to the reactor of this node that has their replica,
-// without encoding them. The tasks of a pass share one message to each other reactor.
-//
-// A write joins the next batch there. A read that cannot be answered at once comes back as kRetry,
-// and then goes the way of a request to another node.
+// Carries attempts to the other reactors of this node and back, without encoding them. All that
+// the tasks of one pass send to a reactor shares one message.
 #pragma once
 
+#include <functional>
 #include <list>
 #include <memory>
 #include <vector>
 
-#include "partition/partitions.h"
+#include "coordinator/trip.h"
 #include "world/counterparts.h"
 
 namespace distkv::coordinator {
 
 class Lanes {
 public:
-    // It returns to the reactor that sent it, which uses its memory again.
-    struct Trip {
-        base::GroupId group;
-        model::Request request;  // Its context points to nothing.
-        base::Result<model::Reply> reply;
-        time::MonoTime due;        // The sender waits no longer.
-        std::uint64_t sender = 0;  // Sender::number().
-        std::size_t part = 0;      // For the sender.
-    };
+    // Returns the node that leads a group as far as this reactor's replica knows, or else 0.
+    using LeaderOf = std::function<base::NodeId(base::GroupId)>;
 
-    // Gets its trips back, unless it has ended. It must not wait.
-    struct Sender : world::PendingCalls::Call {
-        Sender(world::World& world, std::function<void(Trip&)> its_take)
-            : Call(world.pending_calls()), take(std::move(its_take)) {}
-        std::function<void(Trip&)> take;
-    };
+    Lanes(world::World& world, partition::Partitions& partitions, LeaderOf leader_of);
 
-    Lanes(world::World& world, partition::Partitions& partitions);
+    // Returns a trip with a request. Its operations may be left from an earlier one, so that
+    // assigning new ones allocates nothing.
+    std::shared_ptr<Trip> new_trip();
+    // Keeps it for new_trip(), unless it is large. No other reactor may still hold it.
+    void recycle(std::shared_ptr<Trip> trip);
 
-    // Its fields still have the values of an earlier trip.
-    std::unique_ptr<Trip> new_trip();
-    void send(base::ReactorId to, std::unique_ptr<Trip> trip);
+    // The trip's sender hears when it is back. Returns false, and sends nothing, if that reactor
+    // has fallen too far behind.
+    [[nodiscard]] bool send(base::ReactorId to, const std::shared_ptr<Trip>& trip);
 
-    // Cancels the writes that this reactor has enqueued. Their senders get no answer, and so time
-    // out. A write may wait in the driver of transactions, which calls this before it ends.
-    void cancel_writes() { writing_.clear(); }
+    // Cancels what this reactor is doing for others. They get no answer, and so time out. A request
+    // may wait in the driver of transactions, which calls this before it ends.
+    void cancel_guests() { guests_.clear(); }
 
-    // These two count only what goes to other reactors.
     [[nodiscard]] std::uint64_t trips() const { return trips_; }
     [[nodiscard]] std::uint64_t messages() const { return messages_; }
 
 private:
-    using Trips = std::vector<std::unique_ptr<Trip>>;
+    using Trips = std::vector<std::shared_ptr<Trip>>;
     struct Lane {
         Trips out;
         Trips back;
         std::size_t under_way = 0;  // Sent there, and not back yet.
     };
 
-    struct Writing {
+    // The trip of another reactor, while it waits here.
+    struct Guest {
         base::ReactorId from;
-        std::unique_ptr<Trip> trip;
-        std::optional<partition::QueuedWrite> write = {};
+        std::shared_ptr<Trip> trip;
+        time::MonoTime came;
+        std::optional<LocalAttempt> attempt = {};
     };
 
     world::Task<void> post_all();
     void arrive(base::ReactorId from, Trips asked, Trips answered);
-    void serve(base::ReactorId from, std::unique_ptr<Trip> trip);
-    void end_write(std::list<Writing>::iterator writing, base::Result<model::Reply>&& reply);
-    world::Task<void> end_late_writes();
-    void send_back(base::ReactorId to, std::unique_ptr<Trip> trip);
-    void end(std::unique_ptr<Trip> trip);
+    void serve(base::ReactorId from, std::shared_ptr<Trip> trip);
+    void let_go(std::list<Guest>::iterator guest);
+    world::Task<void> end_late_guests();
+    void send_back(base::ReactorId to, std::shared_ptr<Trip> trip, time::MonoTime came);
 
     world::World& world_;
     partition::Partitions& partitions_;
+    LeaderOf leader_of_;
     std::vector<Lane> lanes_;  // By reactor.
     Trips spare_;
-    std::list<Writing> writing_;  // The trips that this reactor has enqueued.
-    world::Signal has_writes_{world_.scheduler()};
+    std::list<Guest> guests_;
+    std::list<Guest> leaving_;  // They have their answers, and go back with the next messages.
     std::uint64_t trips_ = 0;
     std::uint64_t messages_ = 0;
+    world::Signal has_guests_{world_.scheduler()};
     world::Signal has_trips_{world_.scheduler()};
     world::Scope tasks_{world_.scheduler()};
     world::Counterparts<Lanes> others_{world_, *this};

@@ -21,7 +21,15 @@ void call_part(auto& f, T& part) {
     f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
 }
 
-void fields(auto& f, Like<Question> auto& question, model::Explanation* explanation) {
+// A question that is encoded where it lies, because its bytes may be many.
+struct QuestionView {
+    const base::GroupId& group;
+    const Asked& asked;
+};
+
+template <class Q>
+    requires Like<Q, Question> || Like<Q, QuestionView>
+void fields(auto& f, Q& question, model::Explanation* explanation) {
     f.version(1);
     f(question.group);
     f.variant(question.asked, 1, "kind of question", [&]<class T>(auto& f, T& asked) {
@@ -50,8 +58,8 @@ void fields(auto& f, Like<Answer> auto& answer) {
     });
 }
 
-base::Bytes encode(const Question& question) {
-    return base::to_bytes(question, base::fields_with(nullptr));
+base::Bytes encode(base::GroupId group, const Asked& asked) {
+    return base::to_bytes(QuestionView{group, asked}, base::fields_with(nullptr));
 }
 
 Result<Question> decode_question(base::ByteView bytes, model::Explanation* explanation) {

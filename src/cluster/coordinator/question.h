@@ -110,7 +110,7 @@ struct Explained {
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
                             model::EventPage, partition::TxnReply, model::JournalPage>;
 
-base::Bytes encode(const Question& question);
+base::Bytes encode(base::GroupId group, const Asked& asked);
 // `explanation` is as in model::decode_request().
 base::Result<Question> decode_question(base::ByteView bytes,
                                        model::Explanation* explanation = nullptr);

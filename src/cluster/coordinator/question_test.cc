@@ -13,13 +13,16 @@ TEST(Question, GoldenBytes) {
                                  .policy_version = 1,
                                  .ops = {{.key = "k", .action = model::Get{}}}};
     const Question question{{300}, request};
-    EXPECT_EQ(encode(question), Bytes("\x01\xac\x02\x01", 4) + model::encode(request));
-    EXPECT_EQ(decode_question(encode(question)).value(), question);
+    EXPECT_EQ(encode(question.group, question.asked),
+              Bytes("\x01\xac\x02\x01", 4) + model::encode(request));
+    EXPECT_EQ(decode_question(encode(question.group, question.asked)).value(), question);
 
     const model::Scan scan{.context = {.keyspace = {7}}, .policy_version = 1, .keys_min = 10};
     const Question asks_for_keys{{300}, scan};
-    EXPECT_EQ(encode(asks_for_keys), Bytes("\x01\xac\x02\x02", 4) + model::encode(scan));
-    EXPECT_EQ(decode_question(encode(asks_for_keys)).value(), asks_for_keys);
+    EXPECT_EQ(encode(asks_for_keys.group, asks_for_keys.asked),
+              Bytes("\x01\xac\x02\x02", 4) + model::encode(scan));
+    EXPECT_EQ(decode_question(encode(asks_for_keys.group, asks_for_keys.asked)).value(),
+              asks_for_keys);
 
     const Answer page = model::ScanPage{.keys_there = 3, .next = {}, .keys = {{"k", 1}}, .at = {}};
     EXPECT_EQ(encode(page), Bytes("\x01\x03", 2) + model::encode(std::get<model::ScanPage>(page)));
@@ -39,7 +42,7 @@ TEST(Question, GoldenBytesOfThePastOfEventsAndOfExplanations) {
         {{{5}, model::PastQuery{}}, "\1\5\3" + model::encode(model::PastQuery{})},
         {{{5}, model::EventQuery{}}, "\1\5\4" + model::encode(model::EventQuery{})}};
     for (const auto& [question, bytes] : questions) {
-        EXPECT_EQ(encode(question), bytes);
+        EXPECT_EQ(encode(question.group, question.asked), bytes);
         EXPECT_EQ(decode_question(bytes).value(), question);
     }
     const std::pair<Answer, Bytes> answers[] = {

@@ -103,22 +103,17 @@ model::RegionId Coordinator::region_of(const model::Context& context) const {
 
 Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
                                                    model::SlotId slot) const {
-    return consistency::need_of(context).needs_home() ? route_write(context, slot)
-                                                      : route_nearby(context, slot);
+    const Route home = TRY(route_write(context, slot));
+    return consistency::need_of(context).needs_home() ? home : nearby(context, slot, home);
 }
 
-Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& context,
-                                                     model::SlotId slot) const {
-    Route route = TRY(this->route(context.keyspace, slot));
-    if (route.is_closed && !context.passes_closed) {
-        return closed_to_clients();
+Coordinator::Route Coordinator::nearby(const model::Context& context, model::SlotId slot,
+                                       Route home) const {
+    if (!home.is_active()) {
+        const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
+        home.group = there ? *there : nearest_branch(home.group).value_or(home.group);
     }
-    if (route.is_active()) {
-        return route_active(context, slot, route);
-    }
-    const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
-    route.group = there ? *there : nearest_branch(route.group).value_or(route.group);
-    return route;
+    return home;
 }
 
 // The answer passes through this node, so the round trips from here count.
@@ -196,7 +191,9 @@ bool Coordinator::spans_partitions(const model::Request& request, model::SlotId 
     };
     return std::ranges::any_of(request.watched, is_elsewhere, &model::Watched::key) ||
            std::ranges::any_of(request.ops, [&](const model::Op& op) {
-               return std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+               return model::is_wide(op)
+                          ? std::ranges::any_of(commands::keys_named_by(op), is_elsewhere)
+                          : is_elsewhere(op.key);
            });
 }
 
@@ -285,10 +282,11 @@ std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, G
         return std::nullopt;
     }
     if (const auto here = parts_.partitions.replicas.here(group)) {
+        const partition::GroupState& state = here->machine.now().state;
         const bool can_judge =
             !here->group.is_leader() &&
             (need.needs_home() || parts_.partitions.recency.of_follower(group, *here) ||
-             here->machine.now().state.is_global);
+             !state.has_standbys || state.is_global);
         return can_judge ? std::optional(parts_.world.node()) : std::nullopt;
     }
     if (sibling_with(group)) {
@@ -320,6 +318,25 @@ bool Coordinator::is_out_of_reach(GroupId group) const {
     return branch != nullptr && std::ranges::all_of(branch->replicas, [this](const auto& at) {
                return is_out_of_reach(at.second.node);
            });
+}
+
+bool Coordinator::is_in_a_minority(GroupId group) const {
+    const directory::Branch* const branch = parts_.directory().find(group);
+    if (branch == nullptr || (parts_.host.find(group) == nullptr && !sibling_with(group))) {
+        return false;
+    }
+    const auto silent = std::ranges::count_if(
+        branch->replicas, [this](const auto& at) { return is_out_of_reach(at.second.node); });
+    return 2 * silent > std::ssize(branch->replicas);
+}
+
+// `tried` has refused, and named `leader`, which may be 0.
+void Coordinator::redirect_guess(GroupId group, NodeId tried, NodeId leader) {
+    if (leader != NodeId{} && leader != tried) {
+        guesses_[group] = leader;
+    } else {
+        forget_guess(group, tried);
+    }
 }
 
 // `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.

@@ -77,9 +77,10 @@ Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
         return 0;
     }
     const model::Losses& known = losses();
-    model::SessionToken session = *context.session;
-    session.checked = std::max(session.checked, context.cleared);
-    if (session.checked < known.latest && !MUTANT(coordinator_admits_lost_sessions)) {
+    const std::uint64_t checked = std::max(context.session->checked, context.cleared);
+    if (checked < known.latest && !MUTANT(coordinator_admits_lost_sessions)) {
+        model::SessionToken session = *context.session;
+        session.checked = checked;
         const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
         if (const auto lost = known.check(session, keyspace == nullptr ? "" : keyspace->name)) {
             return std::unexpected(model::lost_in_failover(*lost));

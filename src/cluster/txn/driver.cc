@@ -89,10 +89,10 @@ Driver::Driver(Parts parts) : parts_(parts) {
 }
 
 // A call of drive() points to its member, so it must end first. Most calls belong to tasks that end
-// before the driver does. But a write in a lane belongs to the coordinator, which outlives it.
+// before the driver does. But a request of another reactor belongs to the lanes, which outlive it.
 Driver::~Driver() {
     parts_.partitions.replicas.set_driver({});
-    parts_.coordinator.lanes().cancel_writes();
+    parts_.coordinator.lanes().cancel_guests();
     for (const auto& [id, member] : members_) {
         CHECK(member->callers == 0, "a request still waits for a driver that ends");
     }

@@ -56,7 +56,6 @@ TEST(HttpServer, CountsWhatItDoes) {
                  "\ndistkv_clients{protocol=\"http\"} 1\n",
                  "\ndistkv_clients{protocol=\"resp\"} 0\n",
                  "\ndistkv_requests_total{protocol=\"http\"} 4\n",
-                 "\ndistkv_requests_answered_at_once_total{protocol=\"http\"} 2\n",
                  "\ndistkv_request_errors_total{protocol=\"http\"} 1\n",
                  "\ndistkv_http_answers_total{status=\"201\"} 1\n",
                  "\ndistkv_http_answers_total{status=\"404\"} 1\n",

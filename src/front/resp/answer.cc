@@ -34,6 +34,13 @@ void remember(Connection& client, time::Hlc told, bool writes) {
     }
 }
 
+model::RegionId region_of(const Turn& turn) {
+    if (!turn.client.region) {
+        turn.client.region = turn.service.cluster().region_of_client(turn.client.peer);
+    }
+    return turn.client.region->id;
+}
+
 void count_hit(RespService& service, const Connection& client, base::ByteView key, bool is_hit) {
     ++(is_hit ? service.statistics().traffic.hits : service.statistics().traffic.misses);
     if (!is_hit) {
@@ -101,10 +108,11 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
     time::Hlc at;
     for (Result<Done>& each : results) {
         at = std::max(at, each->at);
+        remember(turn.client, writes ? each->at : told_by(each->reply, each->at, each->transacted),
+                 writes);
         count_lookup(turn.service, turn.client, plan.ops[answers.size()], each->reply);
         answers.push_back(std::move(each->reply));
     }
-    remember(turn.client, at, writes);
     plan.say({.of = answers, .at = at}, turn.out);
 }
 
@@ -191,9 +199,6 @@ Result<model::Context> context_of(const Turn& turn) {
     Connection& client = turn.client;
     const base::ByteView name = client.name.empty() ? client.peer : client.name;
     const model::KeyspaceId keyspace = TRY(keyspace_of(turn));
-    if (!client.region) {
-        client.region = turn.service.cluster().region_of_client(client.peer);
-    }
     client.at_stake.seen = client.session();
     model::Context context{
         .keyspace = keyspace,
@@ -201,7 +206,7 @@ Result<model::Context> context_of(const Turn& turn) {
         .seen = client.at_stake.seen,
         .snapshot = client.at_stake.snapshot,
         .as_of = {},
-        .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), client.region->id},
+        .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), region_of(turn)},
         .on_partition = client.keyspace->on_partition,
         .reply_bytes_max = client.login.reply_bytes_max(),
         .budget = turn.service.budget(),
@@ -261,7 +266,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
 
 bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     Connection& client = turn.client;
-    if (client.tracked || client.outer != nullptr || !client.keyspace || !client.region ||
+    if (client.tracked || client.outer != nullptr || (!client.keyspace && !keyspace_of(turn)) ||
         client.keyspace->is_view) {
         return false;
     }
@@ -269,7 +274,7 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
                            .level = client.keyspace->level,
                            .seen = std::max(client.seen, client.written.of(slot)),
                            .snapshot = client.at_stake.snapshot,
-                           .client = {.region = client.region->id},
+                           .client = {.region = region_of(turn)},
                            .session = &client.at_stake};
     client.consistency.apply(context);
     const bool is_snapshot = consistency::is_snapshot(context.level);
@@ -292,36 +297,7 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     return true;
 }
 
-bool answer_at_once(Turn& turn, const Plan& plan) {
-    if (plan.writes() && keyspace_of(turn)) {
-        note_level(turn, level_of(turn.client), true);
-        return false;
-    }
-    const auto context = context_of(turn, plan.ops);
-    if (!context) {
-        turn.out.error(error_text(context.error(), plan.writes()));
-        return true;
-    }
-    return answer_at_once(turn, plan, *context);
-}
-
-bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context) {
-    const bool writes = plan.writes();
-    note_level(turn, context.level, writes);
-    if (writes || (plan.is_split && plan.ops.size() > 1)) {
-        return false;
-    }
-    const auto reply = turn.service.cluster().read_now(context, plan.ops);
-    if (!reply) {
-        return false;
-    }
-    ++turn.service.counters().answered_at_once;
-    CHECK(!reply->has_value() || (*reply)->answers.size() == plan.ops.size());
-    say_reply(turn, plan, *reply, writes);
-    return true;
-}
-
-world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context) {
+world::Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     const bool writes = plan.writes();
     const std::size_t ops = plan.ops.size();
     service::Cluster& cluster = turn.service.cluster();

@@ -45,15 +45,12 @@ void count_guard(RespService& service, commands::SayAnswers say,
 // keys of the plan. Returns nullopt if this node handles the plan, wherever the keys are.
 std::optional<std::string> moved(const Turn& turn, const Plan& plan);
 
-// Returns true if it wrote the reply. Returns false, and writes nothing, if it would have to wait.
-bool answer_at_once(Turn& turn, const Plan& plan);
-// The same for GET of that key, without a plan. Returns false if it takes more than a look at
-// memory.
+// The short way of GET: it answers from memory, without a plan or a request. Returns false, and
+// writes nothing, if that is not enough.
 bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot);
-bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context);
 
-// Takes the operations out of the plan.
-world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context);
+// Runs a plan outside of any pipeline. It takes the operations out of the plan.
+world::Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context);
 
 // Counts the read of a single key as a hit or a miss, and notifies of a miss.
 void count_lookup(RespService& service, const Connection& client, const model::Op& op,

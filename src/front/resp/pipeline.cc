@@ -43,17 +43,14 @@ bool publishes(const model::Op& op) {
 
 }  // namespace
 
-void Pipeline::add(Plan& plan, Statistics::Calls& calls) {
+void Pipeline::add(Plan& plan, const Command& command, Statistics::Calls& calls) {
     CHECK(takes(plan) && said_ == 0);
     ops_.push_back(std::move(plan.ops.front()));
-    waiting_.push_back({model::slot_of(ops_.back().key), plan.say, &calls, answered_.size()});
+    waiting_.push_back(
+        {model::slot_of(ops_.back().key), plan.say, &command, &calls, answered_.size()});
     has_wide_ = has_wide_ || model::is_wide(ops_.back());
     bytes_ += model::bytes_of(ops_.back());
     values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
-}
-
-bool Pipeline::holds_back(const model::Op& op) const {
-    return model::is_wide(op) || holds_back(model::slot_of(op.key));
 }
 
 bool Pipeline::holds_back(model::SlotId slot) const {
@@ -129,7 +126,7 @@ Task<void> Pipeline::repeat_what_needs_no_room(RespService& service, model::Cont
     }
 }
 
-std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
+std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
     if (said_ == done_.size()) {
         ops_.clear();
         waiting_.clear();
@@ -154,7 +151,7 @@ std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
     ++said_;
     const bool is_last = said_ == waiting_.size();
     const std::size_t until = is_last ? answered_.size() : waiting_[said_].answered_from;
-    return base::ByteView(answered_).substr(from, until - from);
+    return Said{*waiting_[said_ - 1].command, base::ByteView(answered_).substr(from, until - from)};
 }
 
 }  // namespace distkv::resp

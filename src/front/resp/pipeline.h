@@ -1,5 +1,5 @@
 // Pipelined commands of one client. They go to their partitions together, so a pipeline costs one
-// round of replication and not one per command. Reads among them that need not wait are answered
+// round of replication and not one per command. The GETs from memory among them are answered
 // while the others are collected; their replies are held here until all earlier replies are
 // written.
 //
@@ -26,9 +26,8 @@ public:
     static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
 
     // Moves the plan's operation into the pipeline. The pipeline must not be full.
-    void add(Plan& plan, Statistics::Calls& calls);
-    // Whether the pipeline has an operation that this one must not overtake.
-    [[nodiscard]] bool holds_back(const model::Op& op) const;
+    void add(Plan& plan, const Command& command, Statistics::Calls& calls);
+    // Whether the pipeline has an operation that a GET in this slot must not overtake.
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
     // For the levels with snapshots: whether all would be one request, or one snapshot.
     [[nodiscard]] bool keeps_order_with(const model::Op& op) const;
@@ -44,15 +43,20 @@ public:
     // Runs the operations, and adds each result to the client's session.
     world::Task<void> run(RespService& service, model::Context context, Connection& client);
 
-    // Writes the reply to the next command of the pipeline, and returns the held replies that
-    // follow it. Returns nullopt once all are written; the pipeline is then empty.
-    std::optional<base::ByteView> say_next(wire::RespWriter& out);
+    // Writes the reply to the next command of the pipeline. Returns nullopt once all are written;
+    // the pipeline is then empty.
+    struct Said {
+        const Command& command;
+        base::ByteView behind;  // The held replies that follow it.
+    };
+    std::optional<Said> say_next(wire::RespWriter& out);
 
 private:
     // One per operation.
     struct Waiting {
         model::SlotId slot;
         commands::SayAnswers say;
+        const Command* command;
         Statistics::Calls* calls;   // Of its command.
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
     };

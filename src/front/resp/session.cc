@@ -208,7 +208,7 @@ Task<bool> RespSession::answer_all() {
         } else if (Turn turn{service_, client_, **command, words, out};
                    begin(turn) == Begun::kMustWait) {
             if (can_join_pipeline()) {
-                add_to_pipeline();
+                add_to_pipeline(turn);
                 continue;
             }
             co_await wait_for(turn);
@@ -282,11 +282,14 @@ RespSession::Begun RespSession::begin(Turn& turn) {
         turn.out.error(*elsewhere);
         return Begun::kAnswered;
     }
-    if (blocks(command) && keyspace_of(turn)) {
-        return Begun::kMustWait;
+    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+        turn.out.error(error_text(keyspace.error(), plan_.writes()));
+        return Begun::kAnswered;
     }
-    service_.tracking().note_reads(client_, plan_.ops);
-    return answer_at_once(turn, plan_) ? Begun::kAnswered : Begun::kMustWait;
+    if (!blocks(command)) {
+        service_.tracking().note_reads(client_, plan_.ops);
+    }
+    return Begun::kMustWait;
 }
 
 bool RespSession::answers_get(Turn& turn) const {
@@ -325,9 +328,8 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
     note_command(turn);
-    if (!is_answered &&
-        (is_ordered || pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
-        add_to_pipeline();
+    if (!is_answered) {
+        add_to_pipeline(turn);
     } else if (out.bytes() >= kRepliesBytesMax) {
         limit_reply(pipeline_.answered(), before, command);
     }
@@ -352,9 +354,10 @@ bool RespSession::may_precede_offer(const Command& command) const {
            (model::needs_room(op.action) && !model::is_wide(op) && !may_replace);
 }
 
-void RespSession::add_to_pipeline() {
+void RespSession::add_to_pipeline(const Turn& turn) {
+    note_level(turn, level_of(client_), plan_.writes());
     service_.waiters().note_awaited(client_.keyspace->id, plan_.ops, awaited_);
-    pipeline_.add(plan_, service_.statistics().calls_of(*watch_.last()));
+    pipeline_.add(plan_, turn.command, service_.statistics().calls_of(turn.command));
 }
 
 // Returns false if the connection is broken.
@@ -367,8 +370,9 @@ Task<bool> RespSession::answer_pipeline() {
         co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
     }
     std::size_t before = replies_.size();
-    while (const auto behind = pipeline_.say_next(out)) {
-        replies_ += *behind;
+    while (const auto said = pipeline_.say_next(out)) {
+        limit_reply(replies_, before, said->command);
+        replies_ += said->behind;
         if (MUTANT(resp_replies_out_of_order)) {
             std::ranges::rotate(replies_, replies_.begin() + static_cast<std::ptrdiff_t>(before));
         }
@@ -391,8 +395,8 @@ Task<void> RespSession::wait_for(Turn& turn) {
         co_await block(turn);
         decoder_.feed(std::exchange(early_, {}));
     } else {
-        // answer_at_once() has found the keyspace.
-        co_await answer_after_waiting(turn, plan_, *context_of(turn, plan_.ops));
+        // begin() has found the keyspace.
+        co_await answer_plan(turn, plan_, *context_of(turn, plan_.ops));
     }
 }
 

@@ -1,8 +1,8 @@
 // One client's connection, from its first byte to its last: reads what has come, answers every
 // request in it, in order, sends the answers together, reads on.
 //
-// A command that can be answered at once costs no coroutine. Consecutive commands on single keys
-// that have to wait are executed together (pipeline.h). Any other command runs only after all
+// A GET from memory, and a command that needs no keys, costs no coroutine. Other consecutive
+// commands on single keys are executed together (pipeline.h). Any other command runs only after all
 // earlier ones are answered.
 //
 // The buffers in both directions are bounded: nothing is read while replies wait to be sent, and
@@ -47,7 +47,7 @@ private:
     bool join_pipeline(const Command& command, wire::RespArguments words);
     [[nodiscard]] bool would_reorder_messages() const;
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
-    void add_to_pipeline();
+    void add_to_pipeline(const Turn& turn);
     void reject(wire::RespArguments words, const base::Error& why, wire::RespWriter& out);
     world::Task<bool> answer_pipeline();
     world::Task<void> wait_for(Turn& turn);

@@ -85,7 +85,7 @@ TEST(RespSession, ReadsOfAPipelineDoNotWaitForWritesElsewhere) {
         for (const char* const reply : {"OK", "(nil)", "(nil)", "0", "OK", "(nil)", "\"1\""}) {
             EXPECT_EQ(co_await client.reply(), reply);
         }
-        EXPECT_EQ(stage.service.counters().answered_at_once, 3U) << "of b, c and d";
+        EXPECT_EQ(stage.service.counters().answered_at_once, 2U) << "of b and d";
         EXPECT_EQ(stage.cluster.requests, 1U);
     });
 }

@@ -133,15 +133,10 @@ public:
                                                         std::vector<model::Op> ops,
                                                         std::vector<model::Watched> watched) = 0;
 
-    // Like run(), for operations that only read. Returns nullopt if the answer would have to
-    // wait, or would be weaker than the context's level.
-    virtual std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
-                                                               std::span<const model::Op> ops) = 0;
-
     // Counts the expired keys that this node has removed.
     [[nodiscard]] virtual std::uint64_t expired_keys() const { return 0; }
 
-    // The fast path of most GETs. Returns nullopt if the key has to be read by read_now().
+    // The fast path of most GETs. Returns nullopt if the key has to be read by a request.
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
                                                     model::SlotId /*slot*/,
                                                     base::ByteView /*key*/) {

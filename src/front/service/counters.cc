@@ -32,7 +32,7 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
         {"distkv_requests_total", Kind::kCounter, "Client requests and commands.",
          &Counters::commands},
         {"distkv_requests_answered_at_once_total", Kind::kCounter,
-         "Reads served locally without waiting.", &Counters::answered_at_once},
+         "GETs that were answered from memory, without a request.", &Counters::answered_at_once},
         {"distkv_request_errors_total", Kind::kCounter,
          "Error replies; over HTTP, those with status 400 and above.", &Counters::errors},
         {"distkv_protocol_errors_total", Kind::kCounter,

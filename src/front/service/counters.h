@@ -22,7 +22,7 @@ struct Counters {
     std::uint64_t connections_silent = 0;
     std::uint64_t connections_open = 0;
     std::uint64_t commands = 0;          // Requests, whatever the protocol calls them.
-    std::uint64_t answered_at_once = 0;  // By read_now().
+    std::uint64_t answered_at_once = 0;  // By get_now().
     std::uint64_t protocol_errors = 0;   // Clients disconnected for what they sent.
     std::uint64_t errors = 0;            // Answers that are an error.
     std::uint64_t sold_out = 0;          // Answers that are the error SOLDOUT.

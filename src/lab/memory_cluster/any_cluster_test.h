@@ -124,19 +124,6 @@ public:
         }
         co_return reply;
     }
-    std::optional<Result<model::Reply>> read_now(const model::Context& /*context*/,
-                                                 std::span<const model::Op> ops) override {
-        // Refused operations are left to run_each(). How the input is split decides which of
-        // the two is called, and must not change the reply.
-        if (ops.front().key.size() % 2 == 0 || refuses(ops.front())) {
-            return std::nullopt;
-        }
-        model::Reply reply;
-        for (const model::Op& op : ops) {
-            reply.answers.push_back(answer(op));
-        }
-        return reply;
-    }
     Task<std::vector<Result<model::Done>>> run_each(model::Context /*context*/,
                                                     std::span<const model::Op> ops) override {
         std::vector<Result<model::Done>> results;

@@ -137,6 +137,9 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
 
 Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> ops,
                                        std::vector<model::Watched> watched) {
+    if (auto reply = watched.empty() ? from_memory(context, ops) : std::nullopt) {
+        co_return *std::move(reply);
+    }
     ++requests;
     co_await world_.sleep_for(round);
     if (fails) {
@@ -150,10 +153,27 @@ Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> o
     co_return reply;
 }
 
-std::optional<Result<Reply>> MemoryCluster::read_now(const model::Context& context,
-                                                     std::span<const Op> ops) {
-    CHECK(std::ranges::none_of(ops, [](const Op& op) { return model::writes(op.action); }));
-    if (!answers_at_once || fails) {
+std::optional<model::ValueView> MemoryCluster::get_now(const model::Context& context,
+                                                       model::SlotId slot, base::ByteView key) {
+    if (consistency::need_of(context).needs_home() && led_elsewhere(context.keyspace, slot)) {
+        return std::nullopt;
+    }
+    const Op get{Bytes(key), model::Get{}};
+    const auto reply = from_memory(context, {&get, 1});
+    const model::OpReply* const got = reply && *reply ? &(*reply)->answers.front() : nullptr;
+    const auto* const value =
+        got != nullptr ? std::get_if<model::MaybeBytes>(&got->answer) : nullptr;
+    if (value == nullptr) {
+        return std::nullopt;
+    }
+    got_ = value->value_or("");
+    return model::ValueView{got_, *value ? got->version : model::Dot{.hlc = (*reply)->at}, !*value};
+}
+
+std::optional<Result<Reply>> MemoryCluster::from_memory(const model::Context& context,
+                                                        std::span<const Op> ops) {
+    if (!answers_at_once || fails || context.as_of ||
+        std::ranges::any_of(ops, model::writes, &Op::action)) {
         return std::nullopt;
     }
     model::Context asked = context;
@@ -202,9 +222,15 @@ void MemoryCluster::certify(const model::Context& context, bool by_replica, time
 
 Task<std::vector<Result<model::Done>>> MemoryCluster::run_each(model::Context context,
                                                                std::span<const Op> ops) {
+    std::vector<Result<model::Done>> results;
+    if (auto reply = from_memory(context, ops); reply && *reply) {
+        for (model::OpReply& each : (*reply)->answers) {
+            results.emplace_back(model::Done{std::move(each), (*reply)->at, (*reply)->age_us});
+        }
+        co_return results;
+    }
     ++requests;
     co_await world_.sleep_for(round);
-    std::vector<Result<model::Done>> results;
     const bool reads = std::ranges::none_of(ops, [](const Op& op) { return writes(op.action); });
     const Result<bool> by_replica = reads ? takes_replica(context) : false;
     if (!by_replica) {

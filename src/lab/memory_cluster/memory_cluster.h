@@ -21,7 +21,7 @@ public:
 
     explicit MemoryCluster(world::World& world);
 
-    bool answers_at_once = true;
+    bool answers_at_once = true;  // Whether a read that a replica can serve waits for nothing.
     bool keyspaces_are_atomic = false;
     time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
     std::optional<base::Error> fails;                    // The error of each request that waits.
@@ -42,8 +42,8 @@ public:
 
     world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
                                                 std::vector<model::Watched> watched) override;
-    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
-                                                       std::span<const model::Op> ops) override;
+    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+                                            base::ByteView key) override;
     world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) override;
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
@@ -94,6 +94,9 @@ private:
     }
     // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.
     base::Result<bool> takes_replica(model::Context& context) const;
+    // Returns nullopt unless the operations only read, and need not wait.
+    std::optional<base::Result<model::Reply>> from_memory(const model::Context& context,
+                                                          std::span<const model::Op> ops);
     void certify(const model::Context& context, bool by_replica, time::Hlc at) const;
     model::Dot next_dot();
     base::Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
@@ -108,6 +111,7 @@ private:
     std::map<base::Bytes, time::Hlc> written_;  // When each key was last written.
     model::VersionVector seen_;
     time::Hlc last_;
+    base::Bytes got_;  // The last value of get_now().
     model::SharedSettings settings_;
 
     struct Happened {

@@ -73,36 +73,9 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
 
-std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
-                                                     std::span<const Op> ops) {
-    if (context.explanation != nullptr) {
-        note_subject(context, ops);
-    } else if (recorder_.wants_sample() && !context.client.name.empty()) {
-        return record_read_now(context, ops);
-    }
-    if (is_scratch(context.level)) {
-        return world_.is_first_reactor() ? std::optional(run_in_own_scratch(context, ops))
-                                         : std::nullopt;
-    }
-    auto keyspace = databases_.known(context.keyspace);
-    if (!keyspace) {
-        return std::nullopt;
-    }
-    if (families_.has_children(*keyspace, context)) {
-        const Result<KeyspaceId> holder = holder_of(copy_.state(), *keyspace, ops);
-        if (!holder) {
-            return std::nullopt;
-        }
-        keyspace = *holder;
-    }
-    return *keyspace == context.keyspace
-               ? coordinator_.read_now(context, ops)
-               : coordinator_.read_now(in_keyspace(context, *keyspace), ops);
-}
-
 std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
                                                        model::SlotId slot, base::ByteView key) {
-    if (is_scratch(context.level) || recorder_.wants_sample()) {
+    if (is_scratch(context.level) || recorder_.diverts_get()) {
         return std::nullopt;
     }
     auto keyspace = databases_.known(context.keyspace);

@@ -37,8 +37,6 @@ public:
 
     world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
                                                 std::vector<model::Watched> watched) override;
-    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
-                                                       std::span<const model::Op> ops) override;
     [[nodiscard]] std::uint64_t expired_keys() const override {
         return txn_.partitions.writes.expired();
     }
@@ -101,8 +99,6 @@ private:
                                                        std::vector<model::Watched> watched);
     world::Task<std::vector<base::Result<model::Done>>> record_run_each(
         model::Context context, std::span<const model::Op> ops);
-    std::optional<base::Result<model::Reply>> record_read_now(model::Context context,
-                                                              std::span<const model::Op> ops);
     void note_subject(const model::Context& context, std::span<const model::Op> ops);
 
     [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
@@ -116,7 +112,7 @@ private:
                                                               service::ScanFrom from);
     base::Result<model::Reply> run_in_own_scratch(const model::Context& context,
                                                   std::span<const model::Op> ops,
-                                                  std::span<const model::Watched> watched = {});
+                                                  std::span<const model::Watched> watched);
 
     world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
     world::Task<base::Result<void>> catch_up(time::Budget budget);

@@ -71,16 +71,4 @@ Task<std::vector<Result<model::Done>>> ServedCluster::record_run_each(model::Con
     co_return done;
 }
 
-std::optional<Result<Reply>> ServedCluster::record_read_now(model::Context context,
-                                                            std::span<const Op> ops) {
-    service::Recording recording{.began = world_.pass_began()};
-    context.explanation = &recording.how;
-    std::optional<Result<Reply>> reply = read_now(context, ops);
-    if (reply) {
-        note_error(recording, *reply);
-        recorder_.finish(std::move(recording));
-    }
-    return reply;
-}
-
 }  // namespace distkv::node

@@ -1,13 +1,14 @@
 // Chooses the requests whose steps are recorded, and keeps the latest of them (decision 54).
 //
-// A request cannot know that it will be slow. So the node records all that have to wait, up to a
-// number of operations in each second, and keeps those that turn out slow.
+// A request cannot know that it will be slow. So the node records them all, up to a number of
+// operations in each second, and keeps those that turn out slow.
 #pragma once
 
 #include <array>
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "admin/api/requests.h"
@@ -55,16 +56,17 @@ public:
 
     void begin_second() {
         credit_ = (options_.per_second + world_.reactor_count() - 1) / world_.reactor_count();
-        wants_sample_ = credit_ > 0;
+        diverts_get_ = wants_sample_ = credit_ > 0;
     }
-    // Whether to record a request that has to wait. The node's own have no client.
+    // Whether to record a request. The node's own have no client.
     bool takes(const model::Context& context, std::size_t ops) {
         const bool is_taken = credit_ >= ops && ops > 0 && !context.client.name.empty();
         credit_ -= is_taken ? ops : 0;
         return is_taken;
     }
-    // A read that need not wait is never slow. It is recorded only as the sample.
-    [[nodiscard]] bool wants_sample() const { return wants_sample_; }
+    // A GET from memory makes no request, and is never slow. One in each second is turned into a
+    // request, so that it can be the sample.
+    bool diverts_get() { return wants_sample_ && std::exchange(diverts_get_, false); }
 
     // Keeps the request if there is a reason to, without the texts of its errors: they may name
     // keys. Returns it whole if its client has asked for that.
@@ -87,6 +89,7 @@ private:
     TraceOptions options_;
     std::uint64_t credit_ = 0;  // The operations that may still be recorded in this second.
     bool wants_sample_ = false;
+    bool diverts_get_ = false;
     std::array<std::deque<KeptRequest>, std::size(admin::kKeptNames)> kept_;  // Oldest first.
     std::deque<KeptRequest> unsent_;
     Counts counts_;

@@ -10,10 +10,6 @@ namespace distkv::http {
 world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
                                                   std::vector<model::Op> ops) {
     service::Cluster& cluster = service.cluster();
-    if (auto reply = cluster.read_now(context, ops)) {
-        ++service.http_counters().answered_at_once;
-        co_return *std::move(reply);
-    }
     if (consistency::need_of(context).needs_home()) {
         co_return co_await cluster.run(std::move(context), std::move(ops), {});
     }

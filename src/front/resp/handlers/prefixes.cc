@@ -128,9 +128,7 @@ Task<void> with(Turn& turn) {
         context->certificate = &certificate;
         turn.out.array(2);
     }
-    if (!answer_at_once(inner->turn, inner->plan, *context)) {
-        co_await answer_after_waiting(inner->turn, inner->plan, *context);
-    }
+    co_await answer_plan(inner->turn, inner->plan, *std::move(context));
     if (certified) {
         say(certificate, turn);
     }
@@ -153,7 +151,7 @@ Task<void> asof(Turn& turn) {
         co_return;
     }
     context->as_of = *moment;
-    co_await answer_after_waiting(inner->turn, inner->plan, *std::move(context));
+    co_await answer_plan(inner->turn, inner->plan, *std::move(context));
 }
 
 // EXPLAIN [WITH level ...] command ...
@@ -189,9 +187,7 @@ Task<void> explain(Turn& turn) {
     base::Bytes answer;
     wire::RespWriter unsaid(answer, turn.client.version);
     Turn quiet{turn.service, turn.client, inner->turn.command, words, unsaid};
-    if (!answer_at_once(quiet, inner->plan, *context)) {
-        co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
-    }
+    co_await answer_plan(quiet, inner->plan, *std::move(context));
     recording.how.subject.command = commands::upper_case(quiet.command.name);
     if (unsaid.errors() > 0) {
         recording.error = answer.substr(1, answer.find('\r') - 1);

@@ -218,14 +218,15 @@ TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
         model::Context context = here.context();
         context.level = model::Level::kSession;
         context.seen = lost;
-        const std::vector<model::Op> get{{"a", model::Get()}};
+        context.on_lag = model::OnLag::kFail;  // Only this region answers.
+        const model::Request get{.context = context, .ops = {{"a", model::Get()}}};
         coordinator::Coordinator& coordinator = here.node.coordinator;
-        EXPECT_TRUE(coordinator.read_now(context, get).has_value()) << "else this shows nothing";
+        EXPECT_TRUE((co_await coordinator.execute(get)).has_value()) << "else this shows nothing";
         EXPECT_TRUE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
         const base::Bytes now = here.node.directory.state().encode();
         here.node.directory.copy().replace(directory::State::decode(before).value());
-        EXPECT_FALSE(coordinator.read_now(context, get).has_value());
         EXPECT_FALSE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
+        EXPECT_FALSE((co_await coordinator.execute(get)).has_value());
         here.node.directory.copy().replace(directory::State::decode(now).value());
         co_return;
     });

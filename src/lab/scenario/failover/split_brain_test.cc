@@ -134,11 +134,8 @@ protected:
             shop.act(Split::kSettled + 4s, node, [=](Shopper here) -> Task<void> {
                 model::Context context = here.context();
                 context.level = model::Level::kEventual;
-                std::vector<model::Op> get{{key, model::Get()}};
-                const auto reply = here.node.coordinator.read_now(context, get);
-                EXPECT_EQ(std::get<model::MaybeBytes>(reply.value().value().answers[0].answer),
-                          value)
-                    << "node " << node;
+                const auto found = here.node.coordinator.get_now(context, model::slot_of(key), key);
+                EXPECT_EQ(found.value().bytes, value) << "node " << node;
                 co_return;
             });
         }

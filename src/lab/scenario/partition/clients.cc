@@ -294,15 +294,6 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
     const bool reads = !model::writes(ops.at(0).action);
     const base::GroupId group = group_of(ops.at(0).key);
     const time::Hlc newest = newest_[group];
-    if (reads && world.rng().below(2) == 0) {
-        if (auto reply = coordinator.read_now({.keyspace = keyspace_, .client = {}}, ops)) {
-            note(*reply);
-            if (*reply) {
-                check_stamp(group, newest, false, **reply);
-            }
-            co_return *std::move(reply);
-        }
-    }
     const std::uint64_t before = coordinator.counts().retries;
     const model::Context context{
         .keyspace = keyspace_,

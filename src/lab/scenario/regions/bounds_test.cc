@@ -29,14 +29,13 @@ void visit_three_continents(const Visits& story) {
 // Asks the replica on that node, without the delay of a network.
 std::optional<std::int64_t> within_versions(Visitor& visitor, std::uint64_t node,
                                             std::uint64_t versions) {
-    const model::Op get{"k", model::Get{}};
-    const auto reply = visitor.planet.running(node)->coordinator.read_now(
-        {.keyspace = {1}, .level = model::Level::kBounded, .versions_max = versions}, {&get, 1});
-    if (!reply) {
+    const auto value = visitor.planet.running(node)->coordinator.get_now(
+        {.keyspace = {1}, .level = model::Level::kBounded, .versions_max = versions},
+        model::slot_of("k"), "k");
+    if (!value) {
         return std::nullopt;
     }
-    return std::stoll(
-        std::get<model::MaybeBytes>(reply->value().answers.at(0).answer).value_or("0"));
+    return value->is_missing ? 0 : std::stoll(std::string(value->bytes));
 }
 
 TEST(Versions, TheHomeWaitsForABranchThatItHasPromisedButNotForLong) {
@@ -70,9 +69,9 @@ TEST(Versions, NewsThroughARelayPromiseNothing) {
         co_await allow_three_versions(visitor);
         visitor.planet.set_delay({1}, {3}, 1500ms);
         co_await visitor.node.world.sleep_for(8s);
-        const model::Op get{"k", model::Get{}};
-        EXPECT_TRUE(visitor.planet.running(3)->coordinator.read_now(
-            {.keyspace = {1}, .level = model::Level::kBounded, .age_max_ms = 1000}, {&get, 1}));
+        EXPECT_TRUE(visitor.planet.running(3)->coordinator.get_now(
+            {.keyspace = {1}, .level = model::Level::kBounded, .age_max_ms = 1000},
+            model::slot_of("k"), "k"));
         EXPECT_FALSE(within_versions(visitor, 3, 3));
     });
 }

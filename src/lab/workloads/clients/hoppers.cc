@@ -126,15 +126,14 @@ private:
 
     // A client's way to a replica is hardly shorter than that of the writes. This one has none.
     Task<void> watch_versions(node::Running& running) {
-        const model::Op get{key_of_dial(kQuestion), model::Get{}};
+        const base::Bytes key = key_of_dial(kQuestion);
         for (; !bed_.is_quiet(); co_await running.world.sleep_for(50ms)) {
-            const auto reply = running.coordinator.read_now(
+            const auto value = running.coordinator.get_now(
                 {.keyspace = kDefaultKeyspace, .level = model::Level::kBounded, .versions_max = 1},
-                {&get, 1});
-            if (reply && *reply) {
-                const auto& value = std::get<model::MaybeBytes>((*reply)->answers.at(0).answer);
-                judge_versions(bed_.now(),
-                               {std::stoll(value.value_or("0")), kUnread, kUnread, kUnread});
+                model::slot_of(key), key);
+            if (value) {
+                const std::string text(value->is_missing ? "0" : value->bytes);
+                judge_versions(bed_.now(), {std::stoll(text), kUnread, kUnread, kUnread});
             }
         }
     }

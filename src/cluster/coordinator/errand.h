@@ -1,0 +1,162 @@
+// The only way of a question to a partition: a client's request, a scan, or a step of a
+// transaction. An *errand* is one question with all its attempts. Private to the module.
+//
+//     submit() ─► check, name ─► route ─► send ─► take ─► record in the session ─► the caller
+//                                  ▲        │       │
+//                                  │        │       └─► failed: pause ─┐
+//                                  └────────│──────────────────────────┘
+//                                           └─► to this reactor, by a lane, or to another node
+//
+// An attempt on this node has no task and no timer of its own. Otherwise a pipeline of sixteen
+// writes would keep a hundred coroutine frames until the disk has synced. A read from memory even
+// ends before submit() returns.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "coordinator/coordinator.h"
+#include "coordinator/outstanding.h"
+
+namespace distkv::coordinator {
+
+inline constexpr std::string_view kNoAnswerInTime = "the deadline passed before an answer";
+
+class Errands;
+
+class Errand {
+public:
+    Errand(Errands& errands, std::shared_ptr<Trip> trip, model::SlotId slot, time::Budget budget,
+           std::size_t number);
+    ~Errand();
+    Errand(const Errand&) = delete;
+    Errand& operator=(const Errand&) = delete;
+
+    // Its trip has come back from another reactor.
+    void take_back();
+
+private:
+    friend class Errands;
+    using Route = Coordinator::Route;
+
+    // errand.cc
+    void begin();
+    world::Task<void> await_stamp();
+    void name(time::Hlc stamp);
+    void set_out();
+    void attempt(time::MonoTime now);
+    base::Result<Route> route_home();
+    [[nodiscard]] base::Result<Route> route_without_level(model::KeyspaceId keyspace) const;
+    void check_home(time::MonoTime now);
+    base::NodeId pick();
+    void take(base::Result<Answered>&& answer);
+    void record(const Answered& answer) const;
+    void explain(model::Span span, const base::Result<Answered>& answer);
+    world::Task<void> try_again(time::Duration took);
+    bool avoids_copying();
+    void give_up();
+    void end(base::Result<Answered>&& answer);
+
+    // attempt.cc
+    void hold(std::shared_ptr<Trip> trip);
+    void send(base::NodeId node, time::MonoTime now);
+    void send_by_lane(base::ReactorId to);
+    void leave_lane();
+    void time_out();
+    void take_local(base::NodeId leader);
+    world::Task<void> call(world::Address to, time::Duration timeout);
+    base::Result<Answered> read_answer(const base::Result<base::Bytes>& bytes);
+
+    Errands& errands_;
+    Coordinator& owner_;
+    world::World& world_;
+    const model::SlotId slot_;
+    const time::Budget budget_;
+    const std::size_t number_;
+
+    // The question. The two pointers lead into the trip.
+    std::shared_ptr<Trip> trip_;
+    model::Request* request_ = nullptr;  // Null for other questions.
+    model::Context* context_ = nullptr;  // Null for a question without a level.
+    model::Level level_ = {};            // As it was asked.
+    bool writes_ = false;
+    bool is_single_ = false;  // Its caller has chosen the node, and wants no second attempt.
+    bool came_with_branch_ = false;
+    bool needs_homes_ = false;  // One command reads a snapshot of several partitions.
+
+    // What the context points to. It stays here while the trip is in a lane.
+    model::SessionToken* session_ = nullptr;
+    model::Certificate* certificate_ = nullptr;
+    model::Explanation* explanation_ = nullptr;
+    // Other errands of the caller run meanwhile, so a request collects its steps apart from theirs.
+    model::Explanation* whole_ = nullptr;
+    model::Explanation steps_;
+    std::size_t steps_explained_ = 0;  // Those of earlier attempts.
+
+    // The latest attempt.
+    base::GroupId home_;  // In an active keyspace the client's own branch counts as the home.
+    Route where_;
+    base::NodeId node_;
+    std::uint64_t admitted_ = 0;  // See Coordinator::admit().
+    bool is_nearby_ = false;      // Else it goes to the home.
+    bool is_at_follower_ = false;
+    time::MonoTime sent_;
+    time::MonoTime due_ = time::MonoTime::max();  // Set only while it waits on this node.
+
+    // What the failed attempts have left.
+    int failures_ = 0;
+    base::Error last_{base::Errc::kRetry, {}};
+    std::set<base::GroupId> copying_;
+    std::optional<time::MonoTime> home_asked_at_;
+    std::map<base::NodeId, time::Duration> used_;  // By each node, with the pauses before.
+    time::MonoTime used_until_;
+    Backoff backoff_{world_.rng()};
+
+    // These are last, so they end before what they use.
+    std::optional<LocalAttempt> local_;
+    world::Scope task_{world_.scheduler()};
+};
+
+// The errands of one caller, such as the requests of a pipeline. They share a timer and a reading
+// of the clocks, so submit them all before waiting. Destroying this cancels them.
+class Errands {
+public:
+    // It is called once for each errand, perhaps within submit(). It must not wait.
+    using ReplyTo = std::function<void(std::size_t number, base::Result<Answered>&&)>;
+
+    Errands(Coordinator& owner, ReplyTo reply_to) : owner_(owner), reply_to_(std::move(reply_to)) {}
+
+    // Tries the trip's question at the slot's partition, until it is answered or the budget is
+    // spent. `number` is for ReplyTo.
+    void submit(std::shared_ptr<Trip> trip, model::SlotId slot, time::Budget budget,
+                std::size_t number = 0);
+    // Makes one attempt at that node. The caller has routed the question.
+    void submit_to(base::NodeId node, base::GroupId group, std::shared_ptr<Trip> trip,
+                   time::Budget budget);
+
+    // Returns when all have ended. Attempts on this node time out only while somebody waits here.
+    world::Task<void> join();
+
+private:
+    friend class Errand;
+
+    base::Result<time::Hlc> stamp();
+    world::Task<base::Result<void>> await_change();
+
+    Coordinator& owner_;
+    world::World& world_ = owner_.parts_.world;
+    ReplyTo reply_to_;
+    time::MonoTime began_ = world_.mono_now();
+    bool has_read_clock_ = false;
+    std::optional<Outstanding> first_;  // The first write's number keeps all later answers, too.
+    std::size_t open_ = 0;              // The errands that have not ended.
+    world::Signal changed_{world_.scheduler()};
+    std::list<Errand> all_;
+};
+
+}  // namespace distkv::coordinator
