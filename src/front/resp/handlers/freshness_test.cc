@@ -186,6 +186,20 @@ TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
     });
 }
 
+// Otherwise its next attempt could read the old value nearby, and fail again.
+TEST(Consistency, AFailedExecBindsTheSessionToTheWriteThatItHasMet) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        co_await speak(client, {{"CONSISTENCY session", "OK"}, {"WATCH a", "OK"}});
+        stage.cluster.arrived = stage.cluster.now();
+        Client other = co_await stage.connect();
+        co_await speak(other, {{"SET a 1", "OK"}});
+        co_await speak(client, {{"MULTI", "OK"}, {"SET a 2", "QUEUED"}, {"EXEC", "(nil)"}});
+        const std::uint64_t nearby = stage.service.counters().answered_at_once;
+        co_await speak(client, {{"GET a", "\"1\""}});
+        EXPECT_EQ(stage.service.counters().answered_at_once, nearby);
+    });
+}
+
 // So a session that moves to another region need not wait for writes that it has not seen.
 TEST(Consistency, AReadBindsASessionToWhatItHasShown) {
     talk([](Stage& stage, Client& writer) -> Task<void> {

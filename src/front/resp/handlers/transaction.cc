@@ -284,13 +284,15 @@ Task<void> exec(Turn& turn) {
     }
     if (!reply) {
         say_failure(turn, reply.error(), writes);
-    } else if (reply->watched_changed) {
+        co_return;
+    }
+    // That a watched key has changed tells of a write too, and the client's next read must show it.
+    turn.client.seen = std::max(turn.client.seen, reply->at);
+    if (reply->watched_changed) {
         turn.out.null_array();
     } else if (has_guard) {
-        turn.client.seen = std::max(turn.client.seen, reply->at);
         co_await say_guarded_replies(turn, transaction, *reply);
     } else {
-        turn.client.seen = std::max(turn.client.seen, reply->at);
         CHECK(reply->answers.size() >= transaction.ops);
         co_await say_replies(turn, transaction, *reply);
     }
