@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "coordinator/errand.h"
-
 namespace distkv::coordinator {
 
 using base::Errc;
@@ -50,9 +49,7 @@ template <class Query>
 std::optional<Answered> match(const Query& query, Answer& answer) {
     auto* const typed = std::get_if<AnswerTo<Query>>(&answer);
     if constexpr (std::same_as<Query, model::Request>) {
-        if (typed != nullptr &&
-            (typed->watched_changed ? query.watched.empty()
-                                    : typed->answers.size() != query.ops.size())) {
+        if (typed != nullptr && !model::fits(*typed, query)) {
             return std::nullopt;
         }
     }

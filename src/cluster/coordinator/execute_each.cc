@@ -10,7 +10,6 @@
 #include "coordinator/errand.h"
 #include "model/feature_level.h"
 #include "model/slot.h"
-
 namespace distkv::coordinator {
 
 using base::Errc;
@@ -48,6 +47,41 @@ struct Coordinator::Split {
         };
         return row == nullptr || (row->flags & commands::flag::kAnyKeys) != 0 ||
                std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+    }
+
+    static bool may_answer_a_value(const model::Action& action) {
+        const auto* set = std::get_if<model::Set>(&action);
+        return set != nullptr ? set->wants_old
+                              : std::holds_alternative<model::Get>(action) ||
+                                    std::holds_alternative<model::Call>(action) ||
+                                    std::holds_alternative<model::GetRange>(action) ||
+                                    std::holds_alternative<model::GetAndRemove>(action) ||
+                                    std::holds_alternative<model::GetAndExpire>(action);
+    }
+
+    // An operation that may leave its partition must keep its order with all others. In an active
+    // keyspace none can.
+    [[nodiscard]] bool must_stay_together() const {
+        return ops.size() > 1 && std::ranges::any_of(ops, may_leave) &&
+               !owner.route(context.keyspace, {}).value_or(Route()).is_active();
+    }
+
+    // Usually the replica ends the request of a pipeline when it has done enough. It cannot do so
+    // in a transaction or a snapshot, nor for a node of release 1.0. The pipeline is cut here then.
+    void bound_pipeline() {
+        constexpr std::size_t kValuesMax = 16;
+        const directory::State& directory = owner.parts_.directory();
+        const directory::Keyspace* const keyspace = directory.find(context.keyspace);
+        may_end_early = directory.cluster().feature_level >= model::kFeatureLevel2 &&
+                        keyspace != nullptr &&
+                        (keyspace->partitions == 1 || !must_stay_together()) &&
+                        (!consistency::need_of(context).is_snapshot ||
+                         std::ranges::any_of(ops, model::writes, &Op::action));
+        std::size_t taken = 0;
+        for (std::size_t values = 0; !may_end_early && taken < ops.size() && values < kValuesMax;) {
+            values += may_answer_a_value(ops[taken++].action) ? 1 : 0;
+        }
+        ops = may_end_early ? ops : ops.first(taken);
     }
 
     void split(bool stay_together) {
@@ -115,9 +149,7 @@ struct Coordinator::Split {
         for (std::size_t i = 0; i < part.places.size(); ++i) {
             request.ops[i] = ops[part.places[i].op];
         }
-        request.is_pipeline =
-            context.is_pipeline && part.writes && request.ops.size() > 1 &&
-            owner.parts_.directory().cluster().feature_level >= model::kFeatureLevel2;
+        request.is_pipeline = may_end_early && request.ops.size() > 1;
         trip->is_plain =
             !part.writes && context.explanation == nullptr && context.certificate == nullptr;
         return trip;
@@ -192,6 +224,7 @@ struct Coordinator::Split {
 
     // A partition that becomes active meanwhile answers without a moment, so all are read again.
     Task<void> read_together() {
+        may_end_early = false;
         if (!context.is_causal) {
             const bool needs_causes = context.level == model::Level::kCausal;
             const std::uint64_t before = needs_causes ? mode_changes() : 0;
@@ -217,9 +250,10 @@ struct Coordinator::Split {
     }
 
     void fail_together() {
-        const auto failed = std::ranges::find_if_not(done, &Result<Done>::has_value);
-        if (failed != done.end()) {
-            std::ranges::fill(done, Result<Done>(*failed));
+        const std::span sent(done.data(), ops.size());
+        const auto failed = std::ranges::find_if_not(sent, &Result<Done>::has_value);
+        if (failed != sent.end()) {
+            std::ranges::fill(sent, Result<Done>(*failed));
         }
     }
 
@@ -233,14 +267,15 @@ struct Coordinator::Split {
             }
         }
         part.holds_until = reply ? reply->holds_until : time::Hlc{};
-        CHECK(!reply || reply->answers.size() == part.places.size());
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
             std::ranges::all_of(reply->answers, [](const model::OpReply& each) {
                 return std::holds_alternative<std::int64_t>(each.answer);
             })) {
             std::ranges::reverse(reply->answers);
         }
-        for (std::size_t i = 0; i < part.places.size(); ++i) {
+        const std::size_t settled = reply ? reply->answers.size() : part.places.size();
+        CHECK(settled == part.places.size() || (may_end_early && settled < part.places.size()));
+        for (std::size_t i = 0; i < settled; ++i) {
             if (reply) {
                 done[part.places[i].op] =
                     Done{std::move(reply->answers[i]), reply->at, reply->age_us, reply->transacted};
@@ -253,22 +288,24 @@ struct Coordinator::Split {
     Coordinator& owner;
     model::Context context;
     std::span<const Op> ops;
-    std::vector<Result<Done>> done = std::vector<Result<Done>>(ops.size());
+    std::vector<Result<Done>> done =
+        std::vector<Result<Done>>(ops.size(), model::Done{.is_left = true});
     std::vector<Place> places{};  // Sorted by request, then by the order of the operations.
     std::vector<Part> parts{};
+    bool may_end_early = false;
     std::size_t reply_bytes = 0;  // Of the parts that only read.
 };
 
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
     Split split{*this, std::move(context), ops};
-    if (has_strong_script(split.context, ops)) {
+    if (split.context.is_pipeline) {
+        split.bound_pipeline();
+    }
+    if (has_strong_script(split.context, split.ops)) {
         consistency::make_strong(split.context);
     }
-    // An operation that may leave its partition must keep its order with all others. In an active
-    // keyspace none can.
-    split.split(ops.size() > 1 && std::ranges::any_of(ops, Split::may_leave) &&
-                !route(split.context.keyspace, {}).value_or(Route()).is_active());
+    split.split(split.must_stay_together());
     split.prepare_if_active();
     if (split.parts.size() > 1 && split.only_reads() &&
         (split.context.is_causal || consistency::need_of(split.context).is_snapshot)) {

@@ -24,7 +24,6 @@
 #include "memory_engine/memory_engine.h"
 #include "model/slot.h"
 #include "sim/planet.h"
-
 namespace distkv::coordinator::test {
 
 using world::Task;
@@ -95,6 +94,7 @@ public:
     struct Options {
         Branches branches = Branches::kNone;
         directory::Pin pin = {};
+        std::uint32_t feature_level = model::kFeatureLevelKnown;
         multiraft::HostOptions host = {};
         std::function<Task<void>(Reactor&)> companion = {};  // It runs on each reactor.
     };
@@ -215,7 +215,8 @@ public:
     }
 
 private:
-    // The answers of a pipeline are gathered in one reply, where each may be an error.
+    // The answers of a pipeline are gathered in one reply, where each may be an error. Operations
+    // that were left for another round have none.
     static Task<base::Result<model::Reply>> ask(Coordinator& coordinator,
                                                 std::vector<model::Op> ops, Asking how) {
         if (!how.is_pipeline) {
@@ -224,6 +225,9 @@ private:
         }
         model::Reply all;
         for (const auto& done : co_await coordinator.execute_each(how.context, ops)) {
+            if (model::is_left(done)) {
+                continue;
+            }
             all.answers.push_back(done ? done->reply : model::OpReply{.answer = done.error()});
             all.at = std::max(all.at, done ? done->at : time::Hlc{});
         }
@@ -239,7 +243,7 @@ private:
         change(directory::Bootstrap{.cluster = {1},
                                     .name = "small",
                                     .created = {1},
-                                    .feature_level = model::kFeatureLevelKnown,
+                                    .feature_level = options_.feature_level,
                                     .region = "here",
                                     .incarnation = {{1}},
                                     .info = info_of(1),

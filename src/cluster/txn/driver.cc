@@ -146,6 +146,7 @@ Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_la
     ++counts_.requests;
     Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary, request));
     member.request.id = id;
+    member.request.is_pipeline = false;  // It may run twice, and must do the same each time.
     member.is_large = is_large || names_many_keys(request);
     model::Context& context = member.request.context;
     if (std::exchange(context.explanation, nullptr) != nullptr) {

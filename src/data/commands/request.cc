@@ -38,39 +38,42 @@ Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool 
     return std::max(remains, keys.source().last_gone(watched.key)) <= watched.version.hlc;
 }
 
-}  // namespace
+// Says when the request of a pipeline has done enough. Its client sends the rest as a new request.
+class EarlyEnd {
+public:
+    explicit EarlyEnd(bool writes) : writes_(writes) {}
 
-Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
-                      model::Reply& reply) {
-    for (const model::Watched& watched : request.watched) {
-        if (!TRY(is_as_watched(keys, watched, request.replay.has_value()))) {
-            // A repeat must get its first answer, though it has changed the watched key itself. But
-            // the client of a COMMIT has its replies already, and they rest on the watched keys.
-            if (!request.replay && TRY(has_used_key(keys, request.ops))) {
-                break;
-            }
-            reply.watched_changed = true;
-            return {};
+    // Call it after each answer. `bytes` is an upper bound on all of them.
+    bool is_due(const model::Reply& reply, std::size_t bytes) {
+        if (!writes_ || reply.answers.size() < kAnswersMin || bytes - excess_ <= kKeptBytesMax) {
+            return bytes > kReplyBytesMax;
         }
+        // The bound is four times too high for a short answer, so the true size decides.
+        const std::size_t encoded = model::encode(reply).size();
+        excess_ = bytes - std::min(bytes, encoded);
+        return encoded > kKeptBytesMax;
     }
-    if (!request.replay) {
-        // Requests are numbered in a row. Their operations must not get each other's seeds.
-        constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
-        return evaluate(keys, request.ops, seed * kOddAndLarge, reply);
-    }
-    // All its keys are watched, so no key or field has expired since that time.
-    const time::Hlc now = keys.now();
-    keys.set_now(request.replay->as_of);
-    Result<void> ran = evaluate(keys, request.ops, request.replay->seed, reply);
-    keys.set_now(now);
-    return ran;
-}
 
-Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops, std::uint64_t first_seed,
-                      model::Reply& reply) {
+private:
+    static constexpr std::size_t kReplyBytesMax = std::size_t{1} << 20;
+    // A partition stores only a short reply for the retry of a write (partition/machine/
+    // long_replies.h). This leaves room in it for one more short answer.
+    static constexpr std::size_t kKeptBytesMax = 4096 - 256;
+    // Long answers never fit there. Pops of large elements should still share their syncs.
+    static constexpr std::size_t kAnswersMin = 16;
+
+    bool writes_;
+    std::size_t excess_ = 0;
+};
+
+Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint64_t first_seed,
+                     model::Reply& reply, std::optional<EarlyEnd> end) {
     std::size_t bytes = 0;
     reply.answers.reserve(ops.size());
     for (const model::Op& op : ops) {
+        if (end && &op != ops.data() && keys.source().has_worked_long()) {
+            break;
+        }
         keys.set_seed(first_seed++);
         Result<model::OpReply> answer = keys.run(op);
         if (!keys.source().is_complete()) {
@@ -90,8 +93,46 @@ Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops, std::uint
                 fmt::format("the reply would exceed {} bytes; read fewer keys at once",
                             base::limits::kRequestBytesMax));
         }
+        if (end && end->is_due(reply, bytes)) {
+            break;
+        }
     }
     return {};
+}
+
+}  // namespace
+
+Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
+                      model::Reply& reply) {
+    for (const model::Watched& watched : request.watched) {
+        if (!TRY(is_as_watched(keys, watched, request.replay.has_value()))) {
+            // A repeat must get its first answer, though it has changed the watched key itself. But
+            // the client of a COMMIT has its replies already, and they rest on the watched keys.
+            if (!request.replay && TRY(has_used_key(keys, request.ops))) {
+                break;
+            }
+            reply.watched_changed = true;
+            return {};
+        }
+    }
+    if (!request.replay) {
+        // Requests are numbered in a row. Their operations must not get each other's seeds.
+        constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
+        const bool may_end_early = request.is_pipeline && request.watched.empty();
+        return run_all(keys, request.ops, seed * kOddAndLarge, reply,
+                       may_end_early ? std::optional(EarlyEnd(request.writes())) : std::nullopt);
+    }
+    // All its keys are watched, so no key or field has expired since that time.
+    const time::Hlc now = keys.now();
+    keys.set_now(request.replay->as_of);
+    Result<void> ran = evaluate(keys, request.ops, request.replay->seed, reply);
+    keys.set_now(now);
+    return ran;
+}
+
+Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops, std::uint64_t first_seed,
+                      model::Reply& reply) {
+    return run_all(keys, ops, first_seed, reply, std::nullopt);
 }
 
 }  // namespace distkv::commands

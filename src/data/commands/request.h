@@ -13,9 +13,10 @@
 
 namespace distkv::commands {
 
-// Checks the watched keys, and then adds an answer for each operation to the reply. After an error
-// the workspace must be thrown away. Give all attempts of a request the same seed: otherwise each
-// draws other elements, and finds those missing from memory in turn.
+// Checks the watched keys, and then adds an answer for each operation to the reply. The request of
+// a pipeline may end early. After an error the workspace must be thrown away. Give all attempts of
+// a request the same seed: otherwise each draws other elements, and finds those missing from memory
+// in turn.
 base::Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
                             model::Reply& reply);
 

@@ -77,6 +77,8 @@ public:
     virtual std::optional<std::uint64_t> uses_of(base::ByteView /*key*/) { return std::nullopt; }
     // Hears of work, in units of about a microsecond. An error spoils the workspace.
     virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }
+    // Whether so much is spent that a pipeline should end, before its request counts as large.
+    [[nodiscard]] virtual bool has_worked_long() const { return false; }
 
     // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}

@@ -10,7 +10,6 @@
 #include "resp/error_text.h"
 #include "resp/losses.h"
 #include "resp/words.h"
-
 namespace distkv::resp {
 
 using base::Errc;
@@ -20,20 +19,15 @@ using world::Task;
 
 namespace {
 
-// All replies of a pipeline are in memory at once, and so are its operations.
+// All operations of a pipeline are in memory at once.
 constexpr std::size_t kOpsMax = 256;
 constexpr std::size_t kBytesMax = std::size_t{1} << 20;
-constexpr std::size_t kValuesMax = 16;
 constexpr std::size_t kAnsweredBytesMax = std::size_t{64} << 10;
 
-bool may_answer_a_value(const model::Action& action) {
-    const auto* set = std::get_if<model::Set>(&action);
-    return set != nullptr ? set->wants_old
-                          : std::holds_alternative<model::Get>(action) ||
-                                std::holds_alternative<model::Call>(action) ||
-                                std::holds_alternative<model::GetRange>(action) ||
-                                std::holds_alternative<model::GetAndRemove>(action) ||
-                                std::holds_alternative<model::GetAndExpire>(action);
+// A partition refuses a request as a whole: if one operation is wrong, if all together are too
+// large, or if one needs room that it lacks. None of them has happened then.
+bool may_succeed_alone(const model::Op& op, const base::Error& why) {
+    return why.code == Errc::kInvalid || (why.code == Errc::kFull && !model::needs_room(op.action));
 }
 
 bool publishes(const model::Op& op) {
@@ -50,7 +44,6 @@ void Pipeline::add(Plan& plan, const Command& command, Statistics::Calls& calls)
         {model::slot_of(ops_.back().key), plan.say, &command, &calls, answered_.size()});
     has_wide_ = has_wide_ || model::is_wide(ops_.back());
     bytes_ += model::bytes_of(ops_.back());
-    values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
 }
 
 bool Pipeline::holds_back(model::SlotId slot) const {
@@ -71,58 +64,73 @@ bool Pipeline::would_divert_message(const model::Op& op) const {
 }
 
 bool Pipeline::is_full() const {
-    return ops_.size() >= kOpsMax || bytes_ >= kBytesMax || values_ >= kValuesMax ||
-           answered_.size() >= kAnsweredBytesMax;
+    return ops_.size() >= kOpsMax || bytes_ >= kBytesMax || answered_.size() >= kAnsweredBytesMax;
 }
 
-Task<void> Pipeline::run(RespService& service, model::Context context, Connection& client) {
-    context.is_pipeline = true;
-    done_ = co_await service.cluster().run_each(context, ops_);
-    CHECK(done_.size() == ops_.size());
-    if (!std::ranges::all_of(done_, &Result<Done>::has_value)) {
-        co_await repeat_what_needs_no_room(service, context);
-    }
-    for (std::size_t i = 0; i < ops_.size(); ++i) {
-        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
-            // The operations of one request were too large together, and none has happened.
-            if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
-                consistency::make_strong(context);  // A read must see the writes before it.
-            }
-            context.budget = service.budget();
-            context.snapshot = client.at_stake.snapshot;
-            auto alone = co_await service.cluster().run_each(context, {&ops_[i], 1});
-            done_[i] = std::move(alone.front());
-        }
-        if (done_[i]) {
-            learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
-            count_lookup(service, client, ops_[i], done_[i]->reply);
-            count_guard(service, waiting_[i].say, {&done_[i]->reply, 1});
-        }
-    }
-    for (Result<Done>& each : done_) {
-        if (!each) {
-            note_failure(service, client, each.error());
-        }
-    }
+bool Pipeline::needs_round() const {
+    return std::ranges::any_of(done_, model::is_left);
 }
 
-// A partition without room refuses all its operations together, also the reads and removals.
-Task<void> Pipeline::repeat_what_needs_no_room(RespService& service, model::Context context) {
-    std::vector<std::size_t> places;
-    std::vector<model::Op> ops;
-    for (std::size_t i = 0; i < ops_.size(); ++i) {
-        if (!done_[i] && done_[i].error().code == Errc::kFull &&
-            !model::needs_room(ops_[i].action)) {
-            places.push_back(i);
-            ops.push_back(ops_[i]);
+// While the results that wait for their turn are large, only the operations before them run.
+std::vector<std::size_t> Pipeline::next_round() const {
+    CHECK(model::is_left(done_[said_]), "the replies so far are written before the next round");
+    std::size_t held = 0;
+    for (const Result<Done>& each : std::span(done_).subspan(said_)) {
+        held += each && !each->is_left ? model::bytes_max_of(each->reply) : 0;
+    }
+    std::vector<std::size_t> round;
+    round.reserve(ops_.size() - said_);
+    round.push_back(said_);
+    for (std::size_t i = said_ + 1; i < ops_.size() && !waiting_[said_].runs_alone; ++i) {
+        const bool is_left = model::is_left(done_[i]);
+        if (is_left ? waiting_[i].runs_alone : held > kBytesMax) {
+            break;
+        }
+        if (is_left) {
+            round.push_back(i);
         }
     }
-    if (ops.empty()) {
-        co_return;
+    return round;
+}
+
+Task<void> Pipeline::run(RespService& service, Result<model::Context> context, Connection& client) {
+    done_.resize(ops_.size(), model::Done{.is_left = true});
+    const std::vector<std::size_t> round = next_round();
+    const bool is_whole = round.size() == ops_.size();
+    std::vector<model::Op> some;
+    for (std::size_t at = 0; !is_whole && at < round.size(); ++at) {
+        some.push_back(ops_[round[at]]);
     }
-    auto again = co_await service.cluster().run_each(std::move(context), ops);
-    for (std::size_t i = 0; i < places.size(); ++i) {
-        done_[places[i]] = std::move(again[i]);
+    std::vector<Result<Done>> results;
+    if (context) {
+        context->is_pipeline = true;
+        if (!is_whole && std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
+            consistency::make_strong(*context);  // A read must see the writes before it.
+        }
+        results = co_await service.cluster().run_each(*std::move(context), is_whole ? ops_ : some);
+    } else {
+        results.assign(round.size(), std::unexpected(context.error()));
+    }
+    CHECK(results.size() == round.size());
+    CHECK(!model::is_left(results.front()), "each round makes progress");
+    for (std::size_t at = 0; at < round.size(); ++at) {
+        const std::size_t i = round[at];
+        Result<Done>& done = results[at];
+        if (!done && round.size() > 1 && may_succeed_alone(ops_[i], done.error())) {
+            waiting_[i].runs_alone = true;
+            continue;
+        }
+        if (done && !done->is_left) {
+            learn(client, ops_[i].action, waiting_[i].slot, *done);
+            count_lookup(service, client, ops_[i], done->reply);
+            count_guard(service, waiting_[i].say, {&done->reply, 1});
+        }
+        done_[i] = std::move(done);
+    }
+    for (const std::size_t i : round) {
+        if (!done_[i]) {
+            note_failure(service, client, done_[i].error());
+        }
     }
 }
 
@@ -135,8 +143,11 @@ std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
             base::Bytes().swap(answered_);  // There were large values.
         }
         answered_.clear();
-        said_ = bytes_ = values_ = 0;
+        said_ = bytes_ = 0;
         has_wide_ = false;
+        return std::nullopt;
+    }
+    if (model::is_left(done_[said_])) {
         return std::nullopt;
     }
     const Result<Done> done = std::move(done_[said_]);  // Frees it after this call.

@@ -7,6 +7,10 @@
 // the order in which they were sent; others in any order. With a script or a command on several
 // keys among them, all are one request, and keep their order. Replies always do. So does everything
 // at the levels prefix and causal, where a write to another slot begins a new pipeline.
+//
+// A long pipeline may take several *rounds*, because a partition ends a request when it has done
+// enough (model::Done::is_left). The replies so far are written after each round. So a pipeline of
+// large values holds about one of them for each partition, and not all.
 #pragma once
 
 #include <cstddef>
@@ -38,13 +42,18 @@ public:
 
     [[nodiscard]] bool is_empty() const { return ops_.empty(); }
     [[nodiscard]] bool is_full() const;
+    [[nodiscard]] bool needs_round() const;
     [[nodiscard]] std::span<const model::Op> ops() const { return ops_; }
 
-    // Runs the operations, and adds each result to the client's session.
-    world::Task<void> run(RespService& service, model::Context context, Connection& client);
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-    // Writes the reply to the next command of the pipeline. Returns nullopt once all are written;
-    // the pipeline is then empty.
+    // Runs a round, and adds each result to the client's session. It settles at least the first
+    // operation that has no result. Without a context, all of those fail.
+    world::Task<void> run(RespService& service, base::Result<model::Context> context,
+                          Connection& client);
+
+    // Writes the reply to the next command of the pipeline. Returns nullopt if that needs another
+    // round, or if all are written. The pipeline is then empty.
     struct Said {
         const Command& command;
         base::ByteView behind;  // The held replies that follow it.
@@ -59,18 +68,18 @@ private:
         const Command* command;
         Statistics::Calls* calls;   // Of its command.
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
+        bool runs_alone = false;    // It was refused together with others, perhaps for their sake.
     };
 
-    world::Task<void> repeat_what_needs_no_room(RespService& service, model::Context context);
+    [[nodiscard]] std::vector<std::size_t> next_round() const;
 
     std::vector<model::Op> ops_;
     std::vector<Waiting> waiting_;
-    std::vector<base::Result<model::Done>> done_;
+    std::vector<base::Result<model::Done>> done_;  // One per operation, from the first round on.
     base::Bytes answered_;
     bool has_wide_ = false;
     std::size_t said_ = 0;
-    std::size_t bytes_ = 0;   // The size of the operations.
-    std::size_t values_ = 0;  // Operations that may answer with a whole value.
+    std::size_t bytes_ = 0;  // The size of the operations.
 };
 
 }  // namespace distkv::resp

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/mutant.h"
-#include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
@@ -126,6 +124,7 @@ bool RespSession::take_in(base::ByteView received) {
     service_.statistics().traffic.sample(service_.world().pass_began(),
                                          service_.counters().commands);
     service_.statistics().traffic.bytes_in += received.size();
+    may_have_more_ = received.size() == kReadBytes;
     decoder_.feed(received);
     replies_.reserve(std::min(sent_last_, kReadBytes));
     return true;
@@ -174,7 +173,15 @@ void RespSession::note_act(const Turn& turn) {
 Task<bool> RespSession::answer_all() {
     RespArguments words;
     RespRequestDecoder::Found found{};
-    while ((found = decoder_.find(words)) == RespRequestDecoder::Found::kRequest) {
+    for (;;) {
+        found = decoder_.find(words);
+        if (found != RespRequestDecoder::Found::kRequest) {
+            if (found == RespRequestDecoder::Found::kError || !may_have_more_ ||
+                pipeline_.is_empty() || pipeline_.is_full() || !co_await read_on()) {
+                break;
+            }
+            continue;
+        }
         base::Result<const Command*> command = admit(service_, client_, words);
         if (const bool is_held = command && is_paused(**command);
             is_held || !pipeline_.is_empty()) {
@@ -298,91 +305,6 @@ bool RespSession::answers_get(Turn& turn) const {
     }
     const model::SlotId slot = model::slot_of(turn.words[1]);
     return !pipeline_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
-}
-
-bool RespSession::can_join_pipeline() const {
-    return is_planned(*command_) && !blocks(*command_) && !client_.open &&
-           !client_.mute.skips_one() && Pipeline::takes(plan_);
-}
-
-// Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
-bool RespSession::join_pipeline(const Command& command, RespArguments words) {
-    if (pipeline_.is_full()) {
-        return false;
-    }
-    plan_.clear();
-    RespWriter out(pipeline_.answered(), client_.version);
-    const std::size_t before = out.bytes();
-    Turn turn{service_, client_, command, words, out};
-    const bool is_ordered = consistency::is_snapshot(level_of(client_));
-    const bool is_answered = !is_ordered && answers_get(turn);
-    if (!is_answered &&
-        (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
-         !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
-         (is_ordered && !pipeline_.keeps_order_with(plan_.ops.front())) ||
-         (!awaited_.empty() && !may_precede_offer(command)))) {
-        return false;
-    }
-    ++service_.counters().commands;
-    stopwatch_.count(measured(command));
-    begin_command();
-    service_.tracking().note_reads(client_, plan_.ops);
-    note_command(turn);
-    if (!is_answered) {
-        add_to_pipeline(turn);
-    } else if (out.bytes() >= kRepliesBytesMax) {
-        limit_reply(pipeline_.answered(), before, command);
-    }
-    service_.count_errors(out, &command);
-    return true;
-}
-
-// In one request with a script, a message would leave through the script's partition. It could then
-// overtake the client's earlier messages, or be overtaken by later ones.
-bool RespSession::would_reorder_messages() const {
-    return pipeline_.would_divert_message(plan_.ops.front()) &&
-           service_.cluster().partitions(client_.keyspace->id).size() > 1;
-}
-
-// Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.
-// Scripts count as such: else one waiting worker would make all scripts of a queue go one by one.
-bool RespSession::may_precede_offer(const Command& command) const {
-    const model::Op& op = plan_.ops.front();
-    const bool may_replace = !std::holds_alternative<model::Call>(op.action) &&
-                             std::ranges::find(awaited_, op.key) != awaited_.end();
-    return command.group == "scripting" ||
-           (model::needs_room(op.action) && !model::is_wide(op) && !may_replace);
-}
-
-void RespSession::add_to_pipeline(const Turn& turn) {
-    note_level(turn, level_of(client_), plan_.writes());
-    service_.waiters().note_awaited(client_.keyspace->id, plan_.ops, awaited_);
-    pipeline_.add(plan_, turn.command, service_.statistics().calls_of(turn.command));
-}
-
-// Returns false if the connection is broken.
-Task<bool> RespSession::answer_pipeline() {
-    RespWriter out(replies_, client_.version);
-    // The command that began the pipeline has found the keyspace.
-    const Turn first{service_, client_, *command_, {}, out};
-    co_await pipeline_.run(service_, *context_of(first, pipeline_.ops()), client_);
-    if (!awaited_.empty()) {
-        co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
-    }
-    std::size_t before = replies_.size();
-    while (const auto said = pipeline_.say_next(out)) {
-        limit_reply(replies_, before, said->command);
-        replies_ += said->behind;
-        if (MUTANT(resp_replies_out_of_order)) {
-            std::ranges::rotate(replies_, replies_.begin() + static_cast<std::ptrdiff_t>(before));
-        }
-        if (replies_.size() >= kRepliesBytesMax && !co_await send()) {
-            co_return false;
-        }
-        before = replies_.size();
-    }
-    service_.count_errors(out);
-    co_return true;
 }
 
 Task<void> RespSession::wait_for(Turn& turn) {

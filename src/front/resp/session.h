@@ -43,13 +43,7 @@ private:
     enum class Begun : std::uint8_t { kAnswered, kMustWait };
     Begun begin(Turn& turn);
     bool answers_get(Turn& turn) const;
-    [[nodiscard]] bool can_join_pipeline() const;
-    bool join_pipeline(const Command& command, wire::RespArguments words);
-    [[nodiscard]] bool would_reorder_messages() const;
-    [[nodiscard]] bool may_precede_offer(const Command& command) const;
-    void add_to_pipeline(const Turn& turn);
     void reject(wire::RespArguments words, const base::Error& why, wire::RespWriter& out);
-    world::Task<bool> answer_pipeline();
     world::Task<void> wait_for(Turn& turn);
     world::Task<bool> answer_all();
     void answer_protocol_error();
@@ -68,6 +62,15 @@ private:
     [[nodiscard]] bool is_paused(const Command& command) const {
         return service_.pause().holds(command) && client_.outer == nullptr;
     }
+
+    // pipelining.cc
+    [[nodiscard]] bool can_join_pipeline() const;
+    bool join_pipeline(const Command& command, wire::RespArguments words);
+    [[nodiscard]] bool would_reorder_messages() const;
+    [[nodiscard]] bool may_precede_offer(const Command& command) const;
+    void add_to_pipeline(const Turn& turn);
+    world::Task<bool> read_on();
+    world::Task<bool> answer_pipeline();
 
     // blocking.cc
     world::Task<bool> sit_out_pause(const Command& command);
@@ -89,6 +92,7 @@ private:
     service::Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.
+    bool may_have_more_ = false;        // The last read has filled its buffer.
     bool is_greeted_ = false;
     bool idle_ = false;
     bool leaving_ = false;

@@ -116,6 +116,37 @@ TEST(RespSession, WhatIsTooMuchTogetherIsDoneOneByOne) {
     });
 }
 
+TEST(RespSession, APipelineTakesAllThatHasArrived) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        stage.cluster.round = 1s;
+        co_await client.send("SET a 1\r\n");
+        co_await stage.world.sleep_for(500ms);
+        for (int i = 0; i < 7; ++i) {
+            co_await client.send("SET a " + std::string(8000, 'v') + "\r\n");
+        }
+        for (int i = 0; i < 8; ++i) {
+            EXPECT_EQ(co_await client.reply(), "OK");
+        }
+        EXPECT_EQ(stage.cluster.requests, 2U);
+    });
+}
+
+TEST(RespSession, ALaterRoundOfAPipelineNeedsTheRightsOfTheFirst) {
+    talk([](Stage& stage, Client& admin) -> Task<void> {
+        EXPECT_EQ(co_await admin.ask("ACL SETUSER app on nopass ~* +@all"), "OK");
+        Client app = co_await stage.connect();
+        EXPECT_EQ(co_await app.ask("AUTH app any"), "OK");
+        stage.cluster.together_max = 1;
+        stage.cluster.round = 10s;
+        co_await app.send("SET a 1\r\nSET a 2\r\n");
+        co_await stage.world.sleep_for(1s);
+        stage.cluster.round = 1ms;
+        EXPECT_EQ(co_await admin.ask("ACL SETUSER app -set"), "OK");
+        EXPECT_TRUE((co_await app.reply()).contains("rights have changed"));
+        EXPECT_EQ(co_await admin.ask("GET a"), "(nil)");
+    });
+}
+
 TEST(RespSession, BytesMayComeInPieces) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         for (const char each : std::string("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2\r\n\r\n\r\n")) {

@@ -81,22 +81,31 @@ std::size_t Login::reply_bytes_max() const {
     return own == 0 ? users_->limits.reply_bytes : std::min(own, users_->limits.reply_bytes);
 }
 
+std::uint64_t Login::limit_passed_by(std::size_t bytes) const {
+    if (account_ == nullptr || bytes <= std::max(held_, access::kSmallBytes)) {
+        return 0;
+    }
+    const std::uint64_t own_max = user().limits.bytes_in_flight;
+    const std::uint64_t all_max = users_->limits.bytes_in_flight;
+    if (own_max != 0 && account_->bytes_in_flight.value() - held_ + bytes > own_max) {
+        return own_max;
+    }
+    return users_->bytes_in_flight.value() - held_ + bytes > all_max ? all_max : 0;
+}
+
 Result<void> Login::hold_many(std::size_t bytes) {
     if (account_ == nullptr) {
         return {};  // A stranger can send only a little.
     }
-    bytes = bytes > access::kSmallBytes ? bytes : 0;
-    const std::uint64_t of_user = account_->bytes_in_flight.value() - held_ + bytes;
-    const std::uint64_t of_all = users_->bytes_in_flight.value() - held_ + bytes;
-    const std::uint64_t own_max = user().limits.bytes_in_flight;
-    const bool is_own = own_max != 0 && of_user > own_max;
-    if (bytes > held_ && (is_own || of_all > users_->limits.bytes_in_flight)) {
+    if (const std::uint64_t limit = limit_passed_by(bytes); limit != 0) {
         users_->overloads.add(1);
-        return base::fail(Errc::kRetry,
-                          fmt::format("overloaded: more than {} bytes would be in flight ({})",
-                                      is_own ? own_max : users_->limits.bytes_in_flight,
-                                      is_own ? "the user's maxinflight" : "limits.in_flight"));
+        const bool is_own = limit == user().limits.bytes_in_flight;
+        return base::fail(
+            Errc::kRetry,
+            fmt::format("overloaded: more than {} bytes would be in flight ({})", limit,
+                        is_own ? "the user's maxinflight" : "limits.in_flight"));
     }
+    bytes = bytes > access::kSmallBytes ? bytes : 0;
     account_->bytes_in_flight.add(bytes - held_);  // A decrease wraps around.
     users_->bytes_in_flight.add(bytes - held_);
     held_ = bytes;

@@ -81,9 +81,12 @@ public:
     base::Result<void> hold(std::size_t bytes) {
         return bytes <= access::kSmallBytes && held_ == 0 ? base::Result<void>() : hold_many(bytes);
     }
+    // The same for bytes that the connection can do without. Failing here refuses no request.
+    bool hold_if_free(std::size_t bytes) { return limit_passed_by(bytes) == 0 && hold(bytes); }
     [[nodiscard]] std::size_t held() const { return held_; }
 
 private:
+    [[nodiscard]] std::uint64_t limit_passed_by(std::size_t bytes) const;  // 0: none.
     base::Result<void> hold_many(std::size_t bytes);
     void swap(Login& other) noexcept;
 

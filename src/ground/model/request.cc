@@ -78,6 +78,15 @@ bool Request::writes() const {
            std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
 }
 
+bool fits(const Reply& reply, const Request& request) {
+    if (reply.watched_changed) {
+        return !request.watched.empty();
+    }
+    const std::size_t answers = reply.answers.size();
+    return answers == request.ops.size() ||
+           (request.is_pipeline && answers > 0 && answers < request.ops.size());
+}
+
 std::size_t bytes_of(const Op& op) {
     const auto [value, equals] = bytes_of(op.action);
     std::size_t bytes = op.key.size() + value.size() + equals.size();

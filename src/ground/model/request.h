@@ -55,7 +55,9 @@ struct Request {
     std::uint64_t epoch = 0;
     std::optional<Replay> replay = {};
     // The operations only travel together, as those of a pipeline do. So after a failover has lost
-    // them, each may be made again by itself (orphans/together.h). It needs feature level 2.
+    // them, each may be made again by itself (orphans/together.h). And the request may *end early*:
+    // the reply then has the first answers only, and the other operations have not run. It needs
+    // feature level 2.
     bool is_pipeline = false;
     bool operator==(const Request&) const = default;
 
@@ -74,12 +76,17 @@ struct Done {
     time::Hlc at;                         // When it happened, or as of when it was read.
     std::optional<std::uint64_t> age_us;  // See Reply::age_us.
     time::Hlc transacted = {};            // See Reply::transacted.
+    // Only in a pipeline: the operation has not run, and is left for the caller's next round.
+    bool is_left = false;
     bool operator==(const Done&) const = default;
 };
+inline bool is_left(const base::Result<Done>& done) {
+    return done && done->is_left;
+}
 
 struct Reply {
     bool watched_changed = false;  // If true, nothing happened and there are no answers.
-    std::vector<OpReply> answers;  // One for each operation.
+    std::vector<OpReply> answers;  // One for each operation that has run.
     time::Hlc at;                  // When it happened, or as of when it was read.
     // The reply shows all writes acknowledged this long ago. Set by a branch; the home may set 0.
     std::optional<std::uint64_t> age_us;
@@ -94,6 +101,9 @@ struct Reply {
     RegionStamps vector = {};
     bool operator==(const Reply&) const = default;
 };
+
+// Whether the reply has as many answers as the request allows.
+bool fits(const Reply& reply, const Request& request);
 
 // Fails with kInvalid, naming the problem, unless decode_request() would accept the encoded
 // request. It checks the number of watched keys and operations, the sizes of keys and values, and

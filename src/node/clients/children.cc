@@ -10,7 +10,6 @@
 #include "commands/table.h"
 #include "commands/words.h"
 #include "world/scope.h"
-
 namespace distkv::node {
 
 using base::Result;
@@ -123,7 +122,7 @@ Task<void> Families::run_part(model::Context context, std::span<const Op> ops,
 // same holder waits for the run before it, and then shows at least what that has shown.
 Task<Families::Outcomes> Families::run_each(model::Context context, std::span<const Op> ops) {
     const bool is_in_order = consistency::need_of(context).is_snapshot;
-    Outcomes done(ops.size());
+    Outcomes done(ops.size(), model::Done{.is_left = true});
     std::vector<std::pair<KeyspaceId, std::vector<std::size_t>>> parts;
     for (std::size_t i = 0; i < ops.size(); ++i) {
         const Result<KeyspaceId> holder = holder_of(state_, context.keyspace, ops.subspan(i, 1));
@@ -144,6 +143,9 @@ Task<Families::Outcomes> Families::run_each(model::Context context, std::span<co
             co_await tasks.join();
             for (const std::size_t i : places) {
                 context.seen = std::max(context.seen, done[i] ? done[i]->at : time::Hlc{});
+            }
+            if (model::is_left(done[places.back()])) {
+                break;
             }
         }
     }

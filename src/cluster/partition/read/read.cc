@@ -10,7 +10,6 @@
 #include "partition/route.h"
 #include "partition/write/evaluation.h"
 #include "world/deadline.h"
-
 namespace distkv::partition {
 
 using base::Errc;
@@ -324,7 +323,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
             reply.age_us.reset();
         }
     }
-    CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
+    CHECK(model::fits(reply, request));
     const time::Hlc gone = evaluation.gone_since();
     if (basis.way == Way::kLease && gone != time::Hlc{} &&
         !MUTANT(partition_expires_beyond_ceiling) &&

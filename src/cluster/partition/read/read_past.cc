@@ -10,7 +10,6 @@
 #include "partition/read/reads.h"
 #include "partition/route.h"
 #include "partition/write/ticks.h"
-
 namespace distkv::partition {
 
 using base::Errc;
@@ -115,7 +114,7 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::H
         }
         reply.transacted = std::max(reply.transacted, replica.machine.last_transacted(key));
     }
-    CHECK(reply.answers.size() == request.ops.size());
+    CHECK(model::fits(reply, request));
     return Attempt{Answered{std::move(reply)}};
 }
 

@@ -70,6 +70,9 @@ public:
 private:
     [[nodiscard]] bool needs_driver() const { return meets_others_ || work_.is_exceeded(); }
     base::Result<void> spend(std::uint64_t work) override;
+    [[nodiscard]] bool has_worked_long() const override {
+        return work() > std::min(work_.most, commands::kWorkAtOnce) / 2;
+    }
     [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
         return gone_->last_written(key);
     }

@@ -14,7 +14,6 @@
 #include "partition/write/ticks.h"
 #include "partition/write/writes.h"
 #include "time/skew_guard.h"
-
 namespace distkv::partition {
 
 using base::Errc;
@@ -400,7 +399,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
         leading.promises.raise_floor(end_of_tick(reply.at));
         return Attempt{Yield{}};
     }
-    CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
+    CHECK(model::fits(reply, request));
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));
 }
@@ -416,8 +415,11 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader&
     const Record& record = store_.find(id)->now();
     // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
     // something at a former home, and must not count as an orphan there.
-    const bool may_be_retry =
-        request.is_repeated || Retries::began_before(request.id, record.reigns.last());
+    // If the request has ended early, another attempt must not run the rest, which its client sends
+    // under a new id.
+    const bool may_be_retry = (request.is_pipeline && reply.answers.size() < request.ops.size()) ||
+                              request.is_repeated ||
+                              Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
     const bool has_changes = evaluation.workspace().has_changes();

@@ -160,6 +160,27 @@ TEST(Ways, GiveTheSameReplies) {
     });
 }
 
+// Its requests end early, for the size of the reply to their writes and for that of the reads.
+TEST(Ways, ALongPipelineKeepsItsOrder) {
+    in_all_ways([](WayClient& client, const WayForm& form) -> Task<void> {
+        if (form.name != "pipelined") {
+            co_return;
+        }
+        const std::string large(400'000, 'v');
+        TxnWords lines = {"CONSISTENCY eventual", "SET @large " + large};
+        TxnWords replies = {"OK", "OK"};
+        for (int i = 1; i <= 400; ++i) {
+            lines.insert(lines.end(), {fmt::format("RPUSH @list {}", i), "INCR @sum"});
+            replies.insert(replies.end(), 2, std::to_string(i));
+            if (i % 40 == 0) {
+                lines.insert(lines.end(), {"GETRANGE @large 0 -1", "LINDEX @list -1"});
+                replies.insert(replies.end(), {'"' + large + '"', fmt::format("\"{}\"", i)});
+            }
+        }
+        EXPECT_TRUE(co_await client.say(lines, form) == replies) << client.way;
+    });
+}
+
 // Stamps differ from run to run. Tokens are equivalent if they promise the same: each covers what
 // its session has written or seen, and names a write as unprotected only if that is so.
 TEST(Ways, GiveEquivalentSessionTokens) {

@@ -1,0 +1,111 @@
+// The requests of a long pipeline, which may end early.
+#include "coordinator/small_cluster_test.h"
+
+namespace distkv::coordinator::test {
+namespace {
+
+const SmallCluster::Asking kPipelined{.context = {.is_pipeline = true}, .is_pipeline = true};
+constexpr std::size_t kLongPipeline = 500;
+
+std::vector<model::Op> many_times(base::ByteView line) {
+    return std::vector<model::Op>(kLongPipeline, ops_of(line).at(0));
+}
+
+std::size_t answers_to(SmallCluster& cluster, std::vector<model::Op> ops,
+                       const SmallCluster::Asking& how) {
+    return cluster.await(cluster.send(kOutsider, std::move(ops), how)).value().answers.size();
+}
+
+// After the restart only the partition's record has the reply, and that keeps only a short one.
+TEST(EarlyEnd, TheRetryOfALongPipelineHearsHowFarItCame) {
+    SmallCluster cluster({});
+    cluster.cut(cluster.home_of("a"), kOutsider);
+    const auto sent = cluster.send(kOutsider, many_times("INCR a"), kPipelined);
+    cluster.pass(200ms);
+    cluster.restart(cluster.home_of("a"));
+    cluster.mend(cluster.home_of("a"), kOutsider);
+    const std::vector<model::OpReply> answers = cluster.await(sent).value().answers;
+    EXPECT_GT(answers.size(), 100U);
+    EXPECT_LT(answers.size(), kLongPipeline);
+    EXPECT_EQ(text_of(model::Reply{.answers = {answers.back()}}), std::to_string(answers.size()));
+    EXPECT_EQ(cluster.say("GET a"), std::to_string(answers.size()));
+}
+
+TEST(EarlyEnd, NeverCutsATransactionOrASingleCommand) {
+    SmallCluster cluster({});
+    EXPECT_EQ(answers_to(cluster, many_times("INCR a"), {}), kLongPipeline);
+    EXPECT_EQ(answers_to(cluster, many_times("INCR a"), {.is_pipeline = true}), kLongPipeline);
+}
+
+TEST(EarlyEnd, LeavesNothingAfterAnUnknownOutcome) {
+    SmallCluster cluster({});
+    cluster.cut(cluster.home_of("a"), kOutsider);
+    SmallCluster::Asking how = kPipelined;
+    how.timeout = 500ms;
+    const auto reply = cluster.await(cluster.send(kOutsider, many_times("INCR a"), how)).value();
+    EXPECT_EQ(reply.answers.size(), kLongPipeline);
+    EXPECT_EQ(text_of(model::Reply{.answers = {reply.answers.back()}}), "unknown");
+}
+
+// The second attempt is not marked as repeated, as if it were a first one that came late.
+TEST(EarlyEnd, IsLoggedEvenIfNothingHasChanged) {
+    SmallCluster cluster({});
+    EXPECT_EQ(cluster.say("INCR a"), "1");
+    const world::Address home = cluster.home_of("a");
+    model::Request request{.context = {.keyspace = kKeyspace},
+                           .policy_version = cluster.record_of("a").state.policy_version,
+                           .id = {.coordinator = model::ProposalId::coordinator_at(home.node, {}),
+                                  .incarnation = 7,
+                                  .sequence = cluster.at(home).clock.stamp_now().value().word},
+                           .ops = many_times("SETNX a 5"),
+                           .is_pipeline = true};
+    const auto attempt = [&] {
+        partition::Writes& writes = cluster.at(home).partitions.writes;
+        return cluster.await(cluster.start(home, writes.submit(cluster.group_of("a"), request)));
+    };
+    const model::Reply first = attempt().value();
+    EXPECT_LT(first.answers.size(), kLongPipeline);
+    EXPECT_EQ(cluster.say("DEL a"), "1");
+    EXPECT_EQ(attempt().value().answers, first.answers);
+    EXPECT_EQ(cluster.say("GET a"), "-");
+}
+
+// A large request would take locks, and run several times as slowly.
+TEST(EarlyEnd, BoundsTheWork) {
+    SmallCluster cluster({});
+    std::string push = "RPUSH a";
+    for (int i = 0; i < 50; ++i) {
+        push += " v";
+    }
+    const std::size_t answers = answers_to(cluster, many_times(push), kPipelined);
+    EXPECT_GT(answers, 1U);
+    EXPECT_LT(answers, 50U);
+    EXPECT_EQ(cluster.say("LLEN a"), fmt::format(":{}\r\n", 50 * answers));
+}
+
+TEST(EarlyEnd, BoundsTheBytesOfReads) {
+    SmallCluster cluster({});
+    cluster.say("SET a " + std::string(300'000, 'v'));
+    EXPECT_EQ(answers_to(cluster, many_times("GETRANGE a 0 -1"), kPipelined), 4U);
+    EXPECT_EQ(answers_to(cluster, many_times("GETRANGE a 0 9"), kPipelined), kLongPipeline);
+}
+
+// A node of release 1.0 would answer them all at once, or take a short reply for damage.
+TEST(EarlyEnd, BelowFeatureLevelTwoTheCoordinatorCutsThePipeline) {
+    SmallCluster cluster({.feature_level = 1});
+    EXPECT_EQ(answers_to(cluster, many_times("RPUSH a v"), kPipelined), 16U);
+    EXPECT_EQ(cluster.say("LLEN a"), ":16\r\n");
+    EXPECT_EQ(answers_to(cluster, many_times("INCR b"), kPipelined), kLongPipeline);
+}
+
+TEST(EarlyEnd, ASnapshotIsOfTheFirstReadsOnly) {
+    SmallCluster cluster({});
+    SmallCluster::Asking how = kPipelined;
+    how.context.level = model::Level::kPrefix;
+    std::vector<model::Op> reads = many_times("GET a");
+    reads[1].key = reads.back().key = "c";
+    EXPECT_EQ(answers_to(cluster, reads, how), 16U);
+}
+
+}  // namespace
+}  // namespace distkv::coordinator::test
