@@ -95,7 +95,15 @@ public:
         return holders_ > 2 || std::holds_alternative<NeedsDriver>(attempt.result);
     }
 
+    // Call it when the driver has returned the request, because that lists keys.
+    void note_listing() {
+        *this = {};
+        lists_keys_ = true;
+    }
+    [[nodiscard]] bool lists_keys() const { return lists_keys_; }
+
 private:
+    bool lists_keys_ = false;
     AttemptId last_;
     int holders_ = 0;
 };

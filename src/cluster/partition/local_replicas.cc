@@ -297,19 +297,18 @@ void LocalReplicas::wake(GroupId id, const std::vector<base::Bytes>& keys) {
 }
 
 // A driver can list neither keys nor conflicts. Upkeep and fills come in pieces anyway.
-std::uint64_t LocalReplicas::work_at_once(const GroupState& state,
-                                          const model::Request& request) const {
-    const bool may_list = state.holds({0}) && state.holds({model::kSlots - 1}) &&
-                          std::ranges::any_of(request.ops, model::is_wide);
+std::uint64_t LocalReplicas::work_at_once(const GroupState& state, const model::Request& request,
+                                          const LockWaits& waits) const {
     const bool is_upkeep_or_fill =
         request.writes() && (request.id.sequence == 0 || state.access != model::Access::kReadWrite);
-    return !driver_ || may_list || is_upkeep_or_fill || state.was_active || state.is_active()
+    return !driver_ || waits.lists_keys() || is_upkeep_or_fill || state.was_active ||
+                   state.is_active()
                ? UINT64_MAX
                : options_.work_at_once;
 }
 
-Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request& request,
-                                                bool is_large) {
+Task<LocalReplicas::Driven> LocalReplicas::drive(GroupId id, const model::Request& request,
+                                                 Drive how) {
     if (store_.find(id)->now().state.is_active()) {
         co_return consistency::needs_primary(
             "BEGIN, or one request on keys without a common {hash tag},");
@@ -317,7 +316,7 @@ Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request
     if (!driver_) {
         co_return base::fail(Errc::kRedirect, "this node drives no transactions");
     }
-    co_return co_await driver_(id, request, is_large);
+    co_return co_await driver_(id, request, how);
 }
 
 // ---- Waiting

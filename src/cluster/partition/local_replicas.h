@@ -121,14 +121,21 @@ public:
     void wake(base::GroupId id, const std::vector<base::Bytes>& keys);
 
     // The driver runs a request as a transaction, with this group as its primary.
-    using Driver = std::function<world::Task<base::Result<model::Reply>>(
-        base::GroupId id, const model::Request&, bool is_large)>;
+    struct Drive {
+        bool is_large = false;
+        // A driver cannot list keys, because it could not lock those that do not exist yet. If the
+        // request lists those of its only partition, the driver may return it: nothing has
+        // happened, and the result is nullopt. Otherwise the listing gets an error.
+        bool may_return = false;
+    };
+    using Driven = base::Result<std::optional<model::Reply>>;
+    using Driver =
+        std::function<world::Task<Driven>(base::GroupId id, const model::Request&, Drive)>;
     void set_driver(Driver driver) { driver_ = std::move(driver); }
-    world::Task<base::Result<model::Reply>> drive(base::GroupId id, const model::Request& request,
-                                                  bool is_large);
+    world::Task<Driven> drive(base::GroupId id, const model::Request& request, Drive how);
     // Returns the work after which the request goes to the driver; UINT64_MAX if it cannot.
-    [[nodiscard]] std::uint64_t work_at_once(const GroupState& state,
-                                             const model::Request& request) const;
+    [[nodiscard]] std::uint64_t work_at_once(const GroupState& state, const model::Request& request,
+                                             const LockWaits& waits) const;
 
     struct LockCounts {
         std::uint64_t waits = 0;

@@ -64,7 +64,11 @@ Task<std::optional<Failure>> Attempt::decide() {
     } else {
         co_await (is_large_ ? evaluate_large() : evaluate());
     }
-    if (!failure_ && has_stalled_ && !replies_.front()) {
+    if (!failure_ && fetched_.has_listed() && options_.partitions.size() == 1 &&
+        std::ranges::any_of(convoy(), &Member::may_return)) {
+        convoy().front()->lists_keys = convoy().size() == 1;
+        fail({Failure::Kind::kRefusal, commands::needs_one_partition().error()});
+    } else if (!failure_ && has_stalled_ && !replies_.front()) {
         fail({Failure::Kind::kRefusal, replies_.front().error()});
     } else if (!failure_ && !needs_entry()) {
         co_await confirm(*take_shares(false));

@@ -50,9 +50,10 @@ bool is_alone(const Member& member) {
 // unknown outcome. An error in a reply that the log has is certain.
 bool must_log(const Member& member, const base::Error& error) {
     const Request& request = member.request;
-    return member.is_large && error.code == Errc::kInvalid && request.is_repeated &&
-           request.ops.size() == 1 && request.watched.empty() && !request.replay &&
-           !commands::is_guarded(request.ops[0]) && !commands::is_failed_step(error);
+    return member.is_large && !member.lists_keys && error.code == Errc::kInvalid &&
+           request.is_repeated && request.ops.size() == 1 && request.watched.empty() &&
+           !request.replay && !commands::is_guarded(request.ops[0]) &&
+           !commands::is_failed_step(error);
 }
 
 // Whether a retry may take the result. One of a write that has succeeded must find it in the log.
@@ -83,8 +84,8 @@ private:
 
 Driver::Driver(Parts parts) : parts_(parts) {
     parts_.partitions.replicas.set_driver(
-        [this](GroupId primary, const Request& request, bool is_large) {
-            return request.context.as_of ? read_past(request) : drive(primary, request, is_large);
+        [this](GroupId primary, const Request& request, Drive how) {
+            return request.context.as_of ? read_past(request) : drive(primary, request, how);
         });
 }
 
@@ -99,7 +100,7 @@ Driver::~Driver() {
 }
 
 // The past does not change, so it needs no locks.
-Task<Result<Reply>> Driver::read_past(const Request& request) {
+Task<Driver::Driven> Driver::read_past(const Request& request) {
     const auto budget = time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout);
     for (time::Hlc as_of = *request.context.as_of;;) {
         Snapshot snapshot(parts_, request.context.keyspace, as_of);
@@ -113,8 +114,9 @@ Task<Result<Reply>> Driver::read_past(const Request& request) {
 
 // ---- Members
 
-Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request, bool is_large) {
-    Member& member = *CO_TRY(join(primary, request, is_large));
+Task<Driver::Driven> Driver::drive(GroupId primary, const Request& request, Drive how) {
+    Member& member = *CO_TRY(join(primary, request, how.is_large));
+    member.may_return = how.may_return;
     const Caller caller(*this, member);
     while (!member.result) {
         co_await member.answered.wait();
@@ -123,6 +125,10 @@ Task<Result<Reply>> Driver::drive(GroupId primary, const Request& request, bool 
         request.context.explanation->add(*member.how);
     }
     member.is_taken = true;
+    if (how.may_return && member.lists_keys && !*member.result &&
+        member.result->error().code == Errc::kInvalid) {
+        co_return std::nullopt;
+    }
     co_return member.callers == 1 ? std::move(*member.result) : *member.result;
 }
 

@@ -35,9 +35,10 @@ private:
     using Line = std::map<std::pair<std::uint64_t, model::ProposalId>, Member*>;  // By age.
     using Partition = std::pair<model::KeyspaceId, model::SlotId>;
 
-    world::Task<base::Result<model::Reply>> drive(base::GroupId primary,
-                                                  const model::Request& request, bool is_large);
-    world::Task<base::Result<model::Reply>> read_past(const model::Request& request);
+    using Drive = partition::LocalReplicas::Drive;
+    using Driven = partition::LocalReplicas::Driven;
+    world::Task<Driven> drive(base::GroupId primary, const model::Request& request, Drive how);
+    world::Task<Driven> read_past(const model::Request& request);
     base::Result<Member*> join(base::GroupId primary, const model::Request& request, bool is_large);
     base::Result<model::ProposalId> new_id();
     void enqueue(Member& member);

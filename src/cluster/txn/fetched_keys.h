@@ -72,6 +72,12 @@ public:
     [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
         return at(key).last_gone;
     }
+    base::Result<commands::ListedKeys> list_keys(model::SlotId, std::uint64_t) override {
+        return refuse_listing();
+    }
+    base::Result<commands::CountedKeys> count_keys() override { return refuse_listing(); }
+    // Whether a run has tried to. A script may have caught the error.
+    [[nodiscard]] bool has_listed() const { return has_listed_; }
     void note_spoiled(wire::RespArguments words) override;
     std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                           base::ByteView element) override;
@@ -91,6 +97,10 @@ private:
     const partition::FetchedKey* want(base::ByteView key);
     // Whether the next fetch has room for that many more bytes. If so, they are counted.
     bool has_room(std::size_t bytes);
+    std::unexpected<base::Error> refuse_listing() {
+        has_listed_ = true;
+        return commands::needs_one_partition();
+    }
 
     lua::Interpreter& interpreter_;
     std::size_t bytes_max_;
@@ -100,6 +110,7 @@ private:
     std::size_t bytes_ = 0;  // Of keys_.
     WantedKeys missing_;
     std::size_t missing_bytes_ = 0;
+    bool has_listed_ = false;
     std::set<base::Bytes> untried_;  // Keys with missing elements that no trial covers yet.
 };
 

@@ -33,6 +33,8 @@ struct Member {
     time::MonoTime queued_at{};
     bool runs_alone = false;             // A convoy with it has failed, and it may be the reason.
     bool is_large = false;               // It runs alone, and in steps (large.cc).
+    bool may_return = false;             // See partition::LocalReplicas::Drive.
+    bool lists_keys = false;             // And so it is returned.
     std::optional<base::Error> refusal;  // If set, its next attempt only logs this as its answer.
     bool shares_locks = !request.writes();
     WantedKeys known;  // What its last attempt had fetched.

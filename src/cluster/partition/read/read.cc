@@ -181,9 +181,16 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         if (progress.waits.needs_driver(attempt)) {
             CO_TRY(check_takes_writes(store_.find(id)->now().state));
             static_cast<void>(CO_TRY(replicas_.lead_now(id)));
-            co_return co_await (need.is_snapshot
-                                    ? snapshot_at_home(id, request)
-                                    : replicas_.drive(id, request, attempt.is_large()));
+            if (need.is_snapshot) {
+                co_return co_await snapshot_at_home(id, request);
+            }
+            const LocalReplicas::Drive how{attempt.is_large(),
+                                           !progress.waits.lists_keys() && !request.replay};
+            if (auto reply = CO_TRY(co_await replicas_.drive(id, request, how))) {
+                co_return *std::move(reply);
+            }
+            progress.waits.note_listing();
+            attempt = {Yield{}};
         }
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             co_return std::move(answered->reply);
@@ -288,7 +295,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     const LastWrites none;
     Evaluation evaluation(store_, state);
     evaluation.allow_listing(record.counts);
-    if (const std::uint64_t work = replicas_.work_at_once(state, request);
+    if (const std::uint64_t work = replicas_.work_at_once(state, request, progress.waits);
         work != UINT64_MAX && !basis.need.takes_anything()) {
         evaluation.limit_work(basis.way == Way::kLease ? work : kWorkOfReplicaMax);
     }

@@ -73,7 +73,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
             co_return std::move(answered->reply);
         }
         if (std::holds_alternative<NeedsDriver>(attempt.result)) {
-            co_return co_await replicas_.drive(id, request, false);
+            co_return CO_TRY(co_await replicas_.drive(id, request, {})).value();
         }
         CO_TRY(co_await attempts.wait(attempt));
     }

@@ -116,7 +116,7 @@ void Writes::run_one(Batch& batch, QueuedWrite& write, Queue& appended) {
     if (write.request_.context.explanation != nullptr) {
         times_ = WriteTimes{.checking = world_.mono_now()};
     }
-    Result<Attempt> attempt = check_and_append(batch, write.request_);
+    Result<Attempt> attempt = check_and_append(batch, write.request_, write.lock_waits_);
     if (!attempt) {
         answer(write, std::unexpected(std::move(attempt).error()));
     } else if (auto* const pending = std::get_if<PendingWrite>(&attempt->result)) {
@@ -161,12 +161,18 @@ Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
     if (has_come(write.group_, attempt)) {
         attempt = {Yield{}};
     } else if (may_drive && write.lock_waits_.needs_driver(attempt)) {
-        Result<Reply> reply = co_await replicas_.drive(write.group_, request, attempt.is_large());
-        if (!reply) {
-            co_return answer(write, std::unexpected(std::move(reply).error()));
+        auto driven = co_await replicas_.drive(
+            write.group_, request,
+            {attempt.is_large(), !write.lock_waits_.lists_keys() && !request.replay});
+        if (!driven) {
+            co_return answer(write, std::unexpected(std::move(driven).error()));
         }
-        write.pending_.reply = *std::move(reply);
-        co_return answer(write, {});
+        if (*driven) {
+            write.pending_.reply = **std::move(driven);
+            co_return answer(write, {});
+        }
+        write.lock_waits_.note_listing();
+        attempt = {Yield{}};
     }
     const Result<void> waited = co_await write.attempts_.wait(attempt, request.context);
     waited ? enqueue(write) : answer(write, waited);

@@ -38,6 +38,9 @@ Result<void> Evaluation::begin_listing() {
     if (stored_counts_ == nullptr || !state_.holds({0}) || !state_.holds({model::kSlots - 1})) {
         return commands::needs_one_partition();
     }
+    if (!work_.is_exceeded()) {
+        work_.most = UINT64_MAX;  // No driver could run it.
+    }
     if (!std::exchange(has_listed_, true) && writes_to_) {
         pending_ = store_.pool().pending_cores(*writes_to_);
         rests_on_pending_ = rests_on_pending_ || !pending_.empty();

@@ -144,7 +144,8 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
                     to_string(now.physical())));
 }
 
-Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request) {
+Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
+                                         const LockWaits& waits) {
     const GroupId id = batch.id;
     const LocalReplica& replica = batch.here;
     Leading* const leading = &batch.leading;
@@ -194,15 +195,15 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request) {
         return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
     }
     if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
-        if (auto waits = TRY(make_room(id, *leading, replica, state, request.ops.empty()))) {
-            return *std::move(waits);
+        if (auto first = TRY(make_room(id, *leading, replica, state, request.ops.empty()))) {
+            return *std::move(first);
         }
     }
     TRY(stamp_above(*leading, replica, request.context.seen));
     if (request.replay) {
         return Attempt{NeedsDriver{}};
     }
-    return request.clears ? clear(id, *leading, replica, request) : evaluate(batch, request);
+    return request.clears ? clear(id, *leading, replica, request) : evaluate(batch, request, waits);
 }
 
 // A Clear would pull the keys from under a transaction. So it takes the loose locks, bars new ones,
@@ -343,7 +344,7 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
 }
 
 // Nothing waits between the first stamp and the append, so no other request comes in between.
-Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
+Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const LockWaits& waits) {
     const GroupId id = batch.id;
     const LocalReplica& here = batch.here;
     Leading& leading = batch.leading;
@@ -359,7 +360,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
     };
     Evaluation evaluation(store_, state, id);
     evaluation.allow_listing(record.counts);
-    evaluation.limit_work(replicas_.work_at_once(state, request));
+    evaluation.limit_work(replicas_.work_at_once(state, request, waits));
     if (!TRY(evaluation.open_keys(request))) {
         batch.work += evaluation.work();
         return evaluation.needs();

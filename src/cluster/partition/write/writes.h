@@ -157,7 +157,8 @@ private:
     void explain_entry(base::GroupId id, model::Explanation& into, const PendingWrite& pending);
 
     // write.cc
-    base::Result<Attempt> check_and_append(Batch& batch, const model::Request& request);
+    base::Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
+                                           const LockWaits& waits);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
     std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
                                               const Record& record);
@@ -166,7 +167,8 @@ private:
     base::Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
     base::Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const model::Request& request);
-    base::Result<Attempt> evaluate(Batch& batch, const model::Request& request);
+    base::Result<Attempt> evaluate(Batch& batch, const model::Request& request,
+                                   const LockWaits& waits);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,

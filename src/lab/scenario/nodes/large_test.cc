@@ -47,6 +47,30 @@ TEST(LargeRequests, FollowAChainOfKeysWithoutARunForEach) {
     });
 }
 
+TEST(LargeRequests, RunInStepsInAKeyspaceOfOnePartition) {
+    talk_at_length([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "SELECT 1, SET a 1");
+        const std::uint64_t before = sum_of(talk.planet, &txn::Counts::large);
+        co_await talk.script(0, "for i = 1, 300 do redis.call('RPUSH', 'l' .. i % 2, i) end", "a");
+        EXPECT_SAYS(co_await talk.say(0, "RENAME l0 moved, LLEN moved"), "150");
+        EXPECT_EQ(sum_of(talk.planet, &txn::Counts::large), before + 2);
+    });
+}
+
+// No driver can list keys. The script must neither see that, nor run twice.
+TEST(LargeRequests, StillListTheKeysOfTheirOnlyPartition) {
+    talk_at_length([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "SELECT 1, SET a 1");
+        const std::string work = "for i = 1, 100 do redis.call('INCR', 'b') end ";
+        EXPECT_EQ(co_await talk.script(0, work + "return #redis.pcall('KEYS', '*')", "a"), "2");
+        EXPECT_EQ(co_await talk.script(0, "redis.call('DBSIZE') " + work + "return 1", "a"), "1");
+        EXPECT_EQ(co_await talk.say(0, "GET b"), "\"200\"");
+        const std::string read = "for i = 1, 100 do redis.call('GET', i) end ";
+        EXPECT_EQ(co_await talk.ask(0, {"EVAL_RO", read + "return redis.call('DBSIZE')", "1", "a"}),
+                  "2");
+    });
+}
+
 // Returns the key after a slow doubling of 10, and an increment that comes in the middle of it.
 std::string doubled_and_incremented() {
     std::string last;
