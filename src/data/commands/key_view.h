@@ -1,4 +1,4 @@
-// What clients see of a key at one moment. Make it once per command: it has to decode a header.
+// What clients see of a key at one moment. It is valid until the key changes.
 #pragma once
 
 #include "crdt/header.h"
@@ -10,7 +10,7 @@ namespace distkv::commands {
 struct KeyView {
     const crdt::KeyState& state;
     time::Hlc now;
-    crdt::Header header;
+    const crdt::Header& header;
     crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
     bool has_siblings = false;  // Its type is then kString, and its text the newest of them,
     const base::Bytes* merged = nullptr;  // or this.

@@ -48,7 +48,7 @@ void amount_fields(auto& f, auto& amount, bool has_real) {
 // The dot is not among them: it is in the name of the row.
 void fields(auto& f, base::Like<Cell> auto& cell) {
     f.version(kCellVersion);
-    std::uint8_t bits = bits_of(cell);
+    std::uint8_t bits = f.is_reading() ? 0 : bits_of(cell);
     f.choice(bits, kKnownBits, "flags");
     const auto kind = static_cast<Kind>(bits & kKindMask);
     const bool reals = (bits & kHasReals) != 0;

@@ -33,7 +33,9 @@ void fields(auto& f, base::Like<Setting> auto& setting) {
 }
 
 base::Bytes encode_setting(const Setting& setting) {
-    return base::to_bytes(setting);
+    base::Encoder out(sizeof setting.set + sizeof setting.at_ms);  // Too long for a short string.
+    base::write_fields(out, setting);
+    return std::move(out).take();
 }
 
 base::Result<Setting> decode_setting(base::ByteView bytes) {
@@ -115,8 +117,7 @@ void join_expiry(Header& header, std::span<const OwnedSetting> settings, const K
     }
 }
 
-Header decode_header(const KeyState& state) {
-    Header header;
+void decode_header(const KeyState& state, Header& header) {
     const KeyState::Group cells = state.group(Tag::kHeader);
     if (cells.size() == 1 &&
         (!cells[0].field.owner.is_active() || state.group(Tag::kRegister).empty())) {
@@ -125,24 +126,21 @@ Header decode_header(const KeyState& state) {
         header.cleared = cells[0].cell.clears;
         if (!cells[0].cell.value.empty()) {
             base::Decoder in(cells[0].cell.value);
-            const OwnedSetting only{cells[0].field.owner,
-                                    checked(base::read_fields<Setting>(in, {}, kOwnFields))};
+            base::FromBytes f(in);
+            OwnedSetting only{.by = cells[0].field.owner};
+            kOwnFields(f, only.setting);
+            CHECK(f.ok(), "a header cell was not checked when it came in");
             join_expiry(header, {&only, 1}, state);
         }
-        return header;
+        return;
     }
     for (const Effect& effect : cells) {
         header.cleared.join(effect.cell.clears);
     }
     join_expiry(header, settings_of(state), state);
-    return header;
 }
 
 }  // namespace
-
-bool Header::expired(time::Hlc now) const {
-    return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
-}
 
 // A stream hides the hash that another region has made of its key (field.h).
 FieldExpiry field_expiry_of(const Summary& summary) {
@@ -153,13 +151,19 @@ FieldExpiry field_expiry_of(const Summary& summary) {
     return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
 }
 
-Header header_of(const KeyState& state) {
-    if (!state.header_ && !state.group(Tag::kHeader).empty()) {
-        state.header_ = std::make_shared<const Header>(decode_header(state));
+// The summary changes without the state's knowledge, so what comes from there is compared.
+const Header& header_of(const KeyState& state) {
+    const FieldExpiry fields = field_expiry_of(state.summary);
+    if (state.group(Tag::kHeader).empty() && fields == kNoHeader.fields) {
+        return kNoHeader;
     }
-    Header header = state.header_ ? *state.header_ : Header();
-    header.fields = field_expiry_of(state.summary);
-    return header;
+    if (!state.header_ || state.header_->fields != fields) {
+        auto header = std::make_shared<Header>();
+        decode_header(state, *header);
+        header->fields = fields;
+        state.header_ = std::move(header);
+    }
+    return *state.header_;
 }
 
 std::vector<OwnedSetting> settings_of(const KeyState& state) {
@@ -173,7 +177,7 @@ std::vector<OwnedSetting> settings_of(const KeyState& state) {
 }
 
 std::vector<OwnedSetting> living_settings(const KeyState& state) {
-    const Header header = header_of(state);
+    const Header& header = header_of(state);
     std::vector<OwnedSetting> living;
     if (header.any_setting_lives) {
         const std::vector<OwnedSetting> all = settings_of(state);

@@ -78,6 +78,8 @@ base::Result<ExpirySetting> decode_setting(base::ByteView bytes);
 struct FieldExpiry {
     std::uint64_t first_ms = UINT64_MAX;
     std::uint64_t all_ms = UINT64_MAX;
+
+    bool operator==(const FieldExpiry&) const = default;
 };
 FieldExpiry field_expiry_of(const Summary& summary);
 
@@ -90,7 +92,9 @@ struct Header {
     FieldExpiry fields = {};         // From the summary, not from the header's cells.
 
     // A hash also expires with its last field.
-    [[nodiscard]] bool expired(time::Hlc now) const;
+    [[nodiscard]] bool expired(time::Hlc now) const {
+        return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
+    }
     [[nodiscard]] bool has_expired_fields(time::Hlc now) const {
         return fields.first_ms <= now.micros() / 1000;
     }
@@ -101,9 +105,11 @@ struct Header {
     [[nodiscard]] bool depends_on_time() const { return first_expiry_ms() != UINT64_MAX; }
 };
 
-// Header cells come from disk and wire, but only checked ones get into a KeyState: see
-// check_cell().
-Header header_of(const KeyState& state);
+inline constexpr Header kNoHeader{};  // It hides nothing.
+
+// The result is valid until the state changes. Header cells come from disk and wire, but only
+// checked ones get into a KeyState: see check_cell().
+const Header& header_of(const KeyState& state);
 
 // Return the settings of all origins, and those that were neither replaced nor deleted.
 std::vector<OwnedSetting> settings_of(const KeyState& state);

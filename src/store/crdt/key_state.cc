@@ -37,23 +37,6 @@ KeyState::Group KeyState::find_group(Tag tag, base::ByteView element) const {
     return {first, last};
 }
 
-const Cell* KeyState::find(Tag tag, base::ByteView element, const model::Origin& owner) const {
-    for (const Effect& each : group(tag, element)) {
-        if (each.field.owner == owner) {
-            return &each.cell;
-        }
-    }
-    return nullptr;
-}
-
-KeyState::Group KeyState::all(Tag tag) const {
-    const auto first = std::ranges::partition_point(
-        cells_, [&](const Effect& cell) { return cell.field.tag < tag; });
-    const auto last = std::partition_point(
-        first, cells_.end(), [&](const Effect& cell) { return cell.field.tag == tag; });
-    return {first, last};
-}
-
 KeyState::Group first_group(KeyState::Group cells) {
     std::size_t size = cells.empty() ? 0 : 1;
     while (size < cells.size() && cells[size].field.tag == cells[0].field.tag &&

@@ -21,7 +21,14 @@ public:
 
     // Null when there is no such cell, or it was not loaded.
     [[nodiscard]] const Cell* find(Tag tag, base::ByteView element,
-                                   const model::Origin& owner) const;
+                                   const model::Origin& owner) const {
+        for (const Effect& each : group(tag, element)) {
+            if (each.field.owner == owner) {
+                return &each.cell;
+            }
+        }
+        return nullptr;
+    }
     [[nodiscard]] const Cell* find(const Field& field) const {
         return find(field.tag, field.element, field.owner);
     }
@@ -33,10 +40,20 @@ public:
 
     // The cells of one element, owners ascending.
     [[nodiscard]] Group group(Tag tag, base::ByteView element = {}) const {
-        return (tags_ & bit_of(tag)) == 0 ? Group() : find_group(tag, element);
+        return has_element(tag) && (tags_ & bit_of(tag)) != 0 ? find_group(tag, element) : all(tag);
     }
-    // The cells of all elements.
-    [[nodiscard]] Group all(Tag tag) const;
+    // The cells of all elements. It walks up to their end, which is near in a core or an element.
+    [[nodiscard]] Group all(Tag tag) const {
+        if ((tags_ & bit_of(tag)) == 0) {
+            return {};
+        }
+        auto first = cells_.begin();
+        auto last = first;
+        for (; last != cells_.end() && last->field.tag <= tag; ++last) {
+            first += last->field.tag < tag ? 1 : 0;
+        }
+        return {first, last};
+    }
     [[nodiscard]] Group all() const { return cells_; }
 
     // Calls the function once for each element under the tag, in order, with its cells.
@@ -63,7 +80,7 @@ public:
     }
 
 private:
-    friend Header header_of(const KeyState& state);
+    friend const Header& header_of(const KeyState& state);
 
     static std::uint64_t bit_of(Tag tag) {
         return std::uint64_t{1} << ((std::to_underlying(tag) + 1U) / 2 % 64);

@@ -129,15 +129,16 @@ bool shows(const KeyState& state, Tag tag, base::ByteView element, const Header&
 }
 
 bool string_shows(const KeyState& state, const Header& header) {
-    return shows(state, Tag::kRegister, {}, header);
+    return winner(state.group(Tag::kRegister), header) != nullptr ||
+           shows(state.group(Tag::kCount), header);
 }
 
 bool has_debris(const KeyState& state) {
-    return shows(state.group(Tag::kDebris), {});
+    return shows(state.group(Tag::kDebris), kNoHeader);
 }
 
 bool has_renewal(const KeyState& state) {
-    return shows(state.group(Tag::kRenewal), {});
+    return shows(state.group(Tag::kRenewal), kNoHeader);
 }
 
 Type type_at(const KeyState& state, time::Hlc now) {
@@ -183,7 +184,7 @@ time::Hlc last_written(const KeyState& state) {
 Summary summarize(const KeyState& state) {
     CHECK(state.whole);
     Summary summary;
-    const Header header = header_of(state);
+    const Header& header = header_of(state);
     for (Group left = state.all(); !left.empty();) {
         const Group group = first_group(left);
         left = left.subspan(group.size());

@@ -221,7 +221,7 @@ std::vector<Field> header_garbage(const KeyState& state, const model::VersionVec
     if (state.group(Tag::kHeader).empty()) {
         return fields;
     }
-    const Header header = header_of(state);
+    const Header& header = header_of(state);
     if (header.newest_setting != model::Dot{} ||
         hides_siblings(state.group(Tag::kSiblings), header)) {
         return fields;

@@ -1,6 +1,8 @@
 #include "crdt/position.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <utility>
 
 #include "base/check.h"
@@ -25,9 +27,8 @@ constexpr std::uint8_t kNumberBytesMax = 8;
 constexpr std::size_t kStepsMax = 65536 / 13;
 
 void put_bytes(base::Bytes& out, std::uint64_t value, unsigned count) {
-    while (count-- > 0) {
-        out.push_back(static_cast<char>(value >> (8 * count)));
-    }
+    const auto bytes = std::bit_cast<std::array<char, sizeof value>>(std::byteswap(value));
+    out.append(bytes.data() + bytes.size() - count, count);
 }
 
 unsigned bytes_of(std::uint64_t value) {
@@ -86,7 +87,7 @@ Result<std::int64_t> take_number(base::Decoder& in) {
 
 Result<Step> take_step(base::Decoder& in, Gap gap) {
     Step step{.gap = gap, .rank = TRY(take_number(in))};
-    step.run.hlc.word = TRY(take_bytes(in, 8));
+    step.run.hlc.word = std::byteswap(TRY(in.fixed<std::uint64_t>()));
     const std::int64_t region = TRY(take_number(in));
     const std::int64_t incarnation = TRY(take_number(in));
     if (region < 0 || region > std::int64_t{model::kRegionIdMax} || incarnation < 0 ||

@@ -39,7 +39,9 @@ model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
         // here and still exist elsewhere.
         clears.join(writer.seen);
     }
-    clears.forget(writer.dot.origin);  // Its own earlier ones are seen by definition.
+    if (!clears.empty()) {
+        clears.forget(writer.dot.origin);  // Its own earlier ones are seen by definition.
+    }
     return clears;
 }
 
@@ -74,7 +76,7 @@ Effect clear_up_to_now(const KeyState& state, const Header& header, const Writer
 // region that has only added elements, it names one such write.
 model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) {
     model::VersionVector begun;
-    const Header header = header_of(state);
+    const Header& header = header_of(state);
     if (type_at(state, header, writer.now) == Type::kNone) {
         begun.raise(writer.dot);
     } else if (header.any_setting_lives) {
@@ -176,7 +178,7 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
     // The cumulative sum may wrap, as its differences do (liveness.cc). The unabsorbed part may
     // not.
     const Group group = state.group(tag, element);
-    const Header header = writer.header_for(state);
+    const Header& header = writer.header_for(state);
     std::optional<Amount> shown;
     bool is_cleared = false;
     for (const Effect& cell : group) {
@@ -222,7 +224,7 @@ Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Ki
 
 Effects clear_key(const KeyState& state, const Writer& writer) {
     Effects effects;
-    const Header header = header_of(state);
+    const Header& header = header_of(state);
     // The expiry of an active region would count again once the value that outdates it is gone.
     const auto is_active = [](const Effect& cell) { return cell.field.owner.is_active(); };
     if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active() ||

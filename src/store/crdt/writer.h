@@ -25,7 +25,7 @@ struct Writer {
     bool marks_lives = false;     // It notes where the life of a key begins and ends (header.h).
 
     [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
-    [[nodiscard]] Header header_for(const KeyState& state) const {
+    [[nodiscard]] const Header& header_for(const KeyState& state) const {
         return header != nullptr ? *header : header_of(state);
     }
 };

@@ -6,7 +6,7 @@
 namespace distkv::partition {
 
 KeyCounts counted(base::ByteView key, const crdt::KeyState& state) {
-    const crdt::Header header = crdt::header_of(state);
+    const crdt::Header& header = crdt::header_of(state);
     const bool exists = crdt::type_at(state, header, {}) != crdt::Type::kNone;
     const auto hidden = exists ? model::hidden_kind(key) : std::nullopt;
     return {.keys = exists ? 1 : 0,

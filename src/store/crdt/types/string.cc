@@ -15,9 +15,8 @@ using base::Result;
 namespace {
 
 Effects set_over(const KeyState& state, Bytes value, StringSet options, const Writer& writer) {
-    const Header header = header_of(state);
-    const Type type = type_at(state, header, writer.now);
-    if (type != Type::kString && type != Type::kNone) {
+    const Header& header = header_of(state);
+    if (!state.summary.nothing_lives() && type_at(state, header, writer.now) > Type::kString) {
         if (options.keeps_ttl) {
             options = {.expires_ms = header.expires_ms};
         }
@@ -28,7 +27,7 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     Effects effects;
     effects.reserve(2);
     put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
-    const bool keeps = options.keeps_ttl && type == Type::kString;
+    const bool keeps = options.keeps_ttl && type_at(state, header, writer.now) == Type::kString;
     // The value would outdate the setting of an active region (header.cc).
     if (keeps &&
         (writer.is_active() || header.is_inherited || header.newest_setting.origin.is_active())) {
