@@ -1,5 +1,7 @@
 #include "storage/change_set.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/fields.h"
@@ -42,6 +44,20 @@ Result<void> read_checked(const RowName& name, ByteView bytes, crdt::Cell& cell)
     return crdt::check_cell(name.field, cell);
 }
 
+// Returns how many bytes both begin with.
+std::size_t common_bytes(ByteView one, ByteView other) {
+    constexpr std::size_t kWord = sizeof(std::uint64_t);
+    const std::size_t most = std::min(one.size(), other.size());
+    std::size_t same = 0;
+    while (same + kWord <= most && std::memcmp(&one[same], &other[same], kWord) == 0) {
+        same += kWord;
+    }
+    while (same < most && one[same] == other[same]) {
+        ++same;
+    }
+    return same;
+}
+
 void change_fields(auto& f, auto& change) {
     slot_and_key_fields(f, change);
     f.maybe(change.summary, "changes the summary", base::BytesUpTo{limits::kFrameBytesMax});
@@ -81,8 +97,7 @@ Result<ByteView> RowReader::next_cell() {
 
 void ChangeEncoder::List::add_name(crdt::Tag tag, ByteView element, const model::Dot& dot) {
     static_assert(sizeof shareable == UINT8_MAX >> kWhichDotBits);
-    const ByteView before(shareable.data(), shareable_bytes);
-    const std::size_t shared = std::ranges::mismatch(before, element).in1 - before.begin();
+    const std::size_t shared = common_bytes({shareable.data(), shareable_bytes}, element);
     shareable_bytes = element.copy(shareable.data(), shareable.size());
     const WhichDot which = dot == last ? kLastDot : dot == earlier ? kEarlierDot : kNewDot;
     out.fixed(std::to_underlying(tag));

@@ -82,6 +82,9 @@ public:
     }
     void add(std::span<const crdt::Effect> effects, std::span<const RowName> superseded);
     [[nodiscard]] std::size_t cells() const { return cells_.count; }
+    [[nodiscard]] std::size_t bytes() const {
+        return cells_.out.view().size() + superseded_.out.view().size();
+    }
 
     // Appends the change to a set. `summary` is null unless it has changed.
     void end(const model::KeyName& name, const crdt::Summary* summary, base::Encoder& set);

@@ -14,18 +14,6 @@ using model::VersionVector;
 
 namespace {
 
-std::vector<RowName> present_versions(const KeyState& state, const crdt::Effects& effects) {
-    std::vector<RowName> present;
-    for (const Effect& effect : effects) {
-        const crdt::Cell* const now = state.find(effect.field);
-        if (now != nullptr && now->dot != effect.cell.dot) {
-            present.reserve(effects.size());
-            present.push_back({effect.field, now->dot});
-        }
-    }
-    return present;
-}
-
 void drop(KeyState& state, const std::vector<crdt::Field>& fields, std::vector<RowName>& dead) {
     for (const crdt::Field& field : fields) {
         dead.push_back({field, state.find(field)->dot});
@@ -90,11 +78,15 @@ void merge_effects(KeyState& state, crdt::Effects& effects) {
 
 std::vector<RowName> merge_and_trim(KeyState& state, crdt::Effects& effects,
                                     const VersionVector& settled) {
-    std::vector<RowName> superseded = present_versions(state, effects);
+    std::vector<RowName> superseded;
+    for (const auto& [field, cell] : effects) {
+        const crdt::Cell* const now = state.find(field);
+        if (now != nullptr && now->dot < cell.dot && !MUTANT(trim_keeps_what_was_replaced)) {
+            superseded.reserve(effects.size());
+            superseded.emplace_back(field, now->dot);
+        }
+    }
     merge_effects(state, effects);
-    std::erase_if(superseded, [&state](const RowName& row) {
-        return state.find(row.field)->dot == row.dot || MUTANT(trim_keeps_what_was_replaced);
-    });
     if (!is_one_value(state) && state.summary.nothing_lives() && state.summary.written.empty()) {
         drop_garbage(state, settled, superseded);
     }
