@@ -24,12 +24,23 @@
 
 namespace distkv::commands {
 
+struct Part;
+
+// Where the workspace has a node of an index. Parts never move, so a way down the tree that was
+// taken last is taken again without a lookup.
+struct KnownNode {
+    Part* part = nullptr;
+    std::uint64_t number = 0;
+    crdt::Type type = crdt::Type::kNone;
+};
+
 // The cells of one element, or of one node of an index.
 struct Part {
     crdt::KeyState cells;
     std::vector<std::pair<crdt::Tag, model::Dot>> replaced;  // Versions in the store.
     // An index works on this, and finish() makes the cell of it if it has changed.
     std::unique_ptr<NodeBytes> node;
+    KnownNode last_child;
     bool is_node_changed = false;
     bool changed = false;
     bool may_lack_strays = false;  // The store may have dead cells that `cells` lacks.
@@ -58,6 +69,7 @@ struct OpenKey {
     crdt::KeyState core;
     crdt::Header header;  // Decoded from the core.
     std::map<PartOrder<base::Bytes>, Part, std::less<>> parts;
+    KnownNode root;                                // Of the index that was used last.
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;

@@ -136,22 +136,6 @@ MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
     return set == nullptr ? MaybeBytes() : set->cell.value;
 }
 
-// Returns nullopt if the element does not show. FieldOrder makes the sort keys of a hash.
-MaybeBytes Collection::sort_key_in(const Part& part, ByteView element) const {
-    if (!crdt::shows(part.cells, tag_, element, key_->header)) {
-        return std::nullopt;
-    }
-    if (type_ == Type::kMap) {
-        return Bytes();
-    }
-    Bytes sort_key = type_ == Type::kSortedSet
-                         ? score_prefix(*crdt::score_in(part.cells, element, key_->header))
-                     : is_hashed(type_) ? hash_prefix(hash_of_element(element))
-                                        : Bytes();
-    sort_key += element;
-    return sort_key;
-}
-
 void Collection::want(ByteView element) {
     if (!empty()) {
         static_cast<void>(keys_->part(*key_, tag_, element));
@@ -190,6 +174,12 @@ Result<std::optional<double>> Collection::score(ByteView member) {
 Result<std::uint64_t> Collection::rank(ByteView sort_key) {
     TRY(keys_->count_walked(1));
     return empty() ? 0 : Index(*keys_, *key_, type_).rank(sort_key);
+}
+
+Result<ByteView> Collection::element_at(std::uint64_t rank) {
+    TRY(keys_->count_walked(1));
+    TRY(keys_->spend(1));
+    return element_of(type_, TRY(Index(*keys_, *key_, type_).leaf_at(rank)).sort_key);
 }
 
 Result<std::vector<Item>> Collection::elements(std::uint64_t from, std::uint64_t count) {
@@ -319,13 +309,25 @@ Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make) 
     return is_resized;
 }
 
+// A part has the values of one element, and then its amounts. FieldOrder makes the sort keys of a
+// hash.
 Collection::Counted Collection::counted(const Part& part, ByteView element) const {
-    Counted now{sort_key_in(part, element)};
-    if (now.sort_key) {
-        const crdt::Effect* const set = crdt::winner(part.cells.group(tag_, element), key_->header);
-        now.bytes = element.size() + (set == nullptr ? 0 : set->cell.value.size());
-        now.expires_ms = set == nullptr ? 0 : set->cell.expires_ms;
+    Counted now;
+    const KeyState::Group values = part.cells.all(tag_);
+    const KeyState::Group amounts = part.cells.all().subspan(values.size());
+    if (!crdt::shows(values, key_->header) && !crdt::shows(amounts, key_->header)) {
+        return now;
     }
+    const crdt::Effect* const set = crdt::winner(values, key_->header);
+    now.bytes = element.size() + (set == nullptr ? 0 : set->cell.value.size());
+    now.expires_ms = set == nullptr ? 0 : set->cell.expires_ms;
+    Bytes& sort_key = now.sort_key.emplace();
+    if (type_ == Type::kSortedSet) {
+        sort_key = score_prefix(*crdt::score_in(part.cells, element, key_->header));
+    } else if (type_ == Type::kAddWinsSet) {
+        sort_key = hash_prefix(hash_of_element(element));
+    }
+    sort_key += type_ == Type::kMap ? ByteView() : element;
     return now;
 }
 

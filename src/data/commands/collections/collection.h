@@ -64,6 +64,8 @@ public:
 
     // Returns how many elements have a lower sort key. Any bytes may be asked for.
     base::Result<std::uint64_t> rank(base::ByteView sort_key);
+    // The rank must exist. The result is valid until the collection changes.
+    base::Result<base::ByteView> element_at(std::uint64_t rank);
     // Return up to `count` elements from that rank on, ascending: without values, and with them.
     base::Result<std::vector<Item>> elements(std::uint64_t from, std::uint64_t count);
     base::Result<std::vector<Item>> items(std::uint64_t from, std::uint64_t count);
@@ -115,7 +117,6 @@ public:
 
 private:
     [[nodiscard]] model::MaybeBytes value_in(const Part& part, base::ByteView element) const;
-    [[nodiscard]] model::MaybeBytes sort_key_in(const Part& part, base::ByteView element) const;
     template <class MakeEffects>
     base::Result<bool> change(base::ByteView element, const MakeEffects& make);
     template <class MakeEffects>

@@ -52,7 +52,7 @@ Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
     if (size.fields > kSmallElementsMax) {  // Its bytes may include those of another type.
         return std::nullopt;
     }
-    const ByteView last = TRY(index_.range(size.fields - 1, 1)).front();
+    const ByteView last = TRY(index_.leaf_at(size.fields - 1)).sort_key;
     std::uint32_t number = 0;
     for (const char byte : last.substr(0, sizeof number)) {
         number = number << 8U | static_cast<std::uint8_t>(byte);

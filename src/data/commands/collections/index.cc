@@ -53,13 +53,6 @@ std::size_t place_to_split(const Index::Node& node) {
     return best;
 }
 
-Bytes node_name(crdt::Type type, std::uint64_t number) {
-    base::Encoder out;
-    out.varint(number);
-    out.fixed(static_cast<std::uint8_t>(type));
-    return std::move(out).take();
-}
-
 std::unexpected<base::Error> broken_index() {
     return base::fail(base::Errc::kCorrupt,
                       "the index of a collection does not match its elements");
@@ -69,13 +62,22 @@ std::unexpected<base::Error> broken_index() {
 
 // The header hides no node: a sweep reads those of deleted collections.
 Result<Part*> Index::load(std::uint64_t number) {
-    Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number)));
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, Node::name_of(type_, number)));
     if (!part.node) {
-        const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
+        const crdt::Effect* const cell = crdt::winner(part.cells.all(), crdt::kNoHeader);
         part.node =
             std::make_unique<Node>(cell == nullptr ? Node() : TRY(Node::of(cell->cell.value)));
     }
     return &part;
+}
+
+// write_nodes() takes a part's node away.
+Result<Part*> Index::load(std::uint64_t number, KnownNode& known) {
+    if (known.part == nullptr || known.number != number || known.type != type_ ||
+        !known.part->node) {
+        known = {TRY(load(number)), number, type_};
+    }
+    return known.part;
 }
 
 Result<Index::Node*> Index::read(std::uint64_t number) {
@@ -89,7 +91,7 @@ Result<Index::Node> Index::take(std::uint64_t number) {
 }
 
 Result<void> Index::put_new(std::uint64_t number, Node node) {
-    Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(type_, number), true));
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, Node::name_of(type_, number), true));
     part.node = std::make_unique<Node>(std::move(node));
     return note_change(part);
 }
@@ -106,6 +108,13 @@ Result<void> Index::note_change(Part& part) {
     TRY(keys_.count_written(key_, 0));
     part.is_node_changed = true;
     return {};
+}
+
+Result<void> Index::note_change(std::span<const Level> way) {
+    for (const Level& level : way) {
+        level.part.is_node_changed = true;
+    }
+    return keys_.count_written(key_, 0);
 }
 
 // No tag sorts behind that of nodes.
@@ -127,9 +136,9 @@ Result<void> Index::write_nodes(Workspace& keys, OpenKey& key) {
     return {};
 }
 
-Result<Part*> Index::load_child(const Node& parent, std::size_t at) {
-    Part* const child = TRY(load(parent.child(at)));
-    if (child->node->empty() || child->node->height() + 1 != parent.height()) {
+Result<Part*> Index::load_child(Part& parent, std::size_t at) {
+    Part* const child = TRY(load(parent.node->child(at), parent.last_child));
+    if (child->node->empty() || child->node->height() + 1 != parent.node->height()) {
         return broken_index();
     }
     return child;
@@ -139,13 +148,13 @@ Result<Part*> Index::load_child(const Node& parent, std::size_t at) {
 Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
     std::vector<Level> way;
     way.reserve(6);
-    for (Part* part = TRY(load(kRoot));;) {
+    for (Part* part = TRY(load(kRoot, key_.root));;) {
         const Node& node = *part->node;
         way.push_back({*part, node.search(sort_key)});
         if (node.height() == 0 || node.empty()) {
             return way;
         }
-        part = TRY(load_child(node, way.back().at));
+        part = TRY(load_child(*part, way.back().at));
     }
 }
 
@@ -173,10 +182,10 @@ Result<bool> Index::insert(ByteView sort_key) {
     Node& root = *way.front().part.node;
     std::optional<Node::Entry> added = Node::Entry{.sort_key = sort_key};
     Bytes between;  // The separator of the last split.
+    TRY(note_change(way));
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
         auto& [part, at] = *level;
         Node& node = *part.node;
-        TRY(note_change(part));
         if (node.height() > 0) {
             node.set_count(at, node.count(at) + 1 - (added ? added->count : 0));
             ++at;
@@ -208,9 +217,9 @@ Result<void> Index::erase(ByteView sort_key) {
         at == leaf.node->size() || leaf.node->sort_key(at) != sort_key) {
         return broken_index();
     }
+    TRY(note_change(way));
     for (auto& [part, at] : way) {
         Node& node = *part.node;
-        TRY(note_change(part));
         node.count(at) == 1 ? node.erase(at) : node.set_count(at, node.count(at) - 1);
         if (node.empty()) {
             node = Node();
@@ -218,7 +227,7 @@ Result<void> Index::erase(ByteView sort_key) {
     }
     // An only child takes the place of the root.
     for (Node& root = *way.front().part.node; root.height() > 0 && root.size() == 1;) {
-        static_cast<void>(TRY(load_child(root, 0)));
+        static_cast<void>(TRY(load_child(way.front().part, 0)));
         Node child = TRY(take(root.child(0)));
         child.last_number = root.last_number;
         root = std::move(child);
@@ -227,7 +236,7 @@ Result<void> Index::erase(ByteView sort_key) {
 }
 
 Result<std::uint64_t> Index::size() {
-    const Node& root = *TRY(read(kRoot));
+    const Node& root = *TRY(load(kRoot, key_.root))->node;
     return root.count_before(root.size());
 }
 
@@ -241,7 +250,8 @@ Result<std::uint64_t> Index::rank(ByteView sort_key) {
 
 Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
     Leaf leaf;
-    const Node* node = TRY(read(kRoot));
+    Part* part = TRY(load(kRoot, key_.root));
+    const Node* node = part->node.get();
     for (std::size_t at = 0; node->height() > 0;) {
         if (at == node->size()) {
             return broken_index();
@@ -251,15 +261,21 @@ Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
             continue;
         }
         leaf.number = node->child(at);
-        node = TRY(load_child(*node, std::exchange(at, 0)))->node.get();
+        part = TRY(load_child(*part, std::exchange(at, 0)));
+        node = part->node.get();
     }
+    if (rank - leaf.end >= node->size()) {
+        return broken_index();
+    }
+    leaf.sort_key = node->sort_key(rank - leaf.end);
     leaf.end += node->size();
     return leaf;
 }
 
 // Continues past a node that is not in memory, so that all of them are brought in together.
-Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
+Result<void> Index::collect(Part& part, std::uint64_t from, std::uint64_t count,
                             std::vector<ByteView>& found) {
+    const Node& node = *part.node;
     for (std::size_t at = 0; at < node.size() && count > 0; ++at) {
         if (from >= node.count(at)) {
             from -= node.count(at);
@@ -268,8 +284,8 @@ Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t 
         const std::uint64_t its = std::min(count, node.count(at) - from);
         if (node.height() == 0) {
             found.push_back(node.sort_key(at));
-        } else if (const Result<Part*> child = load_child(node, at)) {
-            TRY(collect(*(*child)->node, from, its, found));
+        } else if (const Result<Part*> child = load_child(part, at)) {
+            TRY(collect(**child, from, its, found));
         }
         from = 0;
         count -= its;
@@ -280,7 +296,7 @@ Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t 
 Result<std::vector<ByteView>> Index::range(std::uint64_t from, std::uint64_t count) {
     std::vector<ByteView> found;
     found.reserve(count);
-    TRY(collect(*TRY(read(kRoot)), from, count, found));
+    TRY(collect(*TRY(load(kRoot, key_.root)), from, count, found));
     TRY(keys_.check_unspoiled());
     if (found.size() != count) {
         return broken_index();

@@ -33,7 +33,8 @@ public:
 
     struct Leaf {
         std::uint64_t number = kRoot;
-        std::uint64_t end = 0;  // The rank after its last sort key.
+        std::uint64_t end = 0;    // The rank after its last sort key.
+        base::ByteView sort_key;  // Of the rank that was asked for. Valid until the index changes.
     };
     // Returns the leaf that holds this rank, which must exist.
     base::Result<Leaf> leaf_at(std::uint64_t rank);
@@ -55,12 +56,14 @@ private:
     };
 
     base::Result<void> note_change(Part& part);
+    base::Result<void> note_change(std::span<const Level> way);
     base::Result<Part*> load(std::uint64_t number);
+    base::Result<Part*> load(std::uint64_t number, KnownNode& known);
     base::Result<void> put_new(std::uint64_t number, Node node);
     base::Result<std::vector<Level>> descend(base::ByteView sort_key);
-    base::Result<Part*> load_child(const Node& parent, std::size_t at);
+    base::Result<Part*> load_child(Part& parent, std::size_t at);
     base::Result<Node::Entry> add_node(Node node, Node& root);
-    base::Result<void> collect(const Node& node, std::uint64_t from, std::uint64_t count,
+    base::Result<void> collect(Part& part, std::uint64_t from, std::uint64_t count,
                                std::vector<base::ByteView>& found);
 
     Workspace& keys_;

@@ -105,6 +105,19 @@ TEST_P(IndexBesideSet, AgreesWhenItIsFilledFromItsEnd) {
     change_until(0);
 }
 
+TEST(NodeOfIndex, RefusesBytesThatEndWithinAnEntryOrPadANumber) {
+    NodeBytes node(1);
+    node.insert(0, {.sort_key = "key", .child = 300, .count = 70'000});
+    const Bytes bytes = std::move(node).take();
+    EXPECT_EQ(NodeBytes::of(bytes)->child(0), 300U);
+    EXPECT_EQ(NodeBytes::of(bytes)->count(0), 70'000U);
+    constexpr std::size_t kHeadBytes = 3;
+    for (std::size_t size = kHeadBytes + 1; size < bytes.size(); ++size) {
+        EXPECT_FALSE(NodeBytes::of(bytes.substr(0, size))) << size;
+    }
+    EXPECT_FALSE(NodeBytes::of(Bytes("\1\0\0\x81\0k", 6)));
+}
+
 INSTANTIATE_TEST_SUITE_P(Index, IndexBesideSet,
                          testing::Values(Shape{"Short", 4000, short_key},
                                          Shape{"Long", 1000, long_key},

@@ -45,8 +45,8 @@ Result<void> Lifetimes::follow(ByteView field, Move move) {
 Result<crdt::ExpiringFields> Lifetimes::summarize() {
     crdt::ExpiringFields all{.count = TRY(tree_.size())};
     if (all.count > 0) {
-        all.first_ms = expiry_in(TRY(tree_.range(0, 1)).front());
-        all.last_ms = expiry_in(TRY(tree_.range(all.count - 1, 1)).front());
+        all.first_ms = expiry_in(TRY(tree_.leaf_at(0)).sort_key);
+        all.last_ms = expiry_in(TRY(tree_.leaf_at(all.count - 1)).sort_key);
     }
     return all;
 }

@@ -35,15 +35,16 @@ void write_values(wire::RespWriter& out, const std::vector<Item>& items) {
 
 // Returns a position for a new element that will have that rank.
 Result<Position> position_for(Invocation& call, Collection& list, std::uint64_t rank) {
-    const bool has_left = rank > 0;
-    const bool has_right = rank < list.size();
-    std::vector<Position> around;
-    for (const Item& item :
-         TRY(list.elements(has_left ? rank - 1 : 0, has_left && has_right ? 2 : 1))) {
-        around.push_back(TRY(crdt::decode_position(item.element)));
+    Position left;
+    Position right;
+    if (rank > 0) {
+        left = TRY(crdt::decode_position(TRY(list.element_at(rank - 1))));
     }
-    return crdt::position_between(has_left ? &around.front() : nullptr,
-                                  has_right ? &around.back() : nullptr, call.keys.writer().dot);
+    if (rank < list.size()) {
+        right = TRY(crdt::decode_position(TRY(list.element_at(rank))));
+    }
+    return crdt::position_between(rank > 0 ? &left : nullptr, rank < list.size() ? &right : nullptr,
+                                  call.keys.writer().dot);
 }
 
 Result<void> push_values(Invocation& call, ByteView key, End end, RespArguments values) {

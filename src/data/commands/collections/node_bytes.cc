@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/limits.h"
 
 namespace distkv::commands {
 
@@ -16,34 +15,80 @@ namespace {
 constexpr std::uint8_t kNodeVersion = 1;
 constexpr std::size_t kUsualEntriesMax = 64;
 
+// These two work in place. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
+char* put_number(std::uint64_t number, char* at) {
+    for (; number >= base::kVarintHasMore; number >>= 7U) {
+        *at++ = static_cast<char>(number | base::kVarintHasMore);
+    }
+    *at = static_cast<char>(number);
+    return at + 1;
+}
+
+// The zero byte behind a string ends every number, so this reads no further than that.
+std::uint64_t take_number(const char*& at, bool& is_padded) {
+    const auto next = [&at] { return std::uint64_t{static_cast<std::uint8_t>(*at++)}; };
+    std::uint64_t number = next();
+    for (std::uint64_t byte = number, weight = 1; byte >= base::kVarintHasMore;) {
+        byte = next();
+        is_padded = is_padded || byte == 0;
+        weight *= base::kVarintHasMore;
+        number += (byte - 1) * weight;  // Less the bit that announced this byte.
+    }
+    return number;
+}
+
+std::unexpected<base::Error> malformed_node() {
+    return base::fail(base::Errc::kCorrupt, "a node of an index has a malformed entry");
+}
+
 }  // namespace
 
 base::Result<NodeBytes> NodeBytes::of(base::Bytes encoded) {
     base::Decoder in(encoded);
     static_cast<void>(TRY(in.version(kNodeVersion)));
-    NodeBytes node(TRY(in.fixed<std::uint8_t>()));
+    const std::uint8_t height = TRY(in.fixed<std::uint8_t>());
+    NodeBytes node(height);
     node.last_number = TRY(in.varint());
     node.places_.reserve(std::min(encoded.size() / 2, kUsualEntriesMax));
-    while (!in.rest().empty()) {
-        const ByteView key = TRY(in.bytes(base::limits::kValueBytesMax));
-        Place place{static_cast<std::uint32_t>(key.data() - encoded.data()),
-                    static_cast<std::uint32_t>(key.size())};
-        if (node.height_ > 0) {
-            static_cast<void>(TRY(in.varint()));
-            place.count = TRY(in.varint());
+    const char* const begin = encoded.c_str();
+    const char* const end = begin + encoded.size();
+    const char* at = in.rest().data();
+    bool is_padded = false;  // Only the shortest form of a number says where its entry begins.
+    while (at < end) {
+        const std::uint64_t key_bytes = take_number(at, is_padded);
+        if (at > end || key_bytes > static_cast<std::uint64_t>(end - at)) {
+            return malformed_node();
+        }
+        Place place{static_cast<std::uint32_t>(at - begin), static_cast<std::uint32_t>(key_bytes)};
+        at += key_bytes;
+        if (height > 0) {
+            take_number(at, is_padded);
+            if (at >= end) {
+                return malformed_node();
+            }
+            place.count = take_number(at, is_padded);
         }
         node.places_.push_back(place);
+    }
+    if (at != end || is_padded) {
+        return malformed_node();
     }
     node.bytes_ = std::move(encoded);
     return node;
 }
 
+base::Bytes NodeBytes::name_of(crdt::Type type, std::uint64_t number) {
+    base::Bytes name(base::varint_bytes(number) + 1, static_cast<char>(type));
+    put_number(number, name.data());
+    return name;
+}
+
 base::Bytes NodeBytes::take() && {
-    base::Encoder head;
-    head.fixed(kNodeVersion);
-    head.fixed(height_);
-    head.varint(last_number);
-    return std::move(bytes_.replace(0, begin_of(0), head.view()));
+    char* const head = resize_before(0, {begin_of(0), 2 + base::varint_bytes(last_number)});
+    head[0] = kNodeVersion;
+    head[1] = static_cast<char>(height_);
+    put_number(last_number, head + 2);
+    return std::move(bytes_);
 }
 
 std::size_t NodeBytes::begin_of(std::size_t at) const {
@@ -53,9 +98,9 @@ std::size_t NodeBytes::begin_of(std::size_t at) const {
 
 std::uint64_t NodeBytes::child(std::size_t at) const {
     CHECK(height_ > 0);
-    return base::Decoder(ByteView(bytes_).substr(places_[at].key_at + places_[at].key_bytes))
-        .varint()
-        .value();
+    const char* behind_key = bytes_.c_str() + places_[at].key_at + places_[at].key_bytes;
+    bool is_padded = false;
+    return take_number(behind_key, is_padded);
 }
 
 std::uint64_t NodeBytes::count_before(std::size_t at) const {
@@ -75,40 +120,42 @@ std::size_t NodeBytes::search(ByteView sought) const {
     return std::ranges::upper_bound(later, sought, {}, key_of) - later.begin();
 }
 
-// Replaces the last bytes before that entry.
-void NodeBytes::replace_before(std::size_t at, std::size_t bytes, ByteView by) {
-    bytes_.replace(begin_of(at) - bytes, bytes, by);
-    if (by.size() != bytes) {
+// Makes the last bytes before that entry more or fewer, and returns them to be written anew.
+char* NodeBytes::resize_before(std::size_t at, Resize bytes) {
+    const std::size_t begin = begin_of(at) - bytes.from;
+    if (bytes.to != bytes.from) {
+        bytes_.replace(begin, bytes.from, bytes.to, '\0');
         for (Place& later : std::span(places_).subspan(at)) {
-            later.key_at += static_cast<std::uint32_t>(by.size() - bytes);
+            later.key_at += static_cast<std::uint32_t>(bytes.to - bytes.from);
         }
     }
+    return bytes_.data() + begin;
 }
 
 void NodeBytes::insert(std::size_t at, const Entry& entry) {
-    const std::size_t key_bytes = entry.sort_key.size();
-    const Place place{static_cast<std::uint32_t>(begin_of(at) + base::varint_bytes(key_bytes)),
-                      static_cast<std::uint32_t>(key_bytes), entry.count};
-    base::Encoder out(key_bytes + 1);
-    out.bytes(entry.sort_key);
+    using base::varint_bytes;
+    const auto& [key, child, count] = entry;
+    const std::size_t behind = height_ > 0 ? varint_bytes(child) + varint_bytes(count) : 0;
+    char* const key_at = put_number(
+        key.size(), resize_before(at, {.to = varint_bytes(key.size()) + key.size() + behind}));
+    key.copy(key_at, key.size());
     if (height_ > 0) {
-        out.varint(entry.child);
-        out.varint(entry.count);
+        put_number(count, put_number(child, key_at + key.size()));
     }
-    replace_before(at, 0, out.view());
-    places_.insert(places_.begin() + static_cast<std::ptrdiff_t>(at), place);
+    places_.insert(places_.begin() + static_cast<std::ptrdiff_t>(at),
+                   {static_cast<std::uint32_t>(key_at - bytes_.data()),
+                    static_cast<std::uint32_t>(key.size()), count});
 }
 
 void NodeBytes::erase(std::size_t at) {
-    replace_before(at + 1, begin_of(at + 1) - begin_of(at), "");
+    resize_before(at + 1, {.from = begin_of(at + 1) - begin_of(at)});
     places_.erase(places_.begin() + static_cast<std::ptrdiff_t>(at));
 }
 
 void NodeBytes::set_count(std::size_t at, std::uint64_t count) {
     CHECK(height_ > 0);
-    base::Encoder out;
-    out.varint(count);
-    replace_before(at + 1, base::varint_bytes(std::exchange(places_[at].count, count)), out.view());
+    const std::size_t before = base::varint_bytes(std::exchange(places_[at].count, count));
+    put_number(count, resize_before(at + 1, {before, base::varint_bytes(count)}));
 }
 
 NodeBytes NodeBytes::split_off(std::size_t from) {

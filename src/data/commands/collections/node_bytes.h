@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/codec.h"
+#include "crdt/field.h"
 
 namespace distkv::commands {
 
@@ -25,6 +26,8 @@ public:
     explicit NodeBytes(std::uint8_t height = 0) : height_(height) {}
     static base::Result<NodeBytes> of(base::Bytes encoded);
     [[nodiscard]] base::Bytes take() &&;
+    // Returns the element of a node's cell.
+    static base::Bytes name_of(crdt::Type type, std::uint64_t number);
 
     [[nodiscard]] std::uint8_t height() const { return height_; }
     [[nodiscard]] std::size_t size() const { return places_.size(); }
@@ -38,7 +41,7 @@ public:
     // Returns the place in a leaf where the sort key is or would be, or the child that covers it.
     [[nodiscard]] std::size_t search(base::ByteView sought) const;
 
-    void insert(std::size_t at, const Entry& entry);
+    void insert(std::size_t at, const Entry& entry);  // It must not be a view of this node.
     void erase(std::size_t at);
     void set_count(std::size_t at, std::uint64_t count);
     // Moves the entries from that one on into a new node.
@@ -47,6 +50,10 @@ public:
     std::uint64_t last_number = 0;
 
 private:
+    struct Resize {
+        std::size_t from = 0;
+        std::size_t to = 0;
+    };
     struct Place {
         std::uint32_t key_at = 0;
         std::uint32_t key_bytes = 0;
@@ -57,7 +64,7 @@ private:
         return {bytes_.data() + place.key_at, place.key_bytes};
     }
     [[nodiscard]] std::size_t begin_of(std::size_t at) const;
-    void replace_before(std::size_t at, std::size_t bytes, base::ByteView by);
+    char* resize_before(std::size_t at, Resize bytes);
 
     std::uint8_t height_;
     base::Bytes bytes_;  // What precedes the first entry is written only by take().

@@ -112,7 +112,10 @@ Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
     if (key.is_active) {
         return absorb_deleted(keys, key, part);
     }
-    if (part.cells.empty()) {
+    const auto is_removal = [](const crdt::Effect& each) {
+        return each.cell.kind == crdt::Kind::kGone;
+    };
+    if (std::ranges::all_of(part.cells.all(), is_removal)) {
         return {};
     }
     const crdt::Field& first = part.cells.all().front().field;

@@ -78,7 +78,7 @@ Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& 
              item.expires_ms});
     }
     if (const std::uint64_t next = first + elements.size(); next < collection.size()) {
-        piece.next = TRY(Index(keys, key, type).range(next, 1)).front();
+        piece.next = TRY(Index(keys, key, type).leaf_at(next)).sort_key;
     }
     return {};
 }
