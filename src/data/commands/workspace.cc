@@ -38,6 +38,18 @@ PartOrder<ByteView> order_of(Tag tag, ByteView element) {
     return {head, tag, element};
 }
 
+// A command asks for an element several times, and for those of a range in their order.
+OpenParts::iterator lower_bound_in_parts(const PartOrder<ByteView>& sought, OpenKey& key) {
+    if (key.last_part) {
+        OpenParts::iterator near = *key.last_part;
+        const auto order = near->first <=> sought;
+        if (order == 0 || (order < 0 && (++near == key.parts.end() || near->first >= sought))) {
+            return near;
+        }
+    }
+    return key.parts.lower_bound(sought);
+}
+
 bool is_of_active_region(const storage::RowName& row) {
     return row.field.owner.is_active();
 }
@@ -58,6 +70,20 @@ std::uint64_t OpenKey::reap_at_ms() const {
         return 0;
     }
     return header.is_inherited && is_gone() ? UINT64_MAX : header.first_expiry_ms();
+}
+
+Workspace::Workspace(Source& source, Spare* spare)
+    : source_(source),
+      spare_(spare),
+      buffers_(spare != nullptr && *spare ? std::move(*spare) : std::make_unique<Buffers>()) {}
+
+// A request that failed may have left half a change behind.
+Workspace::~Workspace() {
+    if (spare_ != nullptr) {
+        change_.clear();
+        buffers_->effects.clear();
+        *spare_ = std::move(buffers_);
+    }
 }
 
 void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
@@ -207,11 +233,13 @@ Result<crdt::Type> Workspace::type_of(ByteView name) {
 
 Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_new) {
     const PartOrder<ByteView> sought = order_of(tag, element);
-    auto place = key.parts.lower_bound(sought);
-    if (place != key.parts.end() && !(sought < place->first)) {
+    auto place = lower_bound_in_parts(sought, key);
+    if (place != key.parts.end() && (place->first <=> sought) == 0) {
+        key.last_part = place;
         return &place->second;
     }
-    place = key.parts.try_emplace(place, {sought.head, tag, Bytes(element)});
+    place = key.parts.emplace_hint(place, std::piecewise_construct,
+                                   std::tuple(sought.head, tag, Bytes(element)), std::tuple());
     Part& part = place->second;
     if (!crdt::has_element(tag)) {
         for (const crdt::Effect& cell : key.core.group(tag)) {
@@ -228,6 +256,7 @@ Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_n
             return spoil(std::move(loaded).error());
         }
     }
+    key.last_part = place;
     return &part;
 }
 
@@ -269,7 +298,7 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect&& effect) {
         return kBesideCellBytes + key.name.key.size() + effect.field.element.size() +
                cell.value.size();
     };
-    const crdt::Cell* const before = part.cells.find(effect.field);
+    crdt::Cell* const before = part.cells.edit(effect.field);
     if (before != nullptr && part.changed && before->dot.hlc >= first_) {
         bytes_ -= bytes_of(*before);
     } else if (before != nullptr) {
@@ -280,7 +309,7 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect&& effect) {
         key.core.put(effect);
     }
     part.changed = true;
-    part.cells.put(std::move(effect));
+    before != nullptr ? void(*before = std::move(effect.cell)) : part.cells.put(std::move(effect));
     return {};
 }
 
@@ -321,7 +350,7 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
 }
 
 // Adds to the change that is being made. Returns whether anything is superseded.
-bool Workspace::merge_core(OpenKey& key, crdt::Effects effects) {
+bool Workspace::merge_core(OpenKey& key, crdt::Effects&& effects) {
     const model::VersionVector nothing;
     std::vector<storage::RowName> dead =
         storage::merge_and_trim(key.core, effects, key.is_active ? nothing : std::as_const(seen_));
@@ -380,8 +409,11 @@ void Workspace::end_change(OpenKey& key) {
         key.stored = key.core.summary;
     }
     key.header = crdt::header_of(key.core);
+    if (change_count_++ == 0) {
+        changes_.reserve(2 * kBesideCellBytes + key.name.key.size() + change_.bytes());
+        changes_.raw(storage::kChangeSetHead);
+    }
     change_.end(key.name, has_summary ? &key.stored : nullptr, changes_);
-    ++change_count_;
 }
 
 // A removal is stored, and superseded at once: it hides the value until both are trimmed.
@@ -396,7 +428,7 @@ void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
             change_.add(cell);
         }
         const bool is_settled = !key.is_active || cell.cell.dot.origin == model::kLocalOrigin;
-        if (is_settled && !crdt::shows(part.cells.all(cell.field.tag), {})) {
+        if (is_settled && !crdt::shows(part.cells.all(cell.field.tag), crdt::kNoHeader)) {
             dead.push_back({cell.field, cell.cell.dot});
         }
     }
@@ -470,7 +502,8 @@ Result<Written> Workspace::finish() {
         }
         change_.cells() > 0 || summary != key.stored ? end_change(key) : change_.clear();
     }
-    written_.changes = std::move(changes_).take();
+    written_.changes =
+        change_count_ > 0 ? std::move(changes_).take() : Bytes(storage::kChangeSetHead);
     if (events_) {
         written_.labels = TRY(labels());
     }

@@ -55,20 +55,22 @@ struct PartOrder {
     Element element;
 
     template <class Other>
-    bool operator<(const PartOrder<Other>& other) const {
+    std::strong_ordering operator<=>(const PartOrder<Other>& other) const {
         if (head != other.head) {
-            return head < other.head;
+            return head <=> other.head;
         }
-        return element.size() < sizeof head ? element.size() < other.element.size()
-                                            : element < other.element;
+        return element.size() < sizeof head ? element.size() <=> other.element.size()
+                                            : base::ByteView(element) <=> other.element;
     }
 };
+using OpenParts = std::map<PartOrder<base::Bytes>, Part, std::less<>>;
 
 struct OpenKey {
     model::KeyName name;
     crdt::KeyState core;
     crdt::Header header;  // Decoded from the core.
-    std::map<PartOrder<base::Bytes>, Part, std::less<>> parts;
+    OpenParts parts;
+    std::optional<OpenParts::iterator> last_part;  // The one that was asked for last.
     KnownNode root;                                // Of the index that was used last.
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
@@ -103,7 +105,19 @@ std::unexpected<base::Error> too_many_changes();
 
 class Workspace {
 public:
-    explicit Workspace(Source& source) : source_(source) { changes_.raw(storage::kChangeSetHead); }
+    // What one workspace leaves to the next. It holds only empty buffers, so no request can inherit
+    // anything from another.
+    struct Buffers {
+        storage::ChangeEncoder change;  // The change that is being made.
+        crdt::Effects effects;
+    };
+    using Spare = std::unique_ptr<Buffers>;
+
+    // It borrows the buffers of `spare`, unless another workspace has them. `spare` must outlive it.
+    explicit Workspace(Source& source, Spare* spare = nullptr);
+    ~Workspace();
+    Workspace(const Workspace&) = delete;
+    Workspace& operator=(const Workspace&) = delete;
 
     // ---- For the owner
 
@@ -201,6 +215,11 @@ public:
     base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
                              bool is_new = false);
     base::Result<void> write(OpenKey& key, Part& part, crdt::Effect&& effect);
+    // Returns an empty list for the effects on one part. It is valid until the next call.
+    crdt::Effects& fresh_effects() {
+        buffers_->effects.clear();
+        return buffers_->effects;
+    }
     // Notes that the key changes, by about that many bytes of an entry.
     base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     // Returns the writer of the key's index and debris.
@@ -217,7 +236,7 @@ private:
     [[nodiscard]] model::Action with_lag(model::Action action) const;
     base::Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
     base::Result<void> reap_strays(OpenKey& key, const model::Reap& what);
-    bool merge_core(OpenKey& key, crdt::Effects effects);
+    bool merge_core(OpenKey& key, crdt::Effects&& effects);
     void overwrite_dead(std::span<const storage::RowName> dead);
     base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
@@ -242,9 +261,11 @@ private:
     base::ByteView notified_;
     std::optional<std::map<base::Bytes, base::Bytes>> events_;  // Label::event, by key.
     Written written_;
-    storage::ChangeEncoder change_;  // The change that is being made.
-    base::Encoder changes_;          // Those before it,
-    std::size_t change_count_ = 0;   // and their number.
+    Spare* spare_;
+    Spare buffers_;
+    storage::ChangeEncoder& change_ = buffers_->change;
+    base::Encoder changes_;         // The changes that have ended,
+    std::size_t change_count_ = 0;  // and their number.
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;

@@ -18,6 +18,7 @@
 
 #include "base/id_map.h"
 #include "base/result.h"
+#include "commands/workspace.h"
 #include "lua/interpreter.h"
 #include "partition/machine/long_replies.h"
 #include "partition/machine/recent_events.h"
@@ -43,6 +44,7 @@ public:
     [[nodiscard]] storage::Engine& engine() { return *engine_; }
     [[nodiscard]] storage::BufferPool& pool() { return pool_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
+    [[nodiscard]] commands::Workspace::Spare& spare_buffers() { return spare_buffers_; }
 
     // Returns a key's applied core from the pool or the engine, or what must be brought in first.
     base::Result<storage::Load> load(const model::KeyName& name);
@@ -86,6 +88,7 @@ private:
     std::unique_ptr<storage::Engine> engine_;
     storage::BufferPool pool_;
     lua::Interpreter interpreter_;
+    commands::Workspace::Spare spare_buffers_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> being_removed_;
     std::map<storage::GroupId, GroupEvents> events_;

@@ -18,7 +18,10 @@ class Evaluation final : commands::Source {
 public:
     // A write names the group that it is for, and then builds on its pending versions.
     Evaluation(Store& store, const GroupState& state, std::optional<base::GroupId> writes_to = {})
-        : store_(store), state_(state), writes_to_(writes_to), keys_(*this) {
+        : store_(store),
+          state_(state),
+          writes_to_(writes_to),
+          keys_(*this, &store.spare_buffers()) {
         if (state.is_active()) {
             keys_.set_active({state.slots, state.origin, state.peers, state.merge});
         }

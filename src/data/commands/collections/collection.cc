@@ -289,7 +289,7 @@ Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make) 
     }
     crdt::Writer writer = keys_->writer();
     writer.header = &key_->header;
-    Effects effects;
+    Effects& effects = keys_->fresh_effects();
     TRY(make(part.cells, writer, effects));
     if (effects.empty()) {
         return false;
