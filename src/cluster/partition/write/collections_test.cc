@@ -1,6 +1,7 @@
 // Tests collections at a leader, with elements that are in flight, on the disk or being swept.
 #include "base/mutant.h"
 #include "commands/scripts.h"
+#include "model/hidden.h"
 #include "partition/leader_test.h"
 #include "wire/resp/resp_reply.h"
 
@@ -224,6 +225,36 @@ TEST(Collections, AnOperationThatIsRefusedLeavesTheOthersOfItsRequest) {
         EXPECT_EQ((co_await say(leader, "GET s")).text, "text");
         EXPECT_EQ((co_await say(leader, "HGETALL h")).items.size(), 2U);
     });
+}
+
+TEST(Collections, ARequestThatFailsHalfWayLeavesNothing) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const model::Op forbidden{model::hidden_key(model::Hidden::kLock, "n"), model::Get{}};
+        EXPECT_FALSE(co_await run(leader.partitions, request_of({op_of("HSET h f v"), forbidden})));
+        EXPECT_EQ((co_await say(leader, "HLEN h")).integer, 0);
+        EXPECT_EQ((co_await say(leader, "HSET h f v")).integer, 1);
+    });
+}
+
+// The pool holds a few fields only, so each load evicts some that the same command has loaded.
+TEST(Collections, ACommandKeepsWhatItsOwnLoadsEvict) {
+    const auto story = [](Leader& leader) -> Task<void> {
+        const auto value_for = [](std::size_t n) {
+            return std::string(500, 'v') + std::to_string(n);
+        };
+        for (std::size_t n = 0; n < 100; ++n) {
+            static_cast<void>(
+                co_await say(leader, "HSET h " + std::to_string(n) + " " + value_for(n)));
+        }
+        const std::uint64_t evicted = leader.store.pool().counts().evicted;
+        const wire::RespValue values = co_await say(leader, "HVALS h");
+        EXPECT_GT(leader.store.pool().counts().evicted, evicted + 50);
+        EXPECT_EQ(values.items.size(), 100U);
+        for (std::size_t n = 0; n < values.items.size(); ++n) {
+            EXPECT_EQ(values.items[n].text, value_for(n));
+        }
+    };
+    on_one_node([&](World& world) { return lead(world, story, {}, std::size_t{8} << 10); });
 }
 
 #if DISTKV_MUTANTS
