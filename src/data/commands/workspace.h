@@ -113,7 +113,7 @@ public:
     };
     using Spare = std::unique_ptr<Buffers>;
 
-    // It borrows the buffers of `spare`, unless another workspace has them. `spare` must outlive it.
+    // It borrows the buffers of `spare` until its end, unless another workspace has them.
     explicit Workspace(Source& source, Spare* spare = nullptr);
     ~Workspace();
     Workspace(const Workspace&) = delete;

@@ -1,4 +1,4 @@
-// How a workspace runs operations and commands.
+// How a workspace runs operations and commands, and notes their messages.
 #include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/active/merge.h"
@@ -56,6 +56,37 @@ void notify_of(const model::Op& op, bool exists, Workspace& keys) {
 }
 
 }  // namespace
+
+void Workspace::notify(char kind, ByteView event, ByteView key) {
+    if (events_) {
+        note_event(event, key);
+    }
+    if (notified_.empty() || model::is_hidden(key)) {
+        return;
+    }
+    if (notified_.contains('n')) {
+        notify_if_new(key);
+    }
+    if (notified_.contains(kind) || notified_.contains('A')) {
+        written_.messages.push_back({model::Event::Kind::kNotified, Bytes(key), Bytes(event)});
+    }
+}
+
+void Workspace::notify_if_new(ByteView name) {
+    if (const auto found = keys_.find(name); found != keys_.end()) {
+        OpenKey& key = found->second;
+        const bool is_missing = crdt::type_at(key.core, key.header, now_) == crdt::Type::kNone;
+        if (std::exchange(key.was_missing, is_missing) && !is_missing) {
+            written_.messages.push_back({model::Event::Kind::kNotified, Bytes(name), "new"});
+        }
+    }
+}
+
+Result<void> Workspace::publish(model::Event message) {
+    TRY(count_written(sizeof message + message.name.size() + message.text.size()));
+    written_.messages.push_back(std::move(message));
+    return {};
+}
 
 Result<OpReply> Workspace::run(const model::Op& op) {
     const auto* const words = std::get_if<model::Call>(&op.action);

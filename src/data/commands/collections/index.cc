@@ -86,14 +86,14 @@ Result<Index::Node*> Index::read(std::uint64_t number) {
 
 Result<Index::Node> Index::take(std::uint64_t number) {
     Part& part = *TRY(load(number));
-    TRY(note_change(part));
+    TRY(note_change({{{part}}}));
     return std::exchange(*part.node, Node());
 }
 
 Result<void> Index::put_new(std::uint64_t number, Node node) {
     Part& part = *TRY(keys_.part(key_, Tag::kIndex, Node::name_of(type_, number), true));
     part.node = std::make_unique<Node>(std::move(node));
-    return note_change(part);
+    return note_change({{{part}}});
 }
 
 Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
@@ -103,13 +103,7 @@ Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
     return number;
 }
 
-// Its bytes count only when it is written.
-Result<void> Index::note_change(Part& part) {
-    TRY(keys_.count_written(key_, 0));
-    part.is_node_changed = true;
-    return {};
-}
-
+// The bytes of a node count only when it is written.
 Result<void> Index::note_change(std::span<const Level> way) {
     for (const Level& level : way) {
         level.part.is_node_changed = true;

@@ -6,6 +6,7 @@
 // number as a varint, then the byte of its type. The root is number 0.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "commands/workspace.h"
@@ -55,7 +56,6 @@ private:
         std::size_t at = 0;
     };
 
-    base::Result<void> note_change(Part& part);
     base::Result<void> note_change(std::span<const Level> way);
     base::Result<Part*> load(std::uint64_t number);
     base::Result<Part*> load(std::uint64_t number, KnownNode& known);
