@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "control/knows_more.h"
-#include "orphans/dropped.h"
+#include "orphans/active/dropped.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"
 #include "orphans/search.h"

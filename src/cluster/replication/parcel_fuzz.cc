@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "replication/offer.h"
+#include "replication/active/offer.h"
 #include "replication/region_sums.h"
 #include "replication/relay.h"
 

@@ -19,8 +19,8 @@
 #include <map>
 #include <optional>
 
+#include "replication/active/exchange.h"
 #include "replication/anti_entropy.h"
-#include "replication/exchange.h"
 #include "replication/history.h"
 #include "replication/parcel.h"
 #include "replication/position_history.h"

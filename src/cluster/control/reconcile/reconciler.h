@@ -27,8 +27,8 @@ struct ReconcilerWatch {
 using FollowerPlaces = std::function<std::optional<partition::Progress>(base::GroupId follower)>;
 
 // Whether a replica with that state may have writes of an active region that was dropped. The
-// reconciler leaves such a replica to orphans/dropped.h, which destroys it. After a crash the
-// state may be older than the log.
+// reconciler leaves such a replica to orphans/active/dropped.h, which destroys it. After a crash
+// the state may be older than the log.
 [[nodiscard]] bool may_have_orphans(const directory::State& directory, base::GroupId group,
                                     const partition::GroupState& state);
 

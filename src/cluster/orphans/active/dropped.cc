@@ -1,4 +1,4 @@
-#include "orphans/dropped.h"
+#include "orphans/active/dropped.h"
 
 #include "control/reconcile/reconciler.h"
 #include "orphans/fates.h"

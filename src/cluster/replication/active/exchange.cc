@@ -1,4 +1,4 @@
-#include "replication/exchange.h"
+#include "replication/active/exchange.h"
 
 #include <algorithm>
 

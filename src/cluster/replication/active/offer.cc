@@ -1,4 +1,4 @@
-#include "replication/offer.h"
+#include "replication/active/offer.h"
 
 #include "base/fields.h"
 #include "directory/contents.h"

@@ -12,7 +12,7 @@
 #include <map>
 #include <set>
 
-#include "replication/offer.h"
+#include "replication/active/offer.h"
 #include "replication/packer.h"
 #include "replication/parts.h"
 #include "world/scope.h"

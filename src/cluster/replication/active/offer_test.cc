@@ -1,4 +1,4 @@
-#include "replication/offer.h"
+#include "replication/active/offer.h"
 
 #include <gtest/gtest.h>
 
