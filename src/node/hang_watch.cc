@@ -32,7 +32,7 @@ bool leads_a_waiting_home(Running& running) {
 bool leads_active(Running& running, bool (*is_so)(const partition::Record&)) {
     return std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
         const auto* const machine = running.store.find(group);
-        return machine != nullptr && machine->now().state.is_active() &&
+        return machine != nullptr && machine->now().state.rules().has_peers &&
                running.host.find(group)->is_leader() && is_so(machine->now());
     });
 }
@@ -56,7 +56,7 @@ struct PermissionWatch {
                 return led != nullptr && now < led->active.refuses_stamps_until;
             }));
         const bool merges = leads_active(running, [](const partition::Record& its) {
-            return its.state.sealed || its.peering.is_busy() || !its.peering.is_whole(its.state);
+            return its.state.sealed || its.peering.is_busy() || !its.has_copy();
         });
         permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);

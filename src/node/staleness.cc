@@ -27,7 +27,7 @@ std::map<StalenessWatch::Source, time::Duration> StalenessWatch::ages() const {
         if (branch == nullptr || here == nullptr || !here->is_leader()) {
             continue;
         }
-        if (machine->now().state.is_active()) {
+        if (machine->now().state.rules().has_peers) {
             for (const model::Origin& peer : machine->now().state.peers) {
                 const auto at = led == nullptr ? std::nullopt : led->active.news.current_at(peer);
                 add({branch->keyspace, peer.region},

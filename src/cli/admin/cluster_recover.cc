@@ -107,7 +107,7 @@ Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survi
     for (const auto& [group, branch] : recovery.directory.branches) {
         const bool is_whole = std::ranges::any_of(
             survivors, [&](const auto& at) { return at.second.whole.contains(group); });
-        const bool needs_no_copy = branch.is_home() && !branch.is_active;
+        const bool needs_no_copy = branch.is_sole_home();
         if (!directory::has_lost_majority(branch) && (needs_no_copy || is_whole)) {
             usable.insert(group);
         }

@@ -136,9 +136,10 @@ private:
         std::uint64_t policy_version = 0;
         std::uint64_t epoch = 0;  // 0 if the keyspace has no regions.
         bool is_closed = false;
-        model::RegionId active_in = {};  // The region of the branch, if the keyspace is active.
+        model::Mode mode = model::Mode::kPrimary;  // As in directory::Branch.
+        model::RegionId region = {};               // That of the branch, if it has peers.
 
-        [[nodiscard]] bool is_active() const { return active_in != model::RegionId{}; }
+        [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode); }
 
         // Returns Request::epoch. A new session has lost nothing, and eventual promises nothing.
         [[nodiscard]] std::uint64_t epoch_for(const model::Context& context) const {
@@ -204,6 +205,7 @@ private:
     static model::RegionStamps seen_elsewhere(const model::Context& context, const Route& where);
     void add_region(const model::Context& context, const Route& where, time::Hlc at,
                     const model::RegionStamps& vector = {}) const;
+    // Does nothing unless the branch has peers.
     void prepare_for_active(model::Context& context, const Route& where) const;
 
     // attempt.cc

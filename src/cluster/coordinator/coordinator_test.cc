@@ -44,6 +44,29 @@ TEST(Coordinator, APipelineIsAnsweredInOrderAndADeadPartitionFailsAlone) {
               "30 10 unknown 20 11 30 21");
 }
 
+// The policy has changed, but no partition has followed yet. The client is in the far region.
+TEST(Coordinator, AWriteGoesByTheModeOfItsPartitionAndNotByThatOfItsKeyspace) {
+    for (const bool is_primary : {true, false}) {
+        SCOPED_TRACE(is_primary ? "it is still primary" : "it is still active");
+        SmallCluster cluster({.branches = is_primary ? kAsync : kActive});
+        directory::Policy policy{.level = model::Level::kSession};
+        policy.set_mode(is_primary ? directory::ModeSetting(directory::Active{})
+                                   : directory::Primary{});
+        cluster.change(directory::SetPolicy{kKeyspace, 1, policy});
+        for (const model::RegionId region : {kHere, kFar}) {
+            const base::GroupId group = cluster.group_of("a", region);
+            const world::Address leader = cluster.leader_of(group);
+            partition::GroupState state = cluster.record_of("a", region).state;
+            ++state.policy_version;
+            EXPECT_TRUE(cluster.await(cluster.start(
+                leader, cluster.at(leader).partitions.writes.configure(group, state))));
+        }
+        EXPECT_EQ(cluster.say("INCR a"), "1");
+        EXPECT_EQ(cluster.record_of("a", kHere).counts.keys, is_primary ? 1 : 0);
+        EXPECT_EQ(cluster.record_of("a", kFar).counts.keys, is_primary ? 0 : 1);
+    }
+}
+
 TEST(Coordinator, AWriteThatOutlastsItsFirstAttemptCountsOnce) {
     in_each_way({}, [](SmallCluster& cluster, world::Address from, const Asking& how) {
         EXPECT_EQ(cluster.say(from, "INCR a", how), "1");

@@ -98,7 +98,10 @@ bool Coordinator::has_strong_script(const model::Context& context, std::span<con
     return context.level == model::Level::kSession &&
            context.on_partition != model::OnPartition::kAvailable &&
            std::ranges::any_of(ops, commands::is_script) &&
-           !route(context.keyspace, model::slot_of(ops.front().key)).value_or(Route()).is_active();
+           route(context.keyspace, model::slot_of(ops.front().key))
+                   .value_or(Route())
+                   .rules()
+                   .strongest_level == model::Level::kStrong;
 }
 
 // A write gets an id, so that it takes effect once, however often it is tried.
@@ -242,9 +245,7 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
         return std::nullopt;
     }
     asked_now_.context = context;
-    if (where->is_active()) {
-        prepare_for_active(asked_now_.context, *where);
-    }
+    prepare_for_active(asked_now_.context, *where);
     asked_now_.policy_version = where->policy_version;
     asked_now_.epoch = where->epoch_for(context);
     asked_now_.ops.assign(ops.begin(), ops.end());
@@ -272,14 +273,13 @@ std::optional<Result<Reply>> Coordinator::explain_read_now(const Route& where) {
     auto reply = parts_.partitions.reads.read_now(where.group, asked_now_);
     asked_now_.context.explanation = nullptr;
     if (reply && *reply) {
-        part.enclose(
-            0, {.node = parts_.world.node(),
-                .group = where.group,
-                .span = model::Span::of(began, parts_.world.mono_now()),
-                .at = (*reply)->at,
-                .asked = parts_.world.node(),
-                .choice = choice_for(consistency::need_of(asked_now_.context), where.is_active()),
-                .age_us = (*reply)->age_us});
+        part.enclose(0, {.node = parts_.world.node(),
+                         .group = where.group,
+                         .span = model::Span::of(began, parts_.world.mono_now()),
+                         .at = (*reply)->at,
+                         .asked = parts_.world.node(),
+                         .choice = choice_for(consistency::need_of(asked_now_.context), where.mode),
+                         .age_us = (*reply)->age_us});
         whole.add_part(std::move(part));
     }
     return reply;
@@ -289,13 +289,13 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
                                                      model::SlotId slot, base::ByteView key) {
     const Result<Route> where = route_read(context, slot);
     if (!where || model::is_hidden(key) ||
-        (where->is_active() &&
+        (where->rules().has_peers &&
          (context.level == model::Level::kCausal || !seen_elsewhere(context, *where).empty()))) {
         return std::nullopt;
     }
     const auto value = parts_.partitions.reads.get_now(
         where->group, where->policy_version, where->epoch_for(context), context, slot, key);
-    if (value && (where->is_active() || context.level == model::Level::kCausal)) {
+    if (value && (where->rules().has_peers || context.level == model::Level::kCausal)) {
         add_region(context, *where,
                    parts_.partitions.replicas.store().find(where->group)->now().seen.newest());
     }

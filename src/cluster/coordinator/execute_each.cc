@@ -93,9 +93,7 @@ struct Coordinator::Batch {
         request.is_pipeline =
             context.is_pipeline && is_write && request.ops.size() > 1 &&
             owner.parts_.directory().cluster().feature_level >= model::kFeatureLevel2;
-        if (part.route().is_active()) {
-            owner.prepare_for_active(request.context, part.route());
-        }
+        owner.prepare_for_active(request.context, part.route());
         request.epoch = part.route().epoch_for(request.context);
         request.id = part.id;
         request.needs_from = part.id.sequence == 0 ? 0 : first->lowest();
@@ -398,9 +396,9 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     // An operation that may leave its partition must keep its order with all others. In an active
     // keyspace none can.
     batch.split(ops.size() > 1 && std::ranges::any_of(ops, Batch::may_leave) &&
-                !route(batch.context.keyspace, {}).value_or(Route()).is_active());
-    if (const auto active =
-            std::ranges::find_if(batch.places, &Route::is_active, &Batch::Place::route);
+                route(batch.context.keyspace, {}).value_or(Route()).rules().has_transactions);
+    const auto has_peers = [](const Batch::Place& place) { return place.route.rules().has_peers; };
+    if (const auto active = std::ranges::find_if(batch.places, has_peers);
         active != batch.places.end()) {
         prepare_for_active(batch.context, active->route);
     }

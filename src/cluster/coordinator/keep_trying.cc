@@ -166,12 +166,12 @@ struct Coordinator::Errand {
             return base::fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
         }
         // The home of a partition that has become primary remembers only its own answers.
-        if (!home.is_active() && context->was_active && request != nullptr &&
+        if (home.rules().has_home && context->was_active && request != nullptr &&
             request->is_repeated && context->branch != home.group) {
             return base::fail(Errc::kInvalid, "the mode of the partition has changed");
         }
         last_home = home.group;
-        if (home.is_active()) {
+        if (home.rules().has_peers) {
             CHECK(context->branch == GroupId{} || context->branch == home.group,
                   "only the branch that may have run a write knows its id");
             owner.prepare_for_active(*context, home);
@@ -184,12 +184,13 @@ struct Coordinator::Errand {
                                                     model::SlotId slot) const {
         const Route home = TRY(owner.route(keyspace, slot));
         if (step == nullptr) {
-            return home.is_active() ? consistency::needs_primary("a read of the past")
-                                    : Result<Route>(home);
+            return home.rules().has_past ? Result<Route>(home)
+                                         : consistency::needs_primary("a read of the past");
         }
         const bool begins = std::holds_alternative<partition::Fetch>(step->step) ||
                             std::holds_alternative<partition::FetchPast>(step->step);
-        if (begins && (home.is_active() || owner.parts_.directory().find(keyspace)->is_active)) {
+        if (begins && (!home.rules().has_transactions ||
+                       !owner.parts_.directory().find(keyspace)->rules().has_transactions)) {
             return consistency::needs_primary("a transaction over several partitions");
         }
         return home;
@@ -225,7 +226,7 @@ struct Coordinator::Errand {
     // An active branch that has no copy yet says kNotFound. The nearest other one then serves,
     // unless an attempt may have taken effect. Returns whether there is one to ask.
     bool avoids_copying(const Route& where, model::SlotId slot, Errc refusal) {
-        if (refusal != Errc::kNotFound || !where.is_active() || where.is_closed ||
+        if (refusal != Errc::kNotFound || !where.rules().has_peers || where.is_closed ||
             came_with_branch || (request != nullptr && request->is_repeated)) {
             return false;
         }
@@ -293,7 +294,7 @@ struct Coordinator::Errand {
                           .group = where.group,
                           .span = span,
                           .asked = node,
-                          .choice = choice_for(consistency::need_of(*context), where.is_active())};
+                          .choice = choice_for(consistency::need_of(*context), where.mode)};
         if (context->level != level && context->level == model::Level::kEventual) {
             asked.choice = model::Choice::kDowngraded;
         } else if (asked.choice == model::Choice::kNearest && !is_nearby) {

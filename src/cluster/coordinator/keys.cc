@@ -222,7 +222,7 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 // one loses its hidden keys too, except its escrow counters.
 Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, time::Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
-    const bool is_primary = !CO_TRY(route(context.keyspace, from)).is_active();
+    const bool is_primary = CO_TRY(route(context.keyspace, from)).rules().has_home;
     consistency::make_strong(context);
     for (std::optional next = ScanPlace::at(from); next;) {
         model::Scan scan{.context = context,
@@ -258,7 +258,7 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
         co_return co_await remove_all(context, slots.from, last);
     };
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
-        if (CO_TRY(route(context.keyspace, slots.from)).is_active()) {
+        if (CO_TRY(route(context.keyspace, slots.from)).rules().merges) {
             if (context.passes_closed) {
                 co_return consistency::needs_primary("a fill that begins again");
             }

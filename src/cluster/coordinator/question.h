@@ -25,6 +25,7 @@
 #include "consistency/need.h"
 #include "model/event.h"
 #include "model/journal.h"
+#include "model/mode.h"
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
@@ -70,9 +71,9 @@ inline model::Explanation* explanation_of(const Asked& asked) {
 }
 
 // Says why the first attempt at a request goes where it does.
-inline model::Choice choice_for(const consistency::Need& need, bool is_active) {
+inline model::Choice choice_for(const consistency::Need& need, model::Mode mode) {
     using enum model::Choice;
-    return is_active                                        ? kActive
+    return rules_of(mode).has_peers                         ? kActive
            : need.who == consistency::Answerer::kHomeLeader ? kHomeLeader
            : need.needs_home()                              ? kHomeMajority
                                                             : kNearest;

@@ -44,8 +44,8 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     }
     const directory::Branch& home = *directory.find(*group);
     const std::uint64_t version = found->policy_version + home.mode_changes;
-    return home.is_active ? Route{*group, version, 0, is_closed, home.region}
-                          : Route{*group, version, home.epoch, is_closed};
+    return home.rules().has_peers ? Route{*group, version, 0, is_closed, home.mode, home.region}
+                                  : Route{*group, version, home.epoch, is_closed};
 }
 
 Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
@@ -54,7 +54,7 @@ Result<Coordinator::Route> Coordinator::route_write(const model::Context& contex
     if (home && home->is_closed && !context.passes_closed) {
         return closed_to_clients();
     }
-    if (home && home->is_active()) {
+    if (home && home->rules().has_peers) {
         home = route_active(context, slot, *home);
     }
     return home;
@@ -92,7 +92,7 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
     if (branch == nullptr) {
         return base::fail(Errc::kRetry, "the region has left the keyspace");
     }
-    return Route{group, first.policy_version, 0, first.is_closed, branch->region};
+    return Route{group, first.policy_version, 0, first.is_closed, first.mode, branch->region};
 }
 
 model::RegionId Coordinator::region_of(const model::Context& context) const {
@@ -113,7 +113,7 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
     if (route.is_closed && !context.passes_closed) {
         return closed_to_clients();
     }
-    if (route.is_active()) {
+    if (route.rules().has_peers) {
         return route_active(context, slot, route);
     }
     const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
@@ -177,9 +177,9 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
                           consistency::certify(request, reply, std::move(witness)));
     // The leader of an active branch knows only its own region's writes for certain.
     if (const directory::Branch* const branch = directory.find(group);
-        branch != nullptr && branch->is_active &&
+        branch != nullptr && branch->rules().strongest_level != model::Level::kStrong &&
         context.certificate->level == model::Level::kStrong) {
-        context.certificate->level = model::Level::kSession;
+        context.certificate->level = branch->rules().strongest_level;
         context.certificate->age_us = reply.age_us;
     }
     if (context.is_causal && context.certificate->level == model::Level::kSession) {

@@ -109,12 +109,15 @@ void Coordinator::add_snapshot(const model::Context& context, const model::Reply
 model::RegionStamps Coordinator::seen_elsewhere(const model::Context& context, const Route& where) {
     const consistency::Need need = consistency::need_of(context);
     const bool waits = context.session != nullptr && (need.keeps_session || need.needs_home());
-    return waits ? context.session->regions.without(where.active_in) : model::RegionStamps();
+    return waits ? context.session->regions.without(where.region) : model::RegionStamps();
 }
 
 // A causal read needs no snapshot there. It is a session's read, whose token also learns of causes.
 void Coordinator::prepare_for_active(model::Context& context, const Route& where) const {
     using enum model::Level;
+    if (!where.rules().has_peers) {
+        return;
+    }
     const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
     const model::Level usual = keyspace != nullptr ? keyspace->level : kSession;
     context.is_causal = context.is_causal || context.level == kCausal ||
@@ -130,8 +133,8 @@ void Coordinator::add_region(const model::Context& context, const Route& where, 
     if (context.session == nullptr) {
         return;
     }
-    if (where.is_active()) {
-        context.session->regions.raise(where.active_in, at);
+    if (where.rules().has_peers) {
+        context.session->regions.raise(where.region, at);
         if (context.is_causal && !MUTANT(active_forgets_causes)) {
             context.session->regions.join(vector);
         }
@@ -139,7 +142,7 @@ void Coordinator::add_region(const model::Context& context, const Route& where, 
         // A primary partition keeps no causes. While the mode changes, they may be in an active
         // one, and be any write of any region that is stamped earlier.
         const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
-        if (keyspace != nullptr && (keyspace->is_active || keyspace->has_active())) {
+        if (keyspace != nullptr && keyspace->strictest_rules().has_peers) {
             for (const model::RegionId region : keyspace->regions) {
                 context.session->regions.raise(region, at);
             }

@@ -260,7 +260,9 @@ private:
                        .protection = {.acknowledge = options_.branches == Branches::kStandby
                                                          ? directory::Acknowledge::kSemiSync
                                                          : directory::Acknowledge::kAsync},
-                       .is_active = options_.branches == Branches::kActive,
+                       .mode_setting = options_.branches == Branches::kActive
+                                           ? directory::ModeSetting(directory::Active{})
+                                           : directory::Primary{},
                        .pin = options_.pin},
             .created = {1},
             .placement = {Nodes{{1}}, Nodes{{2}}, Nodes{{3}}, Nodes{{1}}},
@@ -283,7 +285,7 @@ private:
                                     .epoch = branch.epoch,
                                     .slots = branch.slots,
                                     .own_space = model::space_of(group)};
-        if (branch.is_active) {
+        if (branch.rules().has_peers) {
             const base::GroupId peer = directory_.peers_of(group).front();
             state.origin = directory::origin_of(group, branch);
             state.peers = {directory::origin_of(peer, *directory_.find(peer))};

@@ -38,9 +38,9 @@ bool only_votes(const Contents& contents, RegionId region) {
 // still wait to become active has no writes of its own, but release 1.0 notes a drop for it too.
 void note_drop(const State& state, KeyspaceId id, Keyspace& keyspace, Drop drop) {
     const Cluster& cluster = state.cluster();
-    const auto is_active = [&state](GroupId home) { return state.find(home)->is_active; };
+    const auto has_peers = [&state](GroupId home) { return state.find(home)->rules().has_peers; };
     const bool may_have_written = cluster.feature_level >= model::kFeatureLevel2
-                                      ? std::ranges::any_of(state.branches_in(id), is_active)
+                                      ? std::ranges::any_of(state.branches_in(id), has_peers)
                                       : keyspace.has_active();
     if (!may_have_written || drop.kept_until == time::kHlcMax) {
         return;
@@ -80,7 +80,7 @@ std::uint64_t State::replicas_wanted(const Branch& branch) const {
 std::vector<GroupId> State::sources_of(const Branch& branch) const {
     const auto group = branch_of(branch.keyspace, branch.slots.from, branch.region);
     std::vector<GroupId> sources =
-        group && branch.is_active ? peers_of(*group) : std::vector{branch.follows};
+        group && branch.rules().has_peers ? peers_of(*group) : std::vector{branch.follows};
     std::erase_if(sources, [this](GroupId one) {
         const Branch* const source = find(one);
         return source == nullptr || source->deposed != Deposed::kNo || has_lost_majority(*source);
@@ -97,8 +97,9 @@ std::vector<GroupId> State::peers_of(GroupId group) const {
     const Keyspace& keyspace = contents_.keyspaces.at(branch.keyspace);
     std::vector<GroupId> peers;
     for (const RegionId region : keyspace.regions) {
-        const auto peer =
-            branch.is_active ? branch_of(branch.keyspace, branch.slots.from, region) : std::nullopt;
+        const auto peer = branch.rules().has_peers
+                              ? branch_of(branch.keyspace, branch.slots.from, region)
+                              : std::nullopt;
         if (peer && peer != group) {
             peers.push_back(*peer);
         }
@@ -127,11 +128,16 @@ base::Result<void> State::name_first_peers(KeyspaceId keyspace, RegionId region)
         return fail(Errc::kRetry, "the keyspace is still being created");
     }
     for (const GroupId first : firsts) {
-        if (find(first)->is_active && !find(first)->is_home()) {
+        if (find(first)->rules().has_peers && !find(first)->is_home()) {
             begin_epoch(find(first)->follows, first);
         }
     }
     return {};
+}
+
+bool State::was_dropped(KeyspaceId keyspace, const model::Origin& origin) const {
+    return find(keyspace) != nullptr && origin.is_active() && find(group_of(origin)) == nullptr &&
+           may_be_dropped(*find(keyspace), origin);
 }
 
 bool State::is_paused(const Branch& branch) const {
@@ -151,9 +157,8 @@ base::Result<RegionId> State::add_region(const std::string& name) {
 }
 
 bool State::has_home_in(KeyspaceId keyspace, RegionId region) const {
-    return std::ranges::any_of(branches_in(keyspace, region), [this](GroupId group) {
-        return find(group)->is_home() && !find(group)->is_active;
-    });
+    return std::ranges::any_of(branches_in(keyspace, region),
+                               [this](GroupId group) { return find(group)->is_sole_home(); });
 }
 
 base::Result<Answer> State::run(const AddRegion& command) {
@@ -270,7 +275,7 @@ base::Result<Answer> State::run(const SetRegions& command) {
     }
     TRY(check_regions(command, keyspace));
     const auto stands_elsewhere = [&](GroupId home) {
-        return find(home)->is_active && find(home)->region != command.regions.front();
+        return find(home)->rules().has_peers && find(home)->region != command.regions.front();
     };
     if (std::ranges::any_of(branches_in(command.keyspace), stands_elsewhere)) {
         TRY(name_first_peers(command.keyspace, command.regions.front()));
@@ -321,7 +326,7 @@ GroupId State::open_branch(GroupId home, RegionId region, const std::vector<Node
                        .epoch = like.epoch,
                        .region = region,
                        .follows = home,
-                       .is_active = like.is_active,
+                       .mode = like.mode,
                        .mode_changes = like.mode_changes},
                       nodes);
 }

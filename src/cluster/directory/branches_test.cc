@@ -47,6 +47,44 @@ TEST(DirectoryBranches, FollowTheHomeInEachRegion) {
     }
 }
 
+TEST(DirectoryBranches, KeepTheirOwnModeWhileThatOfTheKeyspaceChanges) {
+    State state = two_regions();
+    done(state, SetRegions{kDefault, 1, {kHome, kAway}});
+    done(state, OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}});
+    const std::vector<GroupId> homes = state.branches_in(kDefault);
+    const std::vector<GroupId> away = state.branches_in(kDefault, kAway);
+    const auto keyspace = [&state] { return *state.find(kDefault); };
+    const auto ask_for = [&](const ModeSetting& setting) {
+        Policy policy{.level = model::Level::kSession};
+        policy.set_mode(setting);
+        done(state, SetPolicy{kDefault, keyspace().policy_version, policy});
+    };
+    const auto change = [&](std::size_t i) {
+        const std::uint64_t epoch = state.find(homes[i])->epoch;
+        done(state, SealPartition{homes[i], epoch});
+        done(state, ChangeMode{homes[i], epoch, {away[i]}, {}, {}});
+    };
+    const auto has_home = [&](std::size_t i) {
+        EXPECT_EQ(state.find(homes[i])->is_sole_home(), state.find(away[i])->is_follower());
+        return state.find(homes[i])->is_sole_home();
+    };
+    EXPECT_FALSE(keyspace().may_have_conflicts());
+
+    ask_for(Active{});
+    EXPECT_TRUE(has_home(0) && has_home(1));
+    EXPECT_FALSE(keyspace().strictest_rules().has_transactions);
+    change(0);
+    EXPECT_TRUE(!has_home(0) && has_home(1));
+
+    ask_for(Primary{});
+    EXPECT_TRUE(!has_home(0) && has_home(1));
+    EXPECT_FALSE(keyspace().strictest_rules().has_transactions);
+    change(0);
+    EXPECT_TRUE(has_home(0) && has_home(1));
+    EXPECT_TRUE(keyspace().strictest_rules().has_transactions);
+    EXPECT_TRUE(keyspace().may_have_conflicts());
+}
+
 TEST(DirectoryBranches, AreRefusedWhereTheyCannotBe) {
     State state = two_regions();
     refused(state, OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}, kInvalid,

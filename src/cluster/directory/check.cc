@@ -121,7 +121,7 @@ private:
             require(keyspace.policy_version >= 1, name + " has no policy");
             const auto lacks_mode = [&](const auto& at) {
                 return at.second.keyspace == id && at.second.is_home() &&
-                       at.second.is_active != keyspace.is_active;
+                       at.second.mode != keyspace.branch_mode();
             };
             require(keyspace.state != KeyspaceState::kActive ||
                         std::cmp_equal(std::ranges::count_if(contents_.branches, lacks_mode),
@@ -131,7 +131,7 @@ private:
                 require(contents_.cluster.regions.contains(region),
                         name + " is in a region that there is not");
             }
-            for (const RegionId region : keyspace.span) {
+            for (const RegionId region : keyspace.span()) {
                 require(contents_.cluster.regions.contains(region),
                         name + " spans a region that there is not");
             }
@@ -302,13 +302,13 @@ private:
         require(branch.is_home() || (standbys == Standbys{} && branch.deposed == Deposed::kNo),
                 name + " has standbys or is deposed, but is no home");
         const auto followed = contents_.branches.find(branch.follows);
-        require(branch.is_home() || keyspace.state == KeyspaceState::kDropping ||
-                    (followed != contents_.branches.end() &&
-                     followed->second.keyspace == branch.keyspace &&
-                     followed->second.slots == branch.slots &&
-                     followed->second.is_active == branch.is_active &&
-                     followed->second.region != branch.region),
-                name + " follows what is no branch of the same partition");
+        require(
+            branch.is_home() || keyspace.state == KeyspaceState::kDropping ||
+                (followed != contents_.branches.end() &&
+                 followed->second.keyspace == branch.keyspace &&
+                 followed->second.slots == branch.slots && followed->second.mode == branch.mode &&
+                 followed->second.region != branch.region),
+            name + " follows what is no branch of the same partition");
     }
 
     const Contents& contents_;

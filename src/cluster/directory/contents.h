@@ -212,16 +212,25 @@ struct Keyspace : Policy {
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
 
+    // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {
-        return is_active ? changing < partitions : changing > 0;
+        return mode() == Mode::kActive ? changing < partitions : changing > 0;
     }
     [[nodiscard]] bool has_primary() const {
-        return is_active ? changing > 0 : changing < partitions;
+        return mode() == Mode::kActive ? changing > 0 : changing < partitions;
     }
+    // Returns the mode to ask about what needs all partitions. It is active from the moment that
+    // the policy is, until the last partition has become primary.
+    [[nodiscard]] Mode strictest_mode() const { return changing > 0 ? Mode::kActive : mode(); }
+    [[nodiscard]] const model::ModeRules& strictest_rules() const {
+        return rules_of(strictest_mode());
+    }
+    // Whether its partitions may have cells of several origins, and a log of conflicts.
+    [[nodiscard]] bool may_have_conflicts() const { return rules().merges || was_active; }
 
     // Returns the regions that hold its data, in any mode.
     [[nodiscard]] const std::vector<RegionId>& places() const {
-        return regions.empty() ? span : regions;
+        return regions.empty() ? span() : regions;
     }
 
     Policy& policy() { return *this; }
@@ -269,8 +278,10 @@ struct Branch {
     ReplicaId preferred_leader;      // A hint. kNobody: no preference.
     RegionId region;                 // The region for all its replicas; 0: several.
     GroupId follows;                 // The home that it follows; 0: it is the home.
-    bool is_active = false;          // The mode of its partition; the same in all branches.
-    std::uint64_t mode_changes = 0;  // Likewise.
+    // The mode of its partition; the same in all branches. It is never global: such a partition is
+    // a primary one whose voters have spread (global.h).
+    Mode mode = Mode::kPrimary;
+    std::uint64_t mode_changes = 0;  // The same in all branches, too.
     bool is_sealed = false;          // It must not write in this epoch: the mode is changing.
     // Only a home has these, but a change of mode gives all branches `after` and `inherits`.
     time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
@@ -280,7 +291,12 @@ struct Branch {
     Standbys standbys;
     Deposed deposed = Deposed::kNo;
 
+    [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode); }
+    // Among peers, the "home" only stands for its partition, and the others do not follow it.
     [[nodiscard]] bool is_home() const { return follows == GroupId{}; }
+    // Whether it takes all writes of its partition, or gets them all from the branch that does.
+    [[nodiscard]] bool is_sole_home() const { return is_home() && rules().has_home; }
+    [[nodiscard]] bool is_follower() const { return !is_home() && rules().has_home; }
     bool operator==(const Branch&) const = default;
 };
 

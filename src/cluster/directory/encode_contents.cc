@@ -102,7 +102,9 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f(partition.region, partition.follows, partition.after.word, partition.cut.word);
     f(partition.inherits.word, partition.standbys);
     f.choice(partition.deposed, Deposed::kNo, Deposed::kAtAnyCost);
-    f.bits(partition.is_active, partition.is_sealed);
+    bool active = partition.mode == Mode::kActive;
+    f.bits(active, partition.is_sealed);
+    f.derive(partition.mode, active ? Mode::kActive : Mode::kPrimary);
     f(partition.mode_changes);
 }
 

@@ -175,13 +175,33 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     branch.inherits = {10};
     branch.standbys = {7, {GroupId{8}}, {GroupId{9}}};
     branch.deposed = Deposed::kAtAnyCost;
-    branch.is_active = branch.is_sealed = true;
+    branch.mode = Mode::kActive;
+    branch.is_sealed = true;
     branch.mode_changes = 11;
     const std::string bytes = base::hex(contents.encode());
     EXPECT_TRUE(
         bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"
                        "010d000000000000000e"));
     EXPECT_TRUE(bytes.ends_with("030405060a070108010902030b000000"));
+}
+
+TEST(DirectoryBytes, OfModes) {
+    const std::pair<ModeSetting, std::string_view> cases[] = {
+        {Primary{}, "0001"},
+        {Active{}, "800401"},
+        {Global{{RegionId{3}, RegionId{1}, RegionId{2}}}, "8080040303010201"},
+        {Primary{Mode::kActive}, "8080080101"},
+        {Primary{Mode::kGlobal}, "8080080201"}};
+    for (const auto& [setting, hex] : cases) {
+        const Policy policy{.mode_setting = setting};
+        EXPECT_EQ(base::hex(base::to_bytes(policy)), hex);
+        EXPECT_EQ(base::from_bytes<Policy>(base::to_bytes(policy)).value(), policy) << hex;
+    }
+    // Active with a span, active with a goal, and a span with a goal.
+    for (const std::string_view two_modes :
+         {"\x80\x84\x04\1\1\1", "\x80\x84\x08\2\1", "\x80\x80\x0c\1\1\1\1"}) {
+        EXPECT_TRUE(base::from_bytes<Policy>(two_modes).error().detail.contains("two modes"));
+    }
 }
 
 TEST(DirectoryBytes, OfDrops) {

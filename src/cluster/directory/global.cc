@@ -45,7 +45,7 @@ std::map<RegionId, std::size_t> seats_of(const State& state, const Policy& polic
     std::map<RegionId, std::size_t> best;
     std::size_t all = 0;
     for (std::size_t round = 0; round < kReplicationFactorMax; ++round) {
-        for (const RegionId region : policy.span) {
+        for (const RegionId region : policy.span()) {
             if (takers[region] > round && (round == 0 || all < policy.replication_factor)) {
                 ++seats[region];
                 ++all;
@@ -106,15 +106,14 @@ std::size_t partitions_in_this_step(const State& state, KeyspaceId id) {
 }  // namespace
 
 Policy at_its_goal(Policy policy, const std::vector<RegionId>& regions) {
-    policy.is_active = std::exchange(policy.goal, ModeGoal::kNone) == ModeGoal::kActive;
-    policy.span = policy.is_active ? std::vector<RegionId>() : regions;
-    policy.protection.acknowledge = policy.is_active ? Acknowledge::kAsync : Acknowledge::kSync;
+    policy.set_mode(policy.wanted_mode() == Mode::kGlobal ? ModeSetting(Global{regions})
+                                                          : Active{});
     return policy;
 }
 
 std::optional<SetPolicy> step_to_goal(const State& state, KeyspaceId id) {
     const Keyspace& keyspace = *state.find(id);
-    if (keyspace.goal == ModeGoal::kNone || !keyspace.paused.empty() ||
+    if (!keyspace.has_goal() || !keyspace.paused.empty() ||
         partitions_in_this_step(state, id) > 0) {
         return std::nullopt;
     }
@@ -123,24 +122,24 @@ std::optional<SetPolicy> step_to_goal(const State& state, KeyspaceId id) {
 
 std::size_t changing_partitions(const State& state, KeyspaceId id) {
     return std::max<std::size_t>(partitions_in_this_step(state, id),
-                                 state.find(id)->goal == ModeGoal::kNone ? 0 : 1);
+                                 state.find(id)->has_goal() ? 1 : 0);
 }
 
 // ---- Commands
 
 base::Result<void> State::check_span(const Policy& policy) const {
-    if (policy.span.size() < kSpanMin || policy.span.size() > kReplicationFactorMax) {
+    if (policy.span().size() < kSpanMin || policy.span().size() > kReplicationFactorMax) {
         return fail(Errc::kInvalid,
                     fmt::format("a global keyspace needs {} to {} regions, so that a majority "
                                 "outlives any one, and it would have {}; name them in 'regions', "
                                 "or use mode=primary",
                                 kSpanMin, kReplicationFactorMax,
-                                std::max<std::size_t>(1, policy.span.size())));
+                                std::max<std::size_t>(1, policy.span().size())));
     }
-    TRY(check_regions(policy.span));
+    TRY(check_regions(policy.span()));
     const auto seats = seats_of(*this, policy);
     const auto has_nodes = [&seats](RegionId region) { return seats.contains(region); };
-    if (!std::ranges::all_of(policy.span, has_nodes)) {
+    if (!std::ranges::all_of(policy.span(), has_nodes)) {
         return fail(Errc::kInvalid,
                     "a global keyspace needs an active node in each of its regions; add one where "
                     "`distkv region status` shows none, or name other regions");
@@ -149,20 +148,20 @@ base::Result<void> State::check_span(const Policy& policy) const {
 }
 
 base::Result<void> State::check_new_span(const Keyspace& keyspace, const Policy& policy) const {
-    if (keyspace.is_active || keyspace.has_active() || policy.is_active) {
+    if (keyspace.strictest_mode() == Mode::kActive || policy.mode() == Mode::kActive) {
         return fail(Errc::kInvalid,
                     "a keyspace changes between active and global by way of mode=primary; set that "
                     "first, and let it finish");
     }
     if (!policy.is_global()) {
-        const std::size_t more = keyspace.span.size() - 1;
+        const std::size_t more = keyspace.span().size() - 1;
         return check_room(keyspace.regions.empty() ? more * keyspace.partitions : 0);
     }
     TRY(check_span(policy));
     if (keyspace.is_global() && !keyspace.regions.empty()) {
         return fail(Errc::kInvalid, "the keyspace is becoming global: wait, or set mode=primary");
     }
-    if (!keyspace.is_global() && policy.span != keyspace.regions) {
+    if (!keyspace.is_global() && policy.span() != keyspace.regions) {
         return fail(Errc::kInvalid, "a keyspace becomes global in the regions that it has");
     }
     return keyspace.is_global() ? base::Result<void>() : check_new_mode(keyspace);
@@ -214,7 +213,7 @@ base::Result<void> State::check_place(const PlaceAll& command, const Branch& bra
     }
     const bool spans = must_span(*this, branch);
     const std::vector<RegionId> regions =
-        spans ? find(branch.keyspace)->span : std::vector{branch.region};
+        spans ? find(branch.keyspace)->span() : std::vector{branch.region};
     TRY(check_placement({command.nodes}, kReplicationFactorMax, {}));
     std::size_t replicas = branch.replicas.size();
     for (const NodeId node : command.nodes) {
@@ -236,7 +235,7 @@ base::Result<void> State::check_place(const PlaceAll& command, const Branch& bra
 // An active home has changed its mode while all its branches had its writes.
 bool State::needs_outliers(GroupId group) const {
     const Branch& branch = contents_.branches.at(group);
-    return branch.is_home() && !branch.is_active && branch.standbys.confirmed.empty() &&
+    return branch.is_sole_home() && branch.standbys.confirmed.empty() &&
            find(branch.keyspace)->regions.size() > 1 && !MUTANT(directory_gathers_early);
 }
 

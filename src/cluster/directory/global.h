@@ -1,5 +1,5 @@
 // A global keyspace has one group for each partition, whose voters *span* three or more regions
-// (decision 50). It has no branches, so Keyspace::regions is empty, and Policy::span names them.
+// (decision 50). It has no branches, so Keyspace::regions is empty, and Global::span names them.
 //
 // A change of mode passes through a state that has both protections:
 //

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -28,27 +29,36 @@ base::Result<void> check_factor(std::uint64_t factor) {
     return {};
 }
 
-// These settings need one order of all writes.
-base::Result<void> check_active(const Policy& policy) {
-    if (!policy.is_active && !policy.merge.empty()) {
+// Refuses the settings that the policy's mode does not have.
+base::Result<void> check_mode(const Policy& policy) {
+    if (policy.is_global() &&
+        (policy.versions_behind > 0 ||
+         policy.protection != Protection{.acknowledge = Acknowledge::kSync})) {
+        return fail(Errc::kInvalid,
+                    "a global keyspace has no standby, failover, failback, orphans or "
+                    "versions_behind, and is always sync; give that up, or use mode=primary");
+    }
+    const model::ModeRules& rules = policy.rules();
+    if (!rules.merges && !policy.merge.empty()) {
         return fail(Errc::kInvalid,
                     "only an active keyspace merges; set merge=last-writer before mode=primary");
     }
-    const std::pair<bool, const char*> refused[] = {
-        {policy.level != model::Level::kSession && policy.level != model::Level::kEventual &&
+    const std::tuple<bool, bool, const char*> settings[] = {
+        {rules.has_one_order,
+         policy.level != model::Level::kSession && policy.level != model::Level::kEventual &&
              policy.level != model::Level::kCausal,
          "level but causal, session or eventual"},
-        {policy.history_ms > 0, "history"},
-        {policy.is_audited, "audit"},
-        {policy.journal_ms > 0, "journal"},
-        {policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
+        {rules.has_past, policy.history_ms > 0, "history"},
+        {rules.has_journal, policy.is_audited, "audit"},
+        {rules.has_journal, policy.journal_ms > 0, "journal"},
+        {rules.has_home, policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
          "standby, failover or orphans, and is always async"},
-        {policy.limit.eviction != model::Eviction::kNone, "eviction"},
-        {policy.is_atomic, "atomic=keyspace"},
-        {policy.commit_wait, "commit_wait"},
-        {policy.versions_behind > 0, "versions_behind"}};
-    for (const auto& [is_set, what] : refused) {
-        if (policy.is_active && is_set) {
+        {rules.has_one_order, policy.limit.eviction != model::Eviction::kNone, "eviction"},
+        {rules.has_transactions, policy.is_atomic, "atomic=keyspace"},
+        {rules.has_one_order, policy.commit_wait, "commit_wait"},
+        {rules.has_home, policy.versions_behind > 0, "versions_behind"}};
+    for (const auto& [is_allowed, is_set, what] : settings) {
+        if (is_set && !is_allowed) {
             return fail(
                 Errc::kInvalid,
                 fmt::format("an active keyspace has no {}; give that up, or use mode=primary",
@@ -58,25 +68,14 @@ base::Result<void> check_active(const Policy& policy) {
     return {};
 }
 
-// These settings are about branches.
-base::Result<void> check_global(const Policy& policy) {
-    if (policy.is_global() &&
-        (policy.is_active || policy.versions_behind > 0 ||
-         policy.protection != Protection{.acknowledge = Acknowledge::kSync})) {
-        return fail(Errc::kInvalid,
-                    "a global keyspace has no standby, failover, failback, orphans or "
-                    "versions_behind, and is always sync; give that up, or use mode=primary");
-    }
-    return {};
-}
-
 base::Result<void> check_journal_users(const Policy& policy) {
     if (policy.is_audited && policy.journal_ms == 0) {
         return fail(Errc::kInvalid, "the audit needs a journal; set journal=30d, or audit=off");
     }
-    if (!policy.view.empty() && (policy.access == model::Access::kReadWrite || policy.is_active ||
-                                 policy.limit.eviction != model::Eviction::kNone ||
-                                 policy.protection.orphans != OrphanRule::kReview)) {
+    if (!policy.view.empty() &&
+        (policy.access == model::Access::kReadWrite || !policy.rules().has_one_order ||
+         policy.limit.eviction != model::Eviction::kNone ||
+         policy.protection.orphans != OrphanRule::kReview)) {
         return fail(Errc::kInvalid,
                     "only its source writes to a view, so it cannot have access=readwrite, "
                     "mode=active, eviction or a rule for orphans");
@@ -109,17 +108,13 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 // What must hold of a policy in these regions, now and at its goal.
 base::Result<void> State::check_policy(const Policy& policy, const std::vector<RegionId>& places,
                                        std::uint64_t partitions) const {
-    TRY(check_global(policy));
-    TRY(check_active(policy));
+    TRY(check_mode(policy));
     TRY(check_journal_users(policy));
     TRY(check_pin(policy.pin, places));
     TRY(check_standby(policy.protection, places));
     TRY(check_homes(policy, places, partitions));
-    if (policy.goal == ModeGoal::kNone) {
+    if (!policy.has_goal()) {
         return {};
-    }
-    if (policy.is_active || policy.is_global()) {
-        return fail(Errc::kInvalid, "only a primary keyspace is on its way to another mode");
     }
     const Policy last = at_its_goal(policy, places);
     TRY(last.is_global() ? check_span(last) : base::Result<void>());
@@ -144,7 +139,7 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
         return fail(Errc::kInvalid,
                     fmt::format("a cluster has at most {} views, indexes and rebuilds", kViewsMax));
     }
-    if (command.policy.is_active && command.regions.empty()) {
+    if (command.policy.rules().has_peers && command.regions.empty()) {
         return fail(Errc::kInvalid, "an active keyspace needs regions; name them in 'regions'");
     }
     if (!is_name(command.name)) {
@@ -161,7 +156,7 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
     }
     Policy policy = command.policy;
     policy.pin = pin_for(policy);
-    TRY(check_policy(policy, policy.is_global() ? policy.span : command.regions, partitions));
+    TRY(check_policy(policy, policy.is_global() ? policy.span() : command.regions, partitions));
     TRY(check_room(partitions * std::max<std::size_t>(1, command.regions.size())));
     if (cluster().next_keyspace.value > model::kKeyspaceIdMax) {
         return fail(Errc::kInvalid, "the cluster has run out of keyspace ids");
@@ -262,7 +257,7 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
         const GroupId group = add_branch({.keyspace = id,
                                           .slots = model::slots_of({i}, partitions),
                                           .region = home,
-                                          .is_active = command.policy.is_active},
+                                          .mode = command.policy.branch_mode()},
                                          command.placement[i]);
         if (Branch& branch = contents_.branches.at(group); command.policy.is_global()) {
             branch.preferred_leader = branch.initial.front();
@@ -328,10 +323,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
-    if (policy.span != keyspace.span) {
+    if (policy.span() != keyspace.span()) {
         TRY(check_new_span(keyspace, policy));
     }
-    TRY(check_policy(policy, policy.is_global() ? policy.span : keyspace.places(),
+    TRY(check_policy(policy, policy.is_global() ? policy.span() : keyspace.places(),
                      keyspace.partitions));
     TRY(check_family(keyspace, policy));
     const Pin pin_before = keyspace.pin;
@@ -341,7 +336,7 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     if (policy.view != keyspace.view) {
         return fail(Errc::kInvalid, "the definition of a view changes only by a rebuild");
     }
-    const bool changes_mode = policy.is_active != keyspace.is_active;
+    const bool changes_mode = policy.branch_mode() != keyspace.branch_mode();
     if (changes_mode) {
         TRY(check_new_mode(keyspace));
     }
@@ -360,10 +355,10 @@ base::Result<Answer> State::run(const SetPolicy& command) {
     }
     if (changes_mode) {
         keyspace.changing = keyspace.partitions - keyspace.changing;
-        keyspace.was_active = keyspace.was_active || keyspace.is_active;
+        keyspace.was_active = keyspace.may_have_conflicts();
     }
     if (keyspace.is_global() && !policy.is_global() && keyspace.regions.empty()) {
-        give_regions(command.keyspace, keyspace.span);
+        give_regions(command.keyspace, keyspace.span());
     }
     keyspace.spreads = keyspace.spreads && !policy.is_global();
     keyspace.policy() = policy;

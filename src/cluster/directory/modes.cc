@@ -35,7 +35,7 @@ base::Result<void> State::check_new_mode(const Keyspace& keyspace) {
 
 base::Result<Branch*> State::changing_home(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(home_at(group, epoch));
-    if (home->is_active == find(home->keyspace)->is_active || home->deposed != Deposed::kNo) {
+    if (home->mode == find(home->keyspace)->branch_mode() || home->deposed != Deposed::kNo) {
         return fail(Errc::kInvalid,
                     fmt::format("partition {} has its keyspace's mode, or is deposed", group));
     }
@@ -66,11 +66,11 @@ base::Result<Answer> State::run(const ChangeMode& command) {
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
     for (const GroupId group : all) {
         Branch& one = contents_.branches.at(group);
-        one.is_active = keyspace.is_active;
+        one.mode = keyspace.branch_mode();
         ++one.mode_changes;
         one.after = command.after;
         // Active branches stamp their merges apart, so only the home has had that stamp.
-        one.inherits = one.is_active || one.is_home() ? command.inherits : time::Hlc{};
+        one.inherits = one.is_follower() ? time::Hlc{} : command.inherits;
         one.cut = {};
         one.standbys = {};
         index(group, one);

@@ -3,7 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/fields.h"
@@ -13,6 +14,7 @@
 #include "model/access.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
+#include "model/mode.h"
 #include "model/prefixes.h"
 
 namespace distkv::directory {
@@ -21,6 +23,28 @@ namespace distkv::directory {
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
 inline constexpr std::size_t kViewBytesMax = std::size_t{64} << 10;
+
+using model::Mode;
+
+struct Primary {
+    // A keyspace changes between active and global by way of primary. This is the mode that
+    // follows.
+    Mode goal = Mode::kPrimary;
+    bool operator==(const Primary&) const = default;
+};
+
+struct Active {
+    bool operator==(const Active&) const = default;
+};
+
+struct Global {
+    // The voters span these regions (global.h). The leaders are in the first.
+    std::vector<model::RegionId> span = {};
+    bool operator==(const Global&) const = default;
+};
+
+// The mode that a policy asks for, with the settings that only it has. In the order of Mode.
+using ModeSetting = std::variant<Primary, Active, Global>;
 
 struct Policy {
     std::uint64_t replication_factor = 1;
@@ -34,8 +58,7 @@ struct Policy {
     bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
-    bool is_active =
-        false;  // Every region writes. Branch::is_active says where that is so already.
+    ModeSetting mode_setting = {};      // Branch::mode says which partitions have it already.
     // For its strings. Empty: the last writer wins. Else "siblings", or "lua:" and the code.
     base::Bytes merge = {};
     base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.
@@ -43,10 +66,6 @@ struct Policy {
     model::Access access = model::Access::kReadWrite;
     bool is_audited = false;  // Nodes sign the journal.
     base::Bytes view = {};    // If not empty, what fills the keyspace (views.h). It never changes.
-    // If not empty, the keyspace is global, and its voters span these regions (global.h). The
-    // leaders are in the first.
-    std::vector<model::RegionId> span = {};
-    ModeGoal goal = ModeGoal::kNone;  // Invariant: if there is one, the mode here is primary.
     Pin pin = {};
     // If not 0, this view or list of orphans has data of that keyspace, and so has its pin.
     model::KeyspaceId source = {};
@@ -56,12 +75,28 @@ struct Policy {
     model::KeyspaceId parent = {};
     base::Bytes prefix = {};
 
-    [[nodiscard]] bool is_global() const { return !span.empty(); }
-    // Returns the mode that the user wants.
-    [[nodiscard]] std::string_view mode() const {
-        return is_active || goal == ModeGoal::kActive     ? "active"
-               : is_global() || goal == ModeGoal::kGlobal ? "global"
-                                                          : "primary";
+    [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
+    [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode()); }
+    [[nodiscard]] bool is_global() const { return mode() == Mode::kGlobal; }
+    // Returns the mode that the user wants. It differs from mode() on the way through primary.
+    [[nodiscard]] Mode wanted_mode() const {
+        const auto* const primary = std::get_if<Primary>(&mode_setting);
+        return primary != nullptr ? primary->goal : mode();
+    }
+    [[nodiscard]] bool has_goal() const { return wanted_mode() != mode(); }
+    // Returns what Branch::mode is to be.
+    [[nodiscard]] Mode branch_mode() const { return is_global() ? Mode::kPrimary : mode(); }
+    // Returns no regions unless it is global.
+    [[nodiscard]] const std::vector<model::RegionId>& span() const {
+        static constexpr std::vector<model::RegionId> kNowhere;
+        return is_global() ? std::get<Global>(mode_setting).span : kNowhere;
+    }
+    // Also chooses what an answer waits for, since each mode has its own default.
+    void set_mode(ModeSetting setting) {
+        mode_setting = std::move(setting);
+        protection.acknowledge = rules().has_standbys ? Acknowledge::kSemiSync
+                                 : is_global()        ? Acknowledge::kSync
+                                                      : Acknowledge::kAsync;
     }
     // No cut covers homes in several regions, so a failover with loss would tear transactions.
     [[nodiscard]] bool needs_standby() const {
@@ -81,7 +116,11 @@ void fields(auto& f, base::Like<Protection> auto& protection) {
 
 // A part that is zero takes no bytes, so a new one at the end changes no existing encoding.
 void fields(auto& f, base::Like<Policy> auto& policy) {
-    f.sparse([&policy](auto part) {
+    // The mode is stored in three parts, of which at most one is set.
+    bool active = policy.mode() == Mode::kActive;
+    std::vector<model::RegionId> span = policy.span();
+    Mode goal = policy.has_goal() ? policy.wanted_mode() : Mode::kPrimary;
+    f.sparse([&](auto part) {
         part(policy.history_ms);
         part(policy.level, [](auto& io, auto& level) {
             io.choice(level, model::Level::kStrong, model::kLastLevel);
@@ -98,7 +137,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
             io.choice(choice, model::OnPartition::kConsistent, model::OnPartition::kAvailable);
         });
         part(policy.versions_behind);
-        part(policy.is_active);
+        part(active);
         part(policy.merge, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
         part(policy.compensation, base::BytesUpTo{base::limits::kMergeCodeBytesMax});
         part(policy.journal_ms);
@@ -107,10 +146,8 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         });
         part(policy.is_audited);
         part(policy.view, base::BytesUpTo{kViewBytesMax});
-        part(policy.span,
-             [](auto& io, auto& span) { io.list(span, model::kRegionIdMax, "region"); });
-        part(policy.goal,
-             [](auto& io, auto& goal) { io.choice(goal, ModeGoal::kNone, ModeGoal::kGlobal); });
+        part(span, [](auto& io, auto& all) { io.list(all, model::kRegionIdMax, "region"); });
+        part(goal, [](auto& io, auto& mode) { io.choice(mode, Mode::kPrimary, Mode::kGlobal); });
         part(policy.pin);
         part(policy.source);
         part(policy.tags, [](auto& io, auto& tags) {
@@ -120,6 +157,11 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
         part(policy.parent);
         part(policy.prefix, base::BytesUpTo{model::kPrefixBytesMax});
     });
+    f.check(int{active} + int{!span.empty()} + int{goal != Mode::kPrimary} <= 1,
+            "a policy has two modes");
+    f.derive(policy.mode_setting, active         ? ModeSetting(Active{})
+                                  : span.empty() ? ModeSetting(Primary{goal})
+                                                 : Global{span});
     f(policy.replication_factor);
 }
 

@@ -122,7 +122,7 @@ void State::index(GroupId group, const Branch& branch) {
     };
     if (branch.is_home()) {
         put(by_slot_[branch.keyspace]);
-    } else if (!branch.is_active) {
+    } else if (branch.is_follower()) {
         followers_[branch.follows].insert(group);
     }
     if (branch.region != RegionId{}) {

@@ -98,6 +98,10 @@ public:
     // of its policy, so no request is routed for one mode and served in the other.
     [[nodiscard]] std::uint64_t policy_version_of(const Branch& branch) const;
 
+    // Whether that origin was a branch that has been dropped with writes of its own. A region that
+    // leaves a primary keyspace loses its groups too, but that is no drop.
+    [[nodiscard]] bool was_dropped(KeyspaceId keyspace, const model::Origin& origin) const;
+
     // Whether streaming to this branch is paused.
     [[nodiscard]] bool is_paused(const Branch& branch) const;
 

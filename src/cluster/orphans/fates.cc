@@ -61,8 +61,7 @@ Task<Result<base::Bytes>> answer_kept(partition::LocalReplicas& replicas, base::
     const partition::ActiveLead& lead = CO_TRY(replicas.lead_now(home))->active;
     const partition::Record& record = replicas.store().find(home)->now();
     if (record.state.policy_version < policy_version || !record.state.is_home() ||
-        (record.state.is_active() &&
-         (record.peering.is_busy() || !lead.news.is_fenced(record.state)))) {
+        record.peering.is_busy() || !lead.news.is_fenced(record.state)) {
         co_return base::fail(Errc::kRetry,
                              "the remaining regions have not all heard of the drop yet");
     }

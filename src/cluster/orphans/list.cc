@@ -78,9 +78,7 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, 
     if (const auto own = state.keyspace_named(wanted.name)) {
         co_return List(parts, keyspace, *own, is_strong);
     }
-    if (wanted.regions.empty()) {
-        wanted.regions = wanted.span;
-    }
+    wanted.regions = state.find(keyspace)->places();
     // A global partition has no region, and its first one may be dead. This node's is not.
     const model::RegionId first =
         home->region != model::RegionId{} ? home->region : state.find(parts.world.node())->region;

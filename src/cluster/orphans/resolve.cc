@@ -212,7 +212,7 @@ private:
     [[nodiscard]] base::GroupId branch_to_repair(model::SlotId slot) const {
         const directory::State& state = parts_.directory.state();
         const auto first = state.branch_of(list_.keyspace(), slot);
-        return first && state.find(*first)->is_active ? *first : base::GroupId{};
+        return first && state.find(*first)->rules().has_peers ? *first : base::GroupId{};
     }
 
     // Decides on the last `count` orphans. Their writes rest on the earlier ones, so they stay open

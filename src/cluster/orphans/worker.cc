@@ -61,8 +61,7 @@ bool cannot_list_orphans(const Parts& parts, GroupId group) {
         return !here->core.is_guarded();
     }
     const partition::GroupState& state = parts.store.find(group)->now().state;
-    return must_be_replaced(parts, group) && state.is_decided() && !state.has_branches &&
-           !state.is_global && !state.is_active();
+    return must_be_replaced(parts, group) && state.is_decided() && !state.reaches_other_regions();
 }
 
 // One attempt to list the orphans of a branch, or of a voter that has diverged.

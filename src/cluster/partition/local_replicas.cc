@@ -72,7 +72,7 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         // asks the directory for each answer anyway, and an active branch must serve without it.
         const GroupState& state = here.machine.now().state;
         if (core.decides_alone() && state.is_decided() && state.is_home() && !state.has_branches &&
-            !state.is_active() && !options_.confirms_only_voter(here.group)) {
+            !state.rules().serves_cut_off && !options_.confirms_only_voter(here.group)) {
             leading_.erase(id);
             return base::fail(Errc::kRetry,
                               "the directory has not confirmed yet that this node still has the "
@@ -84,7 +84,7 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     leading.writes.note_applied(applied);
     leading.proposals.note_applied(applied);
     leading.locks.note_applied(applied);
-    if (here.machine.now().state.is_active()) {
+    if (here.machine.now().state.rules().has_peers) {
         leading.active.news.count(here.machine.now().seen);
         if (leading.active.writer != here.machine.now().state.origin) {
             compare_with_peers(id, leading.active, here.machine.now());
@@ -155,7 +155,7 @@ std::optional<consistency::Freshness> LocalReplicas::freshness_of(GroupId id) co
         return std::nullopt;
     }
     const time::MonoTime now = world_.mono_now();
-    if (const GroupState& state = store_.find(id)->now().state; state.is_active()) {
+    if (const GroupState& state = store_.find(id)->now().state; state.rules().has_peers) {
         const auto current_at = found->active.news.current_at(state, now);
         return current_at ? std::optional<consistency::Freshness>({now - *current_at})
                           : std::nullopt;
@@ -303,14 +303,14 @@ std::uint64_t LocalReplicas::work_at_once(const GroupState& state,
                           std::ranges::any_of(request.ops, model::is_wide);
     const bool is_upkeep_or_fill =
         request.writes() && (request.id.sequence == 0 || state.access != model::Access::kReadWrite);
-    return !driver_ || may_list || is_upkeep_or_fill || state.was_active || state.is_active()
+    return !driver_ || may_list || is_upkeep_or_fill || state.may_have_conflicts()
                ? UINT64_MAX
                : options_.work_at_once;
 }
 
 Task<Result<model::Reply>> LocalReplicas::drive(GroupId id, const model::Request& request,
                                                 bool is_large) {
-    if (store_.find(id)->now().state.is_active()) {
+    if (!store_.find(id)->now().state.rules().has_transactions) {
         co_return consistency::needs_primary(
             "BEGIN, or one request on keys without a common {hash tag},");
     }

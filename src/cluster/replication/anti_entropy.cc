@@ -136,9 +136,9 @@ Task<Result<void>> AntiEntropy::compare(GroupId first) {
             parts_.world.log().error("regions_differ",
                                      {{"group", first},
                                       {"key", may_name ? name.second.substr(0, 256) : "(pinned)"},
-                                      {"then", !repaired                 ? repaired.error().detail
-                                               : round.state.is_active() ? "logged as a conflict"
-                                                                         : "written anew"}});
+                                      {"then", !repaired ? repaired.error().detail
+                                               : round.state.rules().merges ? "logged as a conflict"
+                                                                            : "written anew"}});
             if (++keys == kUnequalKeysOfRound) {
                 co_return Result<void>();
             }
@@ -149,9 +149,9 @@ Task<Result<void>> AntiEntropy::compare(GroupId first) {
 
 Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
     Inquiry asked = round.inquiry;
-    asked.kind = round.state.is_active() ? Inquiry::Kind::kLog : Inquiry::Kind::kDump;
+    asked.kind = round.state.rules().merges ? Inquiry::Kind::kLog : Inquiry::Kind::kDump;
     asked.key = name.second;
-    if (round.state.is_active()) {
+    if (round.state.rules().merges) {
         for (const GroupId group : round.branches) {
             static_cast<void>(CO_TRY(co_await ask(group, asked)));
         }

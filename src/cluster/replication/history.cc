@@ -61,8 +61,8 @@ bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::BranchS
     // A new leader can compare only after it has applied all that earlier leaders may have sent.
     const auto leading = parts_.partitions.replicas.lead_now(home);
     // A late receipt may come when the partition has become active, and has forgotten its reigns.
-    if (!leading || !parts_.store.find(home)->now().state.is_home() ||
-        parts_.store.find(home)->now().state.is_active() || of(home) == History::kOutdated) {
+    if (!leading || !parts_.store.find(home)->now().state.is_sole_home() ||
+        of(home) == History::kOutdated) {
         return false;
     }
     const partition::Record& record = parts_.store.find(home)->now();

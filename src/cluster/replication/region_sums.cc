@@ -68,8 +68,9 @@ Result<partition::Leading*> RegionSums::lead(const Inquiry& asked) {
     const partition::GroupState& state = record.state;
     const partition::Peering& peering = leading->active.proposed;
     const bool is_whole =
-        state.is_active() ? peering.is_whole(state) && !peering.is_busy() && !peering.is_outdated
-                          : state.is_home() || record.followed.source == state.follows;
+        state.rules().has_peers
+            ? peering.is_whole(state) && !peering.is_busy() && !peering.is_outdated
+            : state.is_home() || record.followed.source == state.follows;
     if (!state.is_decided() || !is_whole || state.epoch != asked.epoch ||
         state.policy_version != asked.policy_version) {
         return base::fail(Errc::kRetry, "the branch is changing");
@@ -195,7 +196,7 @@ Task<Result<Bytes>> RegionSums::log(Inquiry asked) {
         return commands::log_difference(keys, asked.key);
     };
     const partition::GroupState& state = parts_.store.find(asked.group)->now().state;
-    if (!state.is_active() || !state.holds(model::slot_of(asked.key))) {
+    if (!state.rules().merges || !state.holds(model::slot_of(asked.key))) {
         co_return base::fail(Errc::kInvalid, "the branch has no conflict log for that key");
     }
     CO_TRY(co_await parts_.partitions.writes.write_merged(asked.group, make));

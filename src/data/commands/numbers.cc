@@ -15,7 +15,7 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    if (key_view.has_siblings && !writer.is_active()) {  // They date from the active time.
+    if (key_view.has_siblings && writer.may_set_sum()) {  // They date from the active time.
         auto sum = crdt::parse_integer(key_view.text().value());
         if (!sum || __builtin_add_overflow(*sum, action.by, &*sum)) {
             return Step{.answer = error(sum ? "ERR increment or decrement would overflow"
@@ -53,7 +53,7 @@ StepResult write(const model::IncrementReal& action, const KeyView& key_view,
     if (!std::isfinite(sum)) {
         return Step{.answer = error("ERR increment would produce NaN or Infinity")};
     }
-    if (writer.is_active()) {
+    if (!writer.may_set_sum()) {
         auto added = crdt::string_add_fraction(key_view.state, static_cast<double>(*by), writer);
         return added ? Step{model::MaybeBytes(std::move(added->reply)), std::move(added->effects)}
                      : Step{.answer = std::move(added).error()};

@@ -195,7 +195,7 @@ Result<OpenKey*> Workspace::open(ByteView name) {
     key.stored = key.core.summary;
     key.opened_expires_ms = key.header.expires_ms.value_or(UINT64_MAX);
     key.had_elements = !key.stored.written.empty();
-    key.is_active = is_active() && model::travels(name);
+    key.is_active = rules().merges && model::travels(name);
     return last_opened_ = &key;
 }
 

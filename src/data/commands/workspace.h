@@ -20,6 +20,7 @@
 #include "commands/table.h"
 #include "crdt/writer.h"
 #include "model/event.h"
+#include "model/mode.h"
 #include "storage/change_set.h"
 
 namespace distkv::commands {
@@ -155,7 +156,10 @@ public:
     }
 
     [[nodiscard]] bool is_large() const { return spent_by_scripts_.is_large; }
-    [[nodiscard]] bool is_active() const { return branch_.has_value(); }
+    // Commands run alike in a primary and in a global keyspace.
+    [[nodiscard]] const model::ModeRules& rules() const {
+        return rules_of(branch_ ? model::Mode::kActive : model::Mode::kPrimary);
+    }
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }

@@ -221,9 +221,7 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
 
 // A command that fails half-way cannot be taken back alone, so the whole request fails.
 Result<void> Workspace::run(const Command& command, Invocation& call) {
-    if (is_active() || (command.flags & flag::kActiveOnly) != 0) {
-        TRY(check_mode(command, is_active()));
-    }
+    TRY(check_mode(command, rules()));
     if (depth_ == kCommandDepthMax) {
         return spoil({Errc::kInvalid, "ERR commands are nested too deeply; nothing happened"});
     }

@@ -45,7 +45,8 @@ struct Verifier {
                                     folder.keyspace(), manifest.from, omitted));
         }
         const std::string what = folder.keyspace() + ": files checked";
-        const bool is_active = admin::value_in(manifest.settings, "mode") == "active";
+        const model::Mode mode = model::mode_named(admin::value_in(manifest.settings, "mode"))
+                                     .value_or(model::Mode::kPrimary);
         Reader reader(folder, manifest, time::kHlcMax);
         for (; const auto change = TRY(reader.next()); ++verified.changes) {
             const auto whose = [&] {
@@ -55,7 +56,7 @@ struct Verifier {
                 need(archived, whose());
             }
             if (is_deep && !change->is_flush()) {
-                if (const Result<void> ran = commands::rehearse(*change, is_active); !ran) {
+                if (const Result<void> ran = commands::rehearse(*change, mode); !ran) {
                     return base::fail(Errc::kCorrupt, fmt::format("{} cannot be restored: {}",
                                                                   whose(), ran.error().detail));
                 }

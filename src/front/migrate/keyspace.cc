@@ -18,9 +18,11 @@ Task<Result<std::optional<Keyspace::Settings>>> Keyspace::settings() const {
     const auto list = CO_TRY(co_await calls_.ask(admin::kListKeyspaces, {.rpo = false}));
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         if (each.name == name_ && each.state != "dropping") {
-            co_return Settings{each.policy.text("access"), each.mode == "active",
-                               each.policy.text("maxmemory") != "0" &&
-                                   each.policy.text("maxmemory-policy") != "noeviction"};
+            co_return Settings{
+                each.policy.text("access"),
+                model::mode_named(each.mode.value_or("")).value_or(model::Mode::kPrimary),
+                each.policy.text("maxmemory") != "0" &&
+                    each.policy.text("maxmemory-policy") != "noeviction"};
         }
     }
     co_return std::nullopt;

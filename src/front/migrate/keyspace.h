@@ -7,6 +7,7 @@
 
 #include "admin/calls.h"
 #include "migrate/link.h"
+#include "model/mode.h"
 
 namespace distkv::migrate {
 
@@ -25,7 +26,7 @@ public:
 
     struct Settings {
         std::string access;  // As the setting has it.
-        bool is_active = false;
+        model::Mode mode = model::Mode::kPrimary;
         bool evicts = false;
     };
     // Returns nullopt if there is no such keyspace.

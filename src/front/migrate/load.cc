@@ -77,7 +77,7 @@ Task<Result<void>> Load::inspect() {
     if (!settings) {
         co_return Result<void>();
     }
-    if (settings->is_active) {
+    if (!rules_of(settings->mode).has_one_order) {
         co_return fail(Errc::kInvalid,
                        "an import needs a keyspace with mode=primary; make it active afterwards");
     }

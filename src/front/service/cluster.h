@@ -30,6 +30,7 @@
 #include "model/key_name.h"
 #include "model/losses.h"
 #include "model/memory_limit.h"
+#include "model/mode.h"
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
@@ -78,9 +79,9 @@ struct ScanPage {
 struct Journal {
     model::KeyspaceId keyspace;  // It stands in for none (database.h).
     std::string name;
-    std::uint64_t revision = 0;  // Cluster::losses() has all losses up to this one.
-    bool is_active = false;
-    base::Result<void> is_kept = {};  // kInvalid, with the remedy, if there is no journal.
+    std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
+    model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.
+    base::Result<void> is_kept = {};           // kInvalid, with the remedy, if there is no journal.
 };
 
 struct Region {

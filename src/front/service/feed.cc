@@ -123,7 +123,7 @@ Task<Result<void>> Feed::open(base::ByteView from) {
         }
     }
     CHECK(!sources_.empty());
-    is_active_ = journal.is_active;
+    mode_ = journal.mode;
     cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
     cursor_.checked = CO_TRY(unchecked_loss()).revision;  // It has seen nothing that is lost.
     cursor_.has_journal = true;

@@ -157,7 +157,7 @@ private:
     Cluster& cluster_;
     Options options_;
     FeedCursor cursor_;
-    bool is_active_ = false;
+    model::Mode mode_ = model::Mode::kPrimary;
     std::vector<Source> sources_;
 };
 

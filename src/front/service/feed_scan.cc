@@ -38,7 +38,7 @@ void freeze_dropped_rights(Cluster& cluster, model::KeyspaceId keyspace, model::
 // Only the home is certain to have all that the safe time has passed.
 model::Context Feed::context_of_scan() const {
     return {.keyspace = cursor_.keyspace,
-            .level = is_active_ ? model::Level::kSession : model::Level::kStrong,
+            .level = rules_of(mode_).strongest_level,
             .seen = time::Hlc{1},
             .client = options_.context.client,
             .passes_closed = options_.context.passes_closed,

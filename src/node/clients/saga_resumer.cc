@@ -24,8 +24,7 @@ constexpr time::Duration kParkedPauseMax = std::chrono::seconds(30);
 std::vector<GroupId> homes_with_sagas(const Running& node) {
     std::vector<GroupId> homes;
     for (const auto& [group, machine] : node.store.machines()) {
-        if (machine->now().counts.sagas > 0 && machine->now().state.is_home() &&
-            !machine->now().state.is_active()) {
+        if (machine->now().counts.sagas > 0 && machine->now().state.is_sole_home()) {
             if (const auto* const here = node.host.find(group); here && here->is_leader()) {
                 homes.push_back(group);
             }

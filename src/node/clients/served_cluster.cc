@@ -144,7 +144,7 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
     const KeyspaceId keyspace =
         CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     if (const auto* const its = copy_.state().find(keyspace);
-        its != nullptr && (its->is_active || its->has_active())) {
+        its != nullptr && !its->strictest_rules().has_transactions) {
         co_return consistency::needs_primary("BEGIN");
     }
     time::Hlc as_of = std::max(now(), context.seen);

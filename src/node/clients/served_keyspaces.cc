@@ -25,8 +25,8 @@ Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
         return base::fail(Errc::kNotFound, "the keyspace does not exist, so it has no journal");
     }
     service::Journal journal{id, keyspace->name, copy_.state().revision(),
-                             keyspace->is_active || keyspace->has_active()};
-    if (journal.is_active) {
+                             keyspace->strictest_mode()};
+    if (!rules_of(journal.mode).has_journal) {
         journal.is_kept = consistency::needs_primary("a feed");
     } else if (keyspace->journal_ms == 0) {
         journal.is_kept = base::fail(
@@ -53,23 +53,17 @@ std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
     const directory::State& state = copy_.state();
     const KeyspaceId id = state.holder_of(databases_.known(chosen).value_or(chosen), key);
     const auto group = state.branch_of(id, model::slot_of(key));
-    if (!group || state.find(*group)->is_active || state.find(id)->places().empty()) {
+    if (!group || !state.find(*group)->is_sole_home() || state.find(id)->places().empty()) {
         return {};
     }
     const directory::Keyspace& keyspace = *state.find(id);
     const auto region =
-        keyspace.regions.empty() ? keyspace.span.front() : state.find(*group)->region;
+        keyspace.regions.empty() ? keyspace.span().front() : state.find(*group)->region;
     return state.cluster().regions.at(region).name;
 }
 
-// A region that leaves a primary keyspace loses its groups too, but that is no drop.
 bool ServedCluster::was_dropped(KeyspaceId chosen, model::Origin origin) {
-    const auto* const keyspace = copy_.state().find(databases_.known(chosen).value_or(chosen));
-    if (keyspace == nullptr || !origin.is_active()) {
-        return false;
-    }
-    return copy_.state().find(directory::group_of(origin)) == nullptr &&
-           directory::may_be_dropped(*keyspace, origin);
+    return copy_.state().was_dropped(databases_.known(chosen).value_or(chosen), origin);
 }
 
 base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {

@@ -287,7 +287,7 @@ private:
     void add_plain(Level& level, const Step& step) {
         WaterfallStep row = words_for(step);
         const directory::Branch* const branch = directory_.find(step.group);
-        if (step.kind == StepKind::kChecked && branch != nullptr && branch->is_active) {
+        if (step.kind == StepKind::kChecked && branch != nullptr && branch->rules().merges) {
             row.reason = "writes of other regions merge with it later";
         }
         std::uint64_t light_us = 0;

@@ -18,19 +18,14 @@ namespace {
 // A read of the directory takes two round trips, of at most 350 ms each.
 constexpr time::Duration kMajorityAnswersWithin = std::chrono::seconds(1);
 
-bool has_copy(const partition::Record& record) {
-    return record.state.is_active() ? record.peering.is_whole(record.state)
-                                    : record.state.is_decided() && record.is_whole();
-}
-
 // A replica without a leader counts too: after a restart its copy may be in its log, not yet
 // applied.
 std::set<base::GroupId> whole_replicas(const Running& running) {
     std::set<base::GroupId> whole;
     for (const base::GroupId group : running.host.groups()) {
         const partition::StoreMachine* const here = running.store.find(group);
-        if (here != nullptr &&
-            (running.host.find(group)->core.leader() == raft::kNobody || has_copy(here->now()))) {
+        if (here != nullptr && (running.host.find(group)->core.leader() == raft::kNobody ||
+                                (here->now().state.is_decided() && here->now().has_copy()))) {
             whole.insert(group);
         }
     }

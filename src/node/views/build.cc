@@ -23,7 +23,7 @@ namespace {
 Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
     const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
-    if (journal.is_active) {
+    if (!rules_of(journal.mode).has_journal) {
         co_return consistency::needs_primary(view.is_index() ? "an index" : "a view");
     }
     if (view.start.keyspace != KeyspaceId{} && view.start.keyspace != journal.keyspace) {
@@ -62,9 +62,9 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
     wanted.replication = other->replication_factor;
     wanted.is_global = other->is_global();
     wanted.home =
-        other->is_global() ? other->span.front() : home_for_view(node, like, view.start.keyspace);
+        other->is_global() ? other->span().front() : home_for_view(node, like, view.start.keyspace);
     if (!other->spreads) {
-        wanted.regions = other->is_global() ? other->span : other->regions;
+        wanted.regions = other->is_global() ? other->span() : other->regions;
         std::erase(wanted.regions, wanted.home);
         wanted.regions.insert(wanted.regions.begin(), wanted.home);
     }

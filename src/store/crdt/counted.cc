@@ -86,7 +86,7 @@ Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag, Byt
     }
     Outcome<std::int64_t> outcome{.reply = sum};
     auto added_here = add_amount(state, amounts_of(tag), element, writer, {.whole = by});
-    if (added_here || writer.is_active()) {
+    if (added_here || !writer.may_set_sum()) {
         outcome.effects.push_back(TRY(std::move(added_here)));
     } else {
         // The sum fits, but this origin's own total overflows: set the value instead.

@@ -79,7 +79,7 @@ Result<Effects> add_to_score(KeyState state, ByteView member, double by, const W
     const Effect added = TRY(add_amount(state, Tag::kScoreAmount, member, writer, {.real = by}));
     state.put(added);
     if (std::isfinite(added.cell.amount.real) &&
-        (writer.is_active() || score_in(state, member, header) == sum)) {
+        (!writer.may_set_sum() || score_in(state, member, header) == sum)) {
         return Effects{added};
     }
     return setting;

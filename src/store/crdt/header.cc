@@ -153,6 +153,11 @@ FieldExpiry field_expiry_of(const Summary& summary) {
     return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
 }
 
+bool has_active_owner(KeyState::Group cells) {
+    return std::ranges::any_of(cells,
+                               [](const Effect& one) { return one.field.owner.is_active(); });
+}
+
 Header header_of(const KeyState& state) {
     if (!state.header_ && !state.group(Tag::kHeader).empty()) {
         state.header_ = std::make_shared<const Header>(decode_header(state));

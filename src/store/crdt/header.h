@@ -105,6 +105,9 @@ struct Header {
 // check_cell().
 Header header_of(const KeyState& state);
 
+// Whether a branch of an active keyspace owns any of these cells. It may have become primary since.
+bool has_active_owner(KeyState::Group cells);
+
 // Return the settings of all origins, and those that were neither replaced nor deleted.
 std::vector<OwnedSetting> settings_of(const KeyState& state);
 std::vector<OwnedSetting> living_settings(const KeyState& state);

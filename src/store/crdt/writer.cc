@@ -224,9 +224,8 @@ Effects clear_key(const KeyState& state, const Writer& writer) {
     Effects effects;
     const Header header = header_of(state);
     // The expiry of an active region would count again once the value that outdates it is gone.
-    const auto is_active = [](const Effect& cell) { return cell.field.owner.is_active(); };
     if (!state.summary.nothing_lives() || header.any_setting_lives || writer.is_active() ||
-        std::ranges::any_of(state.group(Tag::kHeader), is_active)) {
+        has_active_owner(state.group(Tag::kHeader))) {
         effects.push_back(clear_up_to_now(state, header, writer));
     }
     // The removal of a register would also beat an earlier SET that its writer has not seen.

@@ -25,6 +25,8 @@ struct Writer {
     bool marks_lives = false;     // It notes where the life of a key begins and ends (header.h).
 
     [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
+    // Whether it may write the sum in place of an increment. That would undo concurrent increments.
+    [[nodiscard]] bool may_set_sum() const { return !is_active(); }
     [[nodiscard]] Header header_for(const KeyState& state) const {
         return header != nullptr ? *header : header_of(state);
     }

@@ -92,11 +92,10 @@ base::Bytes without_superseded_removals(const PartVersion& version) {
     KeyState loaded;
     unpack(version.cells(), version.name().element, loaded);
     KeyState rest = loaded;
-    const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
     for (const crdt::Effect& each : loaded.all()) {
         const auto group = loaded.all(each.field.tag);
         if (version.tag != PartName::kCore && !crdt::shows(group, {}) &&
-            std::ranges::none_of(group, is_active)) {
+            !crdt::has_active_owner(group)) {
             rest.erase(each.field);
         }
     }

@@ -37,7 +37,7 @@ bool Reconciler::is_nearly_level(GroupId group) {
         !keyspace.paused.empty()) {
         return false;
     }
-    if (record.state.is_active()) {
+    if (record.state.rules().has_peers) {
         const auto leading = partitions_.replicas.lead_now(group);
         return leading && record.peering.is_whole(record.state) && !record.peering.is_outdated &&
                record.peering.backlog.kept == record.peering.backlog.end &&
@@ -55,7 +55,7 @@ bool Reconciler::is_nearly_level(GroupId group) {
 Task<Result<void>> Reconciler::seal_for_new_mode(GroupId group, std::uint64_t term) {
     const partition::GroupState* const now = home_state(group, term);
     if (now == nullptr || now->sealed ||
-        now->is_active() == client_.state().find(now->keyspace)->is_active ||
+        now->rules().has_peers == client_.state().find(now->keyspace)->rules().has_peers ||
         world_.mono_now() < led_groups_[group].move_again || !is_nearly_level(group)) {
         co_return Result<void>();
     }
@@ -78,7 +78,7 @@ std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
                                .after = *promised,
                                .inherits = record.seen.newest()};
     bool is_level = record.transactions.bytes() == 0;
-    if (record.state.is_active()) {
+    if (record.state.rules().has_peers) {
         const auto by_peers = lead.news.sealed_with(record.state, record.seen);
         is_level = by_peers && !lead.proposed.needs_draining() && !lead.proposed.is_outdated &&
                    lead.proposed.renewals == 0;
@@ -107,7 +107,7 @@ Task<Result<void>> Reconciler::change_mode(GroupId group, std::uint64_t term) {
             break;
         }
         if (auto next = home_state(group, term) != nullptr ? new_mode_of(group) : std::nullopt;
-            next && branch->is_active != client_.state().find(branch->keyspace)->is_active) {
+            next && branch->mode != client_.state().find(branch->keyspace)->branch_mode()) {
             static_cast<void>(CO_TRY(co_await submit(*std::move(next))));
             led_groups_[group].move_again = {};
             world_.log().info("mode_changed", {{"group", group}});

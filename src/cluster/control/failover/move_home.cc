@@ -79,8 +79,8 @@ std::optional<time::Hlc> whole_until(const directory::Branch& branch,
     // to be an earlier one when the group takes the directory's `after`, and goes on with the loss.
     const bool is_old_reign =
         now.after < branch.after && record.reigns.last().inherited < branch.inherits;
-    const bool reigns = now.is_home() && !now.is_active();
-    if (branch.is_active || (reigns ? !is_old_reign : has_inheritance(branch, record))) {
+    if (!branch.rules().has_home ||
+        (now.is_sole_home() ? !is_old_reign : has_inheritance(branch, record))) {
         return std::nullopt;
     }
     // An earlier reign may have taken new writes since its start on that disk.
@@ -128,12 +128,12 @@ bool Reconciler::lacks_inheritance(GroupId group) const {
     const directory::State& state = client_.state();
     const directory::Branch* const branch = state.find(group);
     const partition::StoreMachine* const machine = store_.find(group);
-    if (branch == nullptr || machine == nullptr || branch->is_active) {
+    if (branch == nullptr || machine == nullptr || !branch->rules().has_home) {
         return false;
     }
     const GroupState& now = machine->now().state;
     // It was sealed when the mode changed. On an older disk it may have made newer writes since.
-    const bool lacks_seal = now.is_active() && !now.sealed && branch->is_home();
+    const bool lacks_seal = !now.rules().has_home && !now.sealed && branch->is_home();
     if (!lacks_seal && !whole_until(*branch, machine->now())) {
         return false;
     }
@@ -233,7 +233,7 @@ std::optional<GroupId> Reconciler::next_home(GroupId group) const {
 Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t term) {
     const directory::State& directory = client_.state();
     const GroupState* const now = home_state(group, term);
-    if (now == nullptr || now->sealed || now->is_active()) {
+    if (now == nullptr || now->sealed || !now->rules().has_home) {
         co_return Result<void>();
     }
     const directory::Branch& home = *directory.find(group);

@@ -42,7 +42,7 @@ bool is_an_active_region(const multiraft::Host& host, const directory::State& di
     return std::ranges::any_of(host.groups(), [&](GroupId id) {
         const multiraft::GroupView& group = *host.find(id);
         const directory::Branch* const branch = directory.find(id);
-        return branch != nullptr && branch->is_active &&
+        return branch != nullptr && branch->rules().serves_cut_off &&
                group.core.membership().is_quorum([&](auto one) { return one == group.replica; });
     });
 }

@@ -214,7 +214,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     const auto peers = keyspace.state == directory::KeyspaceState::kActive
                            ? origins_of_peers(client_.state(), group)
                            : now.peers;
-    const bool is_paused = branch->is_active && client_.state().is_paused(*branch);
+    const bool is_paused = branch->rules().has_peers && client_.state().is_paused(*branch);
     const std::uint64_t policy_version = client_.state().policy_version_of(*branch);
     if (is_known && now.peers == peers && now.is_paused == is_paused &&
         now.policy_version >= policy_version && (now.sealed || !branch->is_sealed) &&
@@ -242,14 +242,14 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }
-    if (branch->is_active) {
+    if (branch->rules().has_peers) {
         next.origin = directory::origin_of(group, *branch);
         next.peers = peers;
         next.is_paused = is_paused;
         next.merge = keyspace.merge;
-        next.is_founder = now.is_active()    ? now.is_founder
-                          : now.is_decided() ? machine->now().seen.newest() == branch->inherits
-                                             : branch->is_home() && branch->epoch == 1;
+        next.is_founder = now.rules().has_peers ? now.is_founder
+                          : now.is_decided()    ? machine->now().seen.newest() == branch->inherits
+                                                : branch->is_home() && branch->epoch == 1;
     } else {
         add_primary_settings(keyspace, *branch, next);
     }

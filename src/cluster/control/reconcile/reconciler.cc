@@ -52,8 +52,8 @@ bool lacks_leader_though_all_are_up(const Probes& probes, GroupId group,
 bool is_stranded(const directory::State& state, const Probes& probes, const Duty& duty,
                  const multiraft::GroupView& here) {
     const directory::Branch* const branch = state.find(duty.group);
-    if (branch == nullptr || branch->is_home() || branch->is_active ||
-        !branch->replicas.contains(duty.replica) || branch->replicas.at(duty.replica).lost ||
+    if (branch == nullptr || !branch->is_follower() || !branch->replicas.contains(duty.replica) ||
+        branch->replicas.at(duty.replica).lost ||
         (branch->replicas.size() > 1 &&
          !lacks_leader_though_all_are_up(probes, duty.group, *branch)) ||
         duty.task == directory::Task::kDestroy || here.replica != duty.replica) {
@@ -78,7 +78,7 @@ bool may_have_orphans(const directory::State& directory, GroupId group,
     const directory::Keyspace* const keyspace = directory.find(state.keyspace);
     return !state.is_decided() ||
            (keyspace != nullptr && keyspace->state == directory::KeyspaceState::kActive &&
-            (keyspace->is_active || keyspace->was_active || state.is_active()));
+            (keyspace->may_have_conflicts() || state.rules().has_peers));
 }
 
 Reconciler::Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,

@@ -156,7 +156,7 @@ std::vector<Nodes> plan_span(const State& state, const Probes& probes, KeyspaceI
                              const directory::Policy& policy, std::uint64_t partitions) {
     const std::map<RegionId, std::size_t> seats = directory::seats_of(state, policy);
     std::vector<Nodes> all(seats.empty() ? 0 : partitions);
-    for (const RegionId region : policy.span) {
+    for (const RegionId region : policy.span()) {
         if (!seats.contains(region)) {
             continue;
         }

@@ -50,7 +50,7 @@ base::Result<void> State::check_new_child(const Policy& policy) const {
                     "nor child can have the level none");
     }
     // No one region could tell that the prefix has no keys.
-    if (parent->mode() == "active" || parent->has_active()) {
+    if (!rules_of(parent->wanted_mode()).has_home || !parent->strictest_rules().has_home) {
         return fail(Errc::kInvalid,
                     "a parent cannot be active when it gets a child; give it "
                     "mode=primary for that moment");
@@ -77,7 +77,8 @@ base::Result<void> State::check_family(const Keyspace& keyspace, const Policy& p
         return fail(Errc::kInvalid, "the parent, the prefix and the source never change");
     }
     const auto is_opening = [this](const auto& at) { return find(at.second)->is_opening; };
-    if (policy.mode() == "active" && std::ranges::any_of(keyspace.children, is_opening)) {
+    if (!rules_of(policy.wanted_mode()).has_home &&
+        std::ranges::any_of(keyspace.children, is_opening)) {
         return fail(Errc::kInvalid, "a child of the keyspace is still opening; wait for it");
     }
     return {};

@@ -47,9 +47,6 @@ struct Sun {
     bool operator==(const Sun&) const = default;
 };
 
-// A keyspace changes between active and global by way of primary. This is the mode that follows.
-enum class ModeGoal : std::uint8_t { kNone = 0, kActive = 1, kGlobal = 2 };
-
 void fields(auto& f, base::Like<Pin> auto& pin) {
     f.list(pin.regions, model::kRegionIdMax, "region");
     f(pin.since);

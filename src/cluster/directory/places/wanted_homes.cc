@@ -21,7 +21,8 @@ bool has_tag(const Branch& branch, const std::string& tag) {
 }
 
 base::Result<void> check_tags(const Policy& policy, std::uint64_t partitions) {
-    if (policy.mode() != "primary" || policy.protection.acknowledge == Acknowledge::kAsync ||
+    if (!rules_of(policy.wanted_mode()).has_standbys ||
+        policy.protection.acknowledge == Acknowledge::kAsync ||
         policy.protection.failover == FailoverRule::kAlways) {
         return fail(Errc::kInvalid,
                     "tags need mode=primary and standbys, or a failover could tear a transaction: "
@@ -57,7 +58,8 @@ RegionId State::region_wanted(const Branch& branch) const {
 }
 
 void State::make_first(RegionId region, Keyspace& keyspace) {
-    std::vector<RegionId>& regions = keyspace.regions.empty() ? keyspace.span : keyspace.regions;
+    std::vector<RegionId>& regions =
+        keyspace.regions.empty() ? std::get<Global>(keyspace.mode_setting).span : keyspace.regions;
     const auto place = std::ranges::find(regions, region);
     CHECK(place != regions.end());
     std::rotate(regions.begin(), place, place + 1);
@@ -95,7 +97,7 @@ base::Result<void> State::check_homes(const Policy& policy, const std::vector<Re
     };
     TRY(check_has("tags", policy.tags));
     TRY(check_has("sun", policy.sun.schedule));
-    if (policy.sun.is_set() && policy.mode() == "active") {
+    if (policy.sun.is_set() && !rules_of(policy.wanted_mode()).has_home) {
         return fail(Errc::kInvalid, "an active keyspace has no home to move; set sun=off");
     }
     if (policy.tags.empty()) {
@@ -118,7 +120,8 @@ base::Result<Answer> State::run(const FollowSun& command) {
     if (!sun.is_set() || sun.is_paused || sun.is_dry_run ||
         keyspace.sun_moved != command.last_move || command.at < command.last_move ||
         std::ranges::count(keyspace.places(), command.to) == 0 ||
-        std::ranges::binary_search(keyspace.paused, command.to) || keyspace.has_active() ||
+        std::ranges::binary_search(keyspace.paused, command.to) ||
+        !keyspace.strictest_rules().has_home ||
         (keyspace.is_global() && !keyspace.regions.empty()) ||
         std::ranges::any_of(branches_in(command.keyspace), is_deposed)) {
         return fail(Errc::kInvalid, "the sun cannot move '" + keyspace.name + "' now: plan again");

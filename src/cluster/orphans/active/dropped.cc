@@ -61,7 +61,8 @@ struct Remains {
     [[nodiscard]] VersionVector written() const {
         VersionVector own;
         for (const auto& [origin, stamp] : seen.entries()) {
-            if (state.is_active() && origin.is_active() && origin.region == state.origin.region) {
+            if (state.rules().has_peers && origin.is_active() &&
+                origin.region == state.origin.region) {
                 own.raise({stamp, origin});
             }
         }
@@ -115,7 +116,7 @@ bool must_list_and_destroy(const Parts& parts, GroupId group) {
     const partition::StoreMachine* const machine = parts.store.find(group);
     const multiraft::GroupView* const here = parts.host.find(group);
     return machine != nullptr && here != nullptr &&
-           ((here->core.is_outgrown() && machine->now().state.is_active()) ||
+           ((here->core.is_outgrown() && machine->now().state.rules().has_peers) ||
             control::may_have_orphans(parts.directory.state(), group, machine->now().state));
 }
 

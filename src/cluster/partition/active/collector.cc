@@ -84,10 +84,8 @@ struct StrayWalk {
         if (has_only_a_lifetime(core)) {
             elements.push_back({key, model::Reap{}});
         }
-        const auto is_active = [](const crdt::Effect& one) { return one.field.owner.is_active(); };
         const bool is_half_collected = core.all().empty() && core.summary != crdt::Summary();
-        if (core.summary.has_strays || is_half_collected ||
-            std::ranges::any_of(core.all(), is_active)) {
+        if (core.summary.has_strays || is_half_collected || crdt::has_active_owner(core.all())) {
             keys.push_back({key, model::Reap{.ends_strays = true}});
         }
         core = {};
@@ -235,7 +233,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
         before.clean_at && (before.clean_at == std::pair(walk.seen, walk.settled) ||
                             before.clean_at->second.covers(walk.littered));
     const std::pair members(record.state.policy_version, record.state.is_paused);
-    if (!record.state.is_active() || (is_clean && before.counters_found == members)) {
+    if (!record.state.rules().merges || (is_clean && before.counters_found == members)) {
         co_return Result<void>();
     }
     CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),

@@ -79,7 +79,7 @@ bool Merger::is_drained(GroupId id) {
 Result<PeerStatus> Merger::status(GroupId id) {
     const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
     const Record& record = store_.find(id)->now();
-    if (record.peering.is_busy() || !record.state.is_active()) {
+    if (record.peering.is_busy() || !record.state.rules().merges) {
         return base::fail(Errc::kRetry, "the branch is busy, or not active any more");
     }
     if (lead.proposed.is_outdated) {  // It wants nothing, and promises nothing.

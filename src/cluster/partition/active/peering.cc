@@ -4,7 +4,9 @@
 
 #include "base/fields.h"
 #include "base/mutant.h"
+#include "commands/active/merge.h"
 #include "consistency/need.h"
+#include "model/hidden.h"
 #include "partition/state/record.h"
 
 namespace distkv::partition {
@@ -157,6 +159,15 @@ VersionVector PeerNews::settled(const GroupState& state, const VersionVector& ap
         least.meet(heard_.at(peer).counted.seen);
     }
     return least;
+}
+
+void ActiveLead::note_changed(const commands::OpenKey& key, const model::VersionVector& seen) {
+    if (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter) {
+        treasury.open.try_emplace(key.name.key);
+    }
+    if (key.is_active && commands::may_have_litter(key)) {
+        littered.join(seen);
+    }
 }
 
 Result<void> check_serves(const Record& record, const ActiveLead* lead,

@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "commands/active/branch.h"
+#include "commands/workspace.h"
 #include "model/context.h"
 #include "model/region_stamps.h"
 #include "partition/state/group_state.h"
@@ -139,6 +139,8 @@ struct ActiveLead {
     base::Bytes tended_last = {};
 
     [[nodiscard]] bool has_stand_in() const { return writer.incarnation >= kFirstStandIn; }
+    // Notes the upkeep that a change to the key may need. `seen` includes that change.
+    void note_changed(const commands::OpenKey& key, const model::VersionVector& seen);
 };
 
 struct Record;

@@ -41,12 +41,12 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
     if (!configure.state.is_home()) {
         staged.state->has_standbys = now.has_standbys;
     }
-    const bool changes_mode = now.is_decided() && now.is_active() != configure.state.is_active();
+    const bool changes_mode =
+        now.is_decided() && now.rules().has_peers != configure.state.rules().has_peers;
     if (changes_mode) {
         stage_new_mode(now, staged);
     }
-    if (now.is_decided() && (!now.is_home() || changes_mode) && configure.state.is_home() &&
-        !configure.state.is_active()) {
+    if (now.is_decided() && (!now.is_home() || changes_mode) && configure.state.is_sole_home()) {
         CHECK(configure.state.epoch > now.epoch, "a reign begins with a new epoch");
         staged.state->home_since = index;
         staged.reigns = staged.reigns.value_or(now_.reigns);
@@ -68,7 +68,7 @@ void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) cons
     staged.reigns = Reigns();
     staged.starts.emplace_back();  // No tenure is left.
     staged.peering = Peering();
-    if (next.is_active()) {
+    if (next.rules().has_peers) {
         staged.peering->collected = shared_part(staged.seen);
         staged.peering->is_outdated = !next.is_founder;
         staged.followed = Record::Cursor{};

@@ -282,7 +282,7 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     }
     if (staged.state) {
         record.state = *staged.state;
-        record.causes = record.state.is_active() ? record.causes : model::RegionStamps();
+        record.causes = record.state.rules().has_peers ? record.causes : model::RegionStamps();
     }
     record.followed = staged.followed.value_or(record.followed);
     record.copying = staged.copying.value_or(record.copying);

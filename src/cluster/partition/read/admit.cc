@@ -112,8 +112,11 @@ Result<void> Reads::admit(GroupId id, const LocalReplica& here, std::uint64_t ep
     return {};
 }
 
-Result<void> Reads::admit_active(const Record& record, const Basis& basis,
-                                 const model::Context& context) {
+Result<void> Reads::admit_as_peer(const Record& record, const Basis& basis,
+                                  const model::Context& context) {
+    if (!record.state.rules().has_peers) {
+        return {};
+    }
     return check_serves(record, basis.leading != nullptr ? &basis.leading->active : nullptr,
                         context, world_.mono_now());
 }
@@ -146,7 +149,7 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
 std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
                                               const Basis& basis) {
     time::Duration age = basis.fresh.age;
-    if (here.machine.now().state.is_active()) {
+    if (here.machine.now().state.rules().has_peers) {
         age = (host_.lease_index(id) ? replicas_.age_of(id) : std::nullopt)
                   .value_or(consistency::kAnyAge);
     } else if (basis.need.is_snapshot) {

@@ -78,7 +78,7 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc
 std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
                                                    model::SlotId slot, base::ByteView key) {
     const GroupState& state = here.machine.now().state;
-    if (basis.need.is_snapshot || state.is_active() || state.prefixes.is_set() ||
+    if (basis.need.is_snapshot || state.rules().merges || state.prefixes.is_set() ||
         key.size() > base::limits::kKeyBytesMax) {
         return std::nullopt;
     }
@@ -121,8 +121,7 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     if ((basis.way == Way::kLease && !host_.lease_index(id) &&
          !MUTANT(partition_gets_without_lease)) ||
-        !admit(id, *replica, epoch, basis) ||
-        (state.is_active() && !admit_active(record, basis, context))) {
+        !admit(id, *replica, epoch, basis) || !admit_as_peer(record, basis, context)) {
         return std::nullopt;
     }
     if (CommitWait::holds_back(state, basis.need) &&
@@ -253,9 +252,7 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     }
     Basis basis{consistency::need_of(request.context), way};
     TRY(admit(id, here, request.epoch, basis));
-    if (here.machine.now().state.is_active()) {
-        TRY(admit_active(here.machine.now(), basis, request.context));
-    }
+    TRY(admit_as_peer(here.machine.now(), basis, request.context));
     if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
         return base::fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }

@@ -102,8 +102,9 @@ private:
     // For Way::kLease, the caller checks lease and permission.
     base::Result<void> admit(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
                              Basis& basis);
-    base::Result<void> admit_active(const Record& record, const Basis& basis,
-                                    const model::Context& context);
+    // Adds what a branch with peers must check. Any other passes.
+    base::Result<void> admit_as_peer(const Record& record, const Basis& basis,
+                                     const model::Context& context);
     base::Result<void> admit_fresh(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
                                    Basis& basis);
     [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,

@@ -73,9 +73,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
     TRY(check_slot(record.state, scan.from.slot()));
     Basis basis{consistency::need_of(scan.context), way};
     TRY(admit(id, replica, scan.epoch, basis));
-    if (record.state.is_active()) {
-        TRY(admit_active(record, basis, scan.context));
-    }
+    TRY(admit_as_peer(record, basis, scan.context));
     Leading* const leading = basis.leading;
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.shown());
     walk.page.at = record.seen.newest();

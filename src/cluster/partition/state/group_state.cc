@@ -27,7 +27,8 @@ Result<void> GroupState::check_next(const GroupState& next) const {
     if (next.own_space != own_space) {
         return base::fail(Errc::kInvalid, "the storage space of a group cannot change");
     }
-    if ((next.follows != follows || next.is_active() != is_active()) && next.epoch <= epoch) {
+    if ((next.follows != follows || next.rules().has_peers != rules().has_peers) &&
+        next.epoch <= epoch) {
         return base::fail(Errc::kInvalid, "a change of home or mode needs a new epoch");
     }
     if (sealed && !next.sealed && next.epoch == epoch) {
@@ -79,7 +80,7 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
         f.list(state.peers, model::kRegionIdMax, "peer");
         f.check(!state.peers.empty(), "peers are announced, and none follow");
     }
-    if (state.is_active()) {
+    if (state.rules().has_peers) {
         f(state.is_paused);
         f.bytes(state.merge, base::limits::kMergeCodeBytesMax);
     }

@@ -25,6 +25,7 @@
 #include "model/access.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
+#include "model/mode.h"
 #include "model/prefixes.h"
 #include "time/hlc.h"
 
@@ -74,7 +75,18 @@ struct GroupState {
     bool operator==(const GroupState&) const = default;
 
     [[nodiscard]] bool is_home() const { return follows == base::GroupId{}; }
-    [[nodiscard]] bool is_active() const { return origin.is_active(); }
+    // Whether it takes all writes of its partition. Among peers, each branch is a home.
+    [[nodiscard]] bool is_sole_home() const { return is_home() && rules().has_home; }
+    // Returns the rules of the partition's own mode, which its keyspace may have left already.
+    [[nodiscard]] const model::ModeRules& rules() const {
+        using enum model::Mode;
+        return rules_of(origin.is_active() ? kActive : is_global ? kGlobal : kPrimary);
+    }
+    // Whether its writes go to other regions, in any mode.
+    [[nodiscard]] bool reaches_other_regions() const {
+        return has_branches || is_global || rules().has_peers;
+    }
+    [[nodiscard]] bool may_have_conflicts() const { return rules().merges || was_active; }
     [[nodiscard]] bool is_decided() const { return keyspace.value != 0; }
     [[nodiscard]] model::SpaceId space() const {
         return own_space.value == 0 ? model::SpaceId{keyspace.value} : own_space;

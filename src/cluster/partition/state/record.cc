@@ -22,7 +22,7 @@ void fields(auto& f, base::Like<Record> auto& record) {
     f(copying.as_of.source, copying.as_of.index, copying.attempt, copying.next_piece);
     f(record.reigns, record.retries, record.cuts);
     f(record.rows_until.index, record.rows_until.term);
-    if (record.state.is_active()) {
+    if (record.state.rules().has_peers) {
         f(record.peering, record.causes);
     }
     const auto has_tail = [&] {

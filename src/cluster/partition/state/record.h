@@ -80,6 +80,10 @@ struct Record {
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.
     [[nodiscard]] bool is_whole() const { return state.is_home() || followed.index > 0; }
+    // Whether the branch has had its first copy, from its home or from its peers.
+    [[nodiscard]] bool has_copy() const {
+        return state.rules().has_peers ? peering.is_whole(state) : is_whole();
+    }
 
     bool operator==(const Record&) const = default;
 };

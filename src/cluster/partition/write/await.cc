@@ -1,6 +1,4 @@
 // What happens to a write between its append and its answer.
-#include "commands/active/merge.h"
-#include "model/hidden.h"
 #include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
 
@@ -92,12 +90,7 @@ void Writes::note_pending(GroupId id, Leading& leading, const storage::LogPlace&
             continue;
         }
         leading.reaping.note_expiry(key.reap_at_ms());
-        if (key.is_active && model::hidden_kind(name) == model::Hidden::kCounter) {
-            leading.active.treasury.open.try_emplace(name);
-        }
-        if (key.is_active && commands::may_have_litter(key)) {
-            leading.active.littered.join(leading.writes.seen_);
-        }
+        leading.active.note_changed(key, leading.writes.seen_);
         if (key.is_gone()) {
             leading.writes.gone_.add(name, key.written);
             leading.writes.removed_.add(name, leading.writes.newest());

@@ -19,7 +19,7 @@ public:
     // A write names the group that it is for, and then builds on its pending versions.
     Evaluation(Store& store, const GroupState& state, std::optional<base::GroupId> writes_to = {})
         : store_(store), state_(state), writes_to_(writes_to), keys_(*this) {
-        if (state.is_active()) {
+        if (state.rules().merges) {
             keys_.set_active({state.slots, state.origin, state.peers, state.merge});
         }
         if (state.journal_ms > 0 && writes_to) {
@@ -82,7 +82,7 @@ private:
     base::Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
     base::Result<commands::CountedKeys> count_keys() override;
     [[nodiscard]] std::optional<model::SlotRange> slots_of_conflicts() const override {
-        return state_.was_active ? std::optional(state_.slots) : std::nullopt;
+        return state_.may_have_conflicts() ? std::optional(state_.slots) : std::nullopt;
     }
     std::optional<std::uint64_t> uses_of(base::ByteView key) override;
     base::Result<void> begin_listing();

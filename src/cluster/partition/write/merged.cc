@@ -62,7 +62,7 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
-    if (!state.is_active()) {
+    if (!state.rules().merges) {
         return base::fail(base::Errc::kRetry, "the partition is not active any more");
     }
     // A new epoch ends the tenure, which knows the pending entries.

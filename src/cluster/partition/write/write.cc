@@ -75,11 +75,11 @@ Entry entry_of(model::EntryHeader&& header, const GroupState& state, const Reque
     outcome.messages = std::move(written.messages);
     outcome.labels = std::move(written.labels);
     outcome.cause = state.journal_ms > 0 ? request.context.seen : time::Hlc{};
-    if (state.is_active()) {
+    if (state.rules().has_peers) {
         entry.header.causes = request.context.elsewhere;
     }
     Hints& hints = outcome.hints;
-    if (state.has_branches || state.is_global || state.is_active()) {
+    if (state.reaches_other_regions()) {
         for (const auto& [place, by, sum] : written.increments) {
             hints.increments.push_back({.place = place, .by = by, .sum = sum});
         }
@@ -176,10 +176,10 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request) {
         }
         return pending(*leading, state, request, 0, TRY(decode_answer(*answer)));
     }
-    if (state.is_active() && request.id.sequence != 0) {
+    if (state.rules().has_peers && request.id.sequence != 0) {
         TRY(check_serves(replica.machine.now(), &leading->active, request.context,
                          world_.mono_now()));
-    } else if (state.is_active() && !leading->active.proposed.is_whole(state)) {
+    } else if (state.rules().has_peers && !leading->active.proposed.is_whole(state)) {
         // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
         return base::fail(Errc::kRetry, "the branch has no copy yet");
     }
@@ -264,11 +264,11 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
                                options_.feature_level() >= model::kFeatureLevel2;
     return {.feature_level = begins_tenure ? model::kFeatureLevel2 : 1U,
             .hlc = at,
-            .origin = state.is_active() ? leading.active.writer : state.origin,
+            .origin = state.rules().has_peers ? leading.active.writer : state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies =
-                spans_regions || state.is_active() ? leading.writes.seen_ : model::VersionVector(),
+            .dependencies = spans_regions || state.rules().has_peers ? leading.writes.seen_
+                                                                     : model::VersionVector(),
             .begins_tenure = begins_tenure};
 }
 
@@ -370,7 +370,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
         return *std::move(first);
     }
     evaluation.workspace().set_lag(clock_.lag());
-    if (state.is_active()) {
+    if (state.rules().has_peers) {
         begin_active(evaluation, leading, request, reply.at);
     } else {
         evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},

@@ -96,10 +96,8 @@ Exchange::Exchange(const Parts& parts) : parts_(parts), tasks_(parts.world.sched
 }
 
 void Exchange::tick() {
-    const auto is_active = [](const auto& at) {
-        return at.second.is_active || at.second.was_active;
-    };
-    if (!is_running_ && std::ranges::any_of(parts_.directory().contents().keyspaces, is_active)) {
+    const auto has_work = [](const auto& at) { return at.second.may_have_conflicts(); };
+    if (!is_running_ && std::ranges::any_of(parts_.directory().contents().keyspaces, has_work)) {
         is_running_ = true;
         tasks_.spawn("exchange", run());
         tasks_.spawn("collector", parts_.partitions.collector.run());
@@ -159,7 +157,7 @@ void Exchange::find_streams() {
     });
     for (const auto& [group, machine] : parts_.store.machines()) {
         const multiraft::GroupView* const view =
-            machine->now().state.is_active() ? parts_.host.find(group) : nullptr;
+            machine->now().state.rules().has_peers ? parts_.host.find(group) : nullptr;
         if (view == nullptr || !view->is_leader() || !parts_.partitions.replicas.lead_now(group)) {
             continue;
         }

@@ -62,7 +62,8 @@ constexpr unsigned kReadsConflicts = flag::kReadonly | flag::kHidden | flag::kNo
 constexpr unsigned kRestoresConflict = flag::kWrite | flag::kDenyOom | flag::kHidden;
 
 Result<OpenKey*> open_conflict_log(Workspace& keys, bool of_late_merges = false) {
-    const auto slots = keys.is_active() ? keys.branch().slots : keys.source().slots_of_conflicts();
+    const auto slots =
+        keys.rules().merges ? keys.branch().slots : keys.source().slots_of_conflicts();
     if (!slots) {
         return refuse(
             "ERR only an active keyspace has conflicts; see `distkv orphans` for this one");

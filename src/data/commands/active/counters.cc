@@ -23,8 +23,8 @@ Result<OpenKey*> open_counter(Invocation& call) {
 }
 
 Result<Books> books_of(Workspace& keys, const OpenKey& key) {
-    Books books = keys.is_active() ? Books{keys.branch().origin, keys.branch().peers}
-                                   : Books{keys.writer().dot.origin, {}};
+    Books books = keys.rules().has_peers ? Books{keys.branch().origin, keys.branch().peers}
+                                         : Books{keys.writer().dot.origin, {}};
     books.rows[books.self] = {};
     for (const auto& [field, cell] : key.core.group(crdt::Tag::kEscrow)) {
         books.rows[field.owner] = TRY(crdt::decode_row(cell.value));
@@ -170,7 +170,7 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
 Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into) {
     const Books books = TRY(books_of(keys, key));
     std::int64_t frozen = books.frozen();
-    if (keys.is_active()) {
+    if (keys.rules().has_peers) {
         into.value = std::to_string(books.value());
     } else {
         frozen += books.value();
@@ -213,7 +213,7 @@ Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& fr
     if ((sellable > 0 && !books.grant(sellable)) || (frozen > 0 && !books.grant_frozen(frozen))) {
         return too_many();
     }
-    books.rows.at(books.self).leaves = !keys.is_active();  // A region will adopt the rights.
+    books.rows.at(books.self).leaves = !keys.rules().has_peers;  // A region will adopt the rights.
     books.tend(keys.writer().dot.hlc, {});
     return write_books(keys, key, books);
 }

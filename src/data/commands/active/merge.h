@@ -10,7 +10,7 @@
 namespace distkv::commands {
 
 // Refuses a command that the keyspace's mode does not have.
-base::Result<void> check_mode(const Command& command, bool is_active);
+base::Result<void> check_mode(const Command& command, const model::ModeRules& rules);
 // Says for the command reference how concurrent writes merge. It is empty for a read that works.
 base::ByteView merge_rule_of(base::ByteView name, base::ByteView group, unsigned flags);
 

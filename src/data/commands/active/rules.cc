@@ -37,16 +37,16 @@ bool needs_one_order(ByteView name, ByteView group) {
 
 }  // namespace
 
-base::Result<void> check_mode(const Command& command, bool is_active) {
-    if (is_active ? !needs_one_order(command.name, command.group)
-                  : (command.flags & flag::kActiveOnly) == 0) {
+base::Result<void> check_mode(const Command& command, const model::ModeRules& rules) {
+    const bool lacks_order = !rules.has_one_order && needs_one_order(command.name, command.group);
+    if (!lacks_order && (rules.merges || (command.flags & flag::kActiveOnly) == 0)) {
         return {};
     }
     const base::Bytes name = command.name == kGuardedRow
                                  ? "IDEMPOTENT or FENCE"
                                  : upper_case(command.name.substr(0, command.name.find('|')));
-    return is_active ? consistency::needs_primary(name)
-                     : refuse("ERR " + name + " needs a keyspace with mode=active");
+    return lacks_order ? consistency::needs_primary(name)
+                       : refuse("ERR " + name + " needs a keyspace with mode=active");
 }
 
 ByteView merge_rule_of(ByteView name, ByteView group, unsigned flags) {

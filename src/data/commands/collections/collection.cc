@@ -340,7 +340,7 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
     summary.bytes += after.bytes;
     Index index(*keys_, *key_, type_);
     if (type_ == Type::kMap) {
-        TRY(FieldOrder(index, key_->is_active).change(element, size_before, {size(), is_small()}));
+        TRY(FieldOrder(index, !key_->is_active).change(element, size_before, {size(), is_small()}));
     } else if (after.sort_key != before.sort_key) {
         if (after.sort_key) {
             static_cast<void>(TRY(index.insert(*after.sort_key)));
@@ -357,7 +357,7 @@ Result<void> Collection::keep(ByteView element) {
     Counted now = counted(*TRY(keys_->part(*key_, tag_, element)), element);
     Index index(*keys_, *key_, type_);
     if (now.sort_key && type_ == Type::kMap) {
-        TRY(FieldOrder(index, true).drop_numbers(key_->core.summary.of(type_)));
+        TRY(FieldOrder(index, false).drop_numbers(key_->core.summary.of(type_)));
         now.sort_key = hash_prefix(hash_of_element(element)).append(element);
     }
     if (now.sort_key && TRY(index.insert(*now.sort_key))) {

@@ -47,7 +47,7 @@ Result<void> FieldOrder::drop_numbers(std::uint64_t fields) {
 // Returns nullopt if the fields are sorted by their hashes.
 Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
     if (size.fields == 0) {
-        return is_active_ ? std::nullopt : std::optional<std::uint32_t>(0);
+        return numbers_new_ ? std::optional<std::uint32_t>(0) : std::nullopt;
     }
     if (size.fields > kSmallElementsMax) {  // Its bytes may include those of another type.
         return std::nullopt;

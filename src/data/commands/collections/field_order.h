@@ -21,7 +21,7 @@ public:
         bool is_small = true;
     };
 
-    FieldOrder(Index& index, bool is_active) : index_(index), is_active_(is_active) {}
+    FieldOrder(Index& index, bool numbers_new) : index_(index), numbers_new_(numbers_new) {}
 
     // Makes the index follow a write to that field. The sizes tell whether it came or went.
     base::Result<void> change(base::ByteView field, Size before, Size after);
@@ -34,7 +34,7 @@ private:
     base::Result<void> sort_by_hash(Size size);
 
     Index& index_;
-    bool is_active_;
+    bool numbers_new_;  // The fields of a new hash get numbers.
 };
 
 }  // namespace distkv::commands

@@ -100,7 +100,7 @@ Result<void> hincrbyfloat(Invocation& call) {
         return refuse("ERR increment would produce NaN or Infinity");
     }
     Bytes sum = print_real(*present + *by);
-    if (call.keys.is_active()) {
+    if (call.keys.rules().merges) {
         sum = TRY(hash.add_fraction(call.words[2], static_cast<double>(*by)));
     } else {
         static_cast<void>(TRY(hash.put(call.words[2], sum, field.expires_ms)));

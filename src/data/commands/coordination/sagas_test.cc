@@ -65,7 +65,7 @@ TEST(ForgedSagas, AreRefusedByACopy) {
     const auto takes = [](Hidden kind, const base::Bytes& value) {
         const model::Change change{
             .key = model::hidden_key(kind, "s"), .type = 1, .is_whole = true, .value = value};
-        return rehearse(change, false).has_value();
+        return rehearse(change, model::Mode::kPrimary).has_value();
     };
     EXPECT_TRUE(takes(Hidden::kSaga, encode(forged_saga())));
     EXPECT_TRUE(takes(Hidden::kRunningSaga, stored_step(sound_step())));

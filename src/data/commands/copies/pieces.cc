@@ -339,13 +339,13 @@ model::Op remove_fill_cursor(model::SlotRange slots) {
     }
 }
 
-Result<void> rehearse(const Change& change, bool is_active) {
+Result<void> rehearse(const Change& change, model::Mode mode) {
     const crdt::KeyState missing;
     WholeKeys source([&missing](ByteView) { return &missing; });
     Workspace keys(source);
     const model::Dot first{time::Hlc{1}, {model::RegionId{1}, 1}};
     Treasury treasury;
-    if (is_active) {
+    if (rules_of(mode).merges) {
         keys.set_active({.slots = {}, .origin = first.origin, .treasury = &treasury});
     }
     keys.begin(first.hlc, first);

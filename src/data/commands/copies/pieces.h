@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "model/journal.h"
+#include "model/mode.h"
 #include "model/op.h"
 
 namespace distkv::commands {
@@ -45,6 +46,6 @@ model::Op remove_whole(base::ByteView key);
 // Removes the cursor that fills have left in the partition with these slots.
 model::Op remove_fill_cursor(model::SlotRange slots);
 // Runs that step in an empty keyspace in memory. Fails with the error that a fill would get there.
-base::Result<void> rehearse(const model::Change& change, bool is_active);
+base::Result<void> rehearse(const model::Change& change, model::Mode mode);
 
 }  // namespace distkv::commands

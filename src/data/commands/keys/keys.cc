@@ -40,8 +40,7 @@ StepResult write(const model::Reap&, const KeyView& key_view, const crdt::Writer
     if (writer.now != kBeforeItsTime && key_view.header.newest_setting != model::Dot{} &&
         crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
         return Step{.answer = std::int64_t{0},
-                    .effects = writer.is_active() ? crdt::end_life(key_view.state, writer)
-                                                  : crdt::clear_key(key_view.state, writer),
+                    .effects = crdt::end_life(key_view.state, writer),
                     .removes = true};
     }
     if (key_view.exists() || crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {

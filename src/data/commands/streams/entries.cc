@@ -195,15 +195,15 @@ Result<void> xadd(Invocation& call) {
         call.out.null();
         return {};
     }
-    const bool is_active = call.keys.is_active();
-    const EntryId id = is_active
-                           ? TRY(id_of_dot(call.keys.writer().dot, wanted))
-                           : TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()));
+    const bool has_one_order = call.keys.rules().has_one_order;
+    const EntryId id = has_one_order
+                           ? TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()))
+                           : TRY(id_of_dot(call.keys.writer().dot, wanted));
     // Only a deleted stream can have left a value above the last id. A lookup is a tenth of XADD.
     const crdt::KeyState& core = TRY(call.keys.open(call.words[1]))->core;
     const bool is_fresh = !wanted.ms && stream.exists() && core.group(crdt::Tag::kHeader).empty() &&
                           !crdt::has_debris(core);
-    TRY(stream.add(id, rest.subspan(1), is_active || is_fresh));
+    TRY(stream.add(id, rest.subspan(1), !has_one_order || is_fresh));
     call.keys.notify('t', "xadd", call.words[1]);
     if (trimming.is_asked()) {
         static_cast<void>(TRY(trim(call, stream, trimming)));

@@ -16,6 +16,7 @@ constexpr const char* kLostByActive =
 std::string lost_by(const directory::State& state, const directory::SetPolicy& command) {
     using directory::Acknowledge;
     using directory::FailoverRule;
+    using directory::Mode;
     const directory::Keyspace& keyspace = *state.find(command.keyspace);
     const directory::Protection& before = keyspace.protection;
     const directory::Protection& after = command.policy.protection;
@@ -25,10 +26,11 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
         (!pin.is_set() || !std::ranges::includes(keyspace.pin.regions, pin.regions))) {
         return name + " could be read and copied in regions that its pin now forbids";
     }
-    if (keyspace.is_global() && command.policy.mode() == "primary") {
+    if (keyspace.is_global() && command.policy.wanted_mode() == Mode::kPrimary) {
         return name + " would acknowledge writes that only its home has, if no region keeps up";
     }
-    if (command.policy.goal == directory::ModeGoal::kActive && keyspace.mode() != "active") {
+    if (command.policy.has_goal() && command.policy.wanted_mode() == Mode::kActive &&
+        keyspace.wanted_mode() != Mode::kActive) {
         return name + kLostByActive;
     }
     if (command.policy.replication_factor < keyspace.replication_factor) {
@@ -37,17 +39,17 @@ std::string lost_by(const directory::State& state, const directory::SetPolicy& c
                            command.policy.replication_factor, keyspace.replication_factor);
     }
     if (keyspace.is_global() || command.policy.is_global()) {
-        return command.policy.span.size() < keyspace.span.size() && command.policy.is_global()
+        return command.policy.span().size() < keyspace.span().size() && command.policy.is_global()
                    ? name + " would have its voters in fewer regions"
                    : "";
     }
-    if (command.policy.is_active != keyspace.is_active) {
-        return name + (keyspace.is_active
+    if (command.policy.mode() != keyspace.mode()) {
+        return name + (command.policy.rules().has_home
                            ? " would take writes only in its home, and refuse escrow counters, "
                              "flags and remove-wins sets"
                            : kLostByActive);
     }
-    if (keyspace.regions.size() < 2 || keyspace.is_active) {
+    if (keyspace.regions.size() < 2 || !keyspace.rules().has_standbys) {
         return "";
     }
     if (after.acknowledge == Acknowledge::kAsync && before.acknowledge != Acknowledge::kAsync) {

@@ -131,8 +131,7 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
         .regions = std::move(wanted.regions),
         .spreads = spreads && home != directory::RegionId{}};
     if (wanted.is_global) {
-        create.policy.span = std::exchange(create.regions, {});
-        create.policy.protection.acknowledge = directory::Acknowledge::kSync;
+        create.policy.set_mode(directory::Global{std::exchange(create.regions, {})});
         TRY(directory.check_span(create.policy));
         create.placement = control::plan_span(directory, probes, directory.cluster().next_keyspace,
                                               create.policy, wanted.partitions);

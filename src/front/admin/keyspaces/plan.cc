@@ -19,6 +19,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using directory::KeyspaceId;
+using directory::Mode;
 using directory::RegionId;
 using directory::State;
 
@@ -92,37 +93,20 @@ Result<void> place_inside_pin(const Parts& parts, const CreateKeyspace& request,
                : stamp_pin(parts, request.name, draft.policy.pin);
 }
 
-// Returns the first of two commands for a keyspace that changes between active and global.
-directory::Command command_by_way_of_primary(KeyspaceId id, KeyspaceDraft draft) {
-    const directory::Keyspace& keyspace = *draft.state.find(id);
+// Each mode has its own defaults. Between active and global, this is the first of two steps.
+Result<void> give_new_mode(const directory::Keyspace& keyspace, KeyspaceDraft& draft) {
     directory::Policy& policy = draft.policy;
-    policy.goal = draft.is_global ? directory::ModeGoal::kGlobal : directory::ModeGoal::kActive;
-    policy.is_active = false;
-    policy.span.clear();
-    policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
-    policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
-    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
-}
-
-// Returns the command for a keyspace that is global, or is to be. Each mode has its own defaults.
-Result<directory::Command> command_for_global(KeyspaceId id, KeyspaceDraft draft) {
-    const directory::Keyspace& keyspace = *draft.state.find(id);
-    directory::Policy& policy = draft.policy;
-    if (!draft.is_global) {
-        policy.span.clear();
-        policy.protection.acknowledge = directory::Acknowledge::kSemiSync;
-    } else if (!keyspace.is_global()) {
-        policy.span = keyspace.regions;
-        policy.protection.acknowledge = directory::Acknowledge::kSync;
-        TRY(draft.state.check_span(policy));
-    } else {
-        policy.span =
-            TRY(home_first(draft.regions.empty() ? policy.span : draft.regions, draft.home));
-        if (draft.home != RegionId{} || policy.span.front() != keyspace.span.front()) {
-            policy.sun.pause();
-        }
+    const Mode from = policy.is_global() ? keyspace.strictest_mode() : keyspace.mode();
+    if (policy.is_global() && from == Mode::kPrimary) {
+        policy.set_mode(directory::Global{keyspace.regions});
+        return draft.state.check_span(policy);
     }
-    return directory::SetPolicy{id, keyspace.policy_version, std::move(policy)};
+    if (from == Mode::kActive || policy.mode() == Mode::kActive) {
+        policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
+    }
+    policy.set_mode(from == Mode::kPrimary ? policy.mode_setting
+                                           : directory::Primary{.goal = policy.mode()});
+    return {};
 }
 
 Result<directory::Command> unchecked_command_for(const Parts& parts, const ChangeSetting& request) {
@@ -143,22 +127,23 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     if (draft.policy.pin.regions != keyspace.pin.regions) {
         TRY(stamp_pin(parts, keyspace.name, draft.policy.pin));
     }
-    if (draft.is_global ? keyspace.is_active || keyspace.has_active()
-                        : draft.policy.is_active && keyspace.is_global()) {
-        return command_by_way_of_primary(id, std::move(draft));
+    const bool involves_global = draft.policy.is_global() || keyspace.is_global();
+    if (draft.policy.mode() != keyspace.mode()) {
+        TRY(give_new_mode(keyspace, draft));
+    } else if (keyspace.is_global()) {
+        draft.policy.mode_setting = directory::Global{
+            TRY(home_first(draft.regions.empty() ? keyspace.span() : draft.regions, draft.home))};
+        if (draft.home != RegionId{} || draft.policy.span().front() != keyspace.span().front()) {
+            draft.policy.sun.pause();
+        }
     }
-    if (draft.is_global || keyspace.is_global()) {
-        return command_for_global(id, std::move(draft));
-    }
-    if (draft.policy.is_active != keyspace.is_active) {  // Each mode has its own defaults.
-        draft.policy.protection.acknowledge =
-            keyspace.is_active ? directory::Acknowledge::kSemiSync : directory::Acknowledge::kAsync;
-        draft.policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;
+    if (involves_global) {
+        return directory::SetPolicy{id, keyspace.policy_version, std::move(draft.policy)};
     }
     if (!keyspace.has_primary() && draft.home != RegionId{}) {
-        return fail(Errc::kInvalid, keyspace.is_active
-                                        ? "home: an active keyspace has none; set 'regions'"
-                                        : "home: wait until the keyspace has become primary");
+        return fail(Errc::kInvalid, keyspace.rules().has_home
+                                        ? "home: wait until the keyspace has become primary"
+                                        : "home: an active keyspace has none; set 'regions'");
     }
     if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
         keyspace.has_active() && stays != draft.regions.end()) {
@@ -187,19 +172,18 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     NewKeyspace wanted{.name = request.name};
     KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
     TRY(request.settings.apply_to(draft));
-    if (draft.policy.is_active) {  // It has other defaults.
-        draft.policy.protection.acknowledge = directory::Acknowledge::kAsync;
-        draft.policy.level = model::Level::kSession;
-        draft.policy.level_is_named = true;
-        draft.regions.clear();
-        TRY(request.settings.apply_to(draft));
-    } else if (draft.is_global) {
-        draft.policy.protection.acknowledge = directory::Acknowledge::kSync;
+    if (draft.policy.mode() != Mode::kPrimary) {  // It has other defaults.
+        draft.policy.set_mode(draft.policy.mode_setting);
+        if (const model::Level level = draft.policy.rules().strongest_level;
+            level != model::Level::kStrong) {
+            draft.policy.level = level;
+            draft.policy.level_is_named = true;
+        }
         draft.regions.clear();
         TRY(request.settings.apply_to(draft));
     }
     TRY(place_inside_pin(parts, request, draft));
-    wanted.is_global = draft.is_global;
+    wanted.is_global = draft.policy.is_global();
     wanted.is_async = draft.policy.protection.acknowledge == directory::Acknowledge::kAsync;
     TRY(check_keyspace_name(wanted.name));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
@@ -217,7 +201,9 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     }
     auto command = TRY(planned(std::move(wanted), parts.clock, parts.state(), parts.probes));
     draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
-    draft.policy.span = command.policy.span;
+    if (draft.policy.is_global()) {
+        draft.policy.mode_setting = command.policy.mode_setting;
+    }
     command.policy = draft.policy;
     TRY(check_sync(command.policy, command.regions));
     TRY(check_scripts(parts, command.policy));

@@ -59,10 +59,11 @@ Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
     if (mode == "pinned") {
         return fail(Errc::kInvalid, "any mode can be pinned: name its regions in 'allow'");
     }
-    draft.policy.goal = directory::ModeGoal::kNone;
-    draft.policy.is_active = mode == "active";
-    draft.is_global = mode == "global";
-    return require(mode == "primary" || mode == "active" || mode == "global",
+    const directory::ModeSetting settings[] = {directory::Primary{}, directory::Active{},
+                                               directory::Global{}};
+    const std::optional<model::Mode> named = model::mode_named(mode);
+    draft.policy.mode_setting = settings[std::to_underlying(named.value_or(model::Mode::kPrimary))];
+    return require(named.has_value(),
                    fmt::format("'{}' is unknown; use 'primary', 'active' or 'global'", mode));
 }
 

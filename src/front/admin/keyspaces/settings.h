@@ -19,11 +19,11 @@ inline constexpr std::string_view kNearest = "nearest";  // The standby, if no r
 // What the settings of one request are applied to. Only the policy starts with present values.
 struct KeyspaceDraft {
     const directory::State& state;
-    directory::Policy policy;
+    directory::Policy
+        policy;  // A mode that is named has no span yet. That follows from the regions.
     std::vector<directory::RegionId> regions = {};
     directory::RegionId home = {};
     std::optional<std::uint64_t> partitions = {};
-    bool is_global = policy.is_global();  // Policy::span follows from this and the regions.
     std::vector<directory::RegionId> allowed = {};  // The regions of the pin, as they were named.
 };
 

@@ -33,12 +33,12 @@ constexpr auto kSharedTexts = [](auto& f, auto& texts) {
 
 std::vector<std::string> words_for(const directory::State& state,
                                    const directory::Keyspace& keyspace) {
-    std::vector<std::string> words{fmt::format("mode={}", keyspace.mode()),
+    std::vector<std::string> words{fmt::format("mode={}", rules_of(keyspace.wanted_mode()).name),
                                    fmt::format("partitions={}", keyspace.partitions)};
     const std::string regions = directory::list_of(state, keyspace.places());
     if (!regions.empty() && !keyspace.spreads) {
         words.push_back("regions=" + regions);
-    } else if (!regions.empty() && !keyspace.is_active) {
+    } else if (!regions.empty() && keyspace.rules().has_home) {
         words.push_back("home=" + regions.substr(0, regions.find(',')));
     }
     SettingValues policy = SettingValues::of(keyspace.policy(), state);

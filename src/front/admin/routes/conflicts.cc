@@ -46,12 +46,11 @@ Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State&
                                                          const std::optional<std::string>& name) {
     if (name) {
         const model::KeyspaceId id = TRY(find_keyspace(state, *name));
-        return state.find(id)->is_active || state.find(id)->was_active ? std::optional(id)
-                                                                       : std::nullopt;
+        return state.find(id)->may_have_conflicts() ? std::optional(id) : std::nullopt;
     }
     std::optional<model::KeyspaceId> only;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.is_active && keyspace.state == directory::KeyspaceState::kActive &&
+        if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kActive &&
             std::exchange(only, id)) {
             return base::fail(Errc::kInvalid, "several keyspaces are active; name one");
         }

@@ -120,7 +120,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
         co_return base::fail(Errc::kRetry, "most disks of a partition are full, hang or are lost");
     }
     if (std::string why = outdated_region(directory, probes_);
-        !why.empty() && keyspace->is_active && !here.empty()) {
+        !why.empty() && keyspace->rules().has_peers && !here.empty()) {
         co_return base::fail(Errc::kRetry, std::move(why));
     }
     const raft::Membership group = probes_.directory_group();

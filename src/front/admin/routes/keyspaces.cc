@@ -72,11 +72,11 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
         info.state = "opening";
     }
     if (!keyspace.places().empty()) {
-        info.mode = keyspace.mode();
+        info.mode = rules_of(keyspace.wanted_mode()).name;
     }
     if (keyspace.is_global()) {
-        info.home = state.cluster().regions.at(keyspace.span.front()).name;
-    } else if (info.mode && !keyspace.is_active) {
+        info.home = state.cluster().regions.at(keyspace.span().front()).name;
+    } else if (info.mode && keyspace.rules().has_home) {
         info.home = state.cluster().regions.at(actual_home(state, id)).name;
     }
     const std::vector<directory::GroupId> homes = state.branches_in(id);
@@ -211,7 +211,7 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
     co_await await_standbys(parts.world, parts.state(), parts.probes, request.name,
                             call.turn.budget);
     if (const auto id = parts.state().keyspace_named(request.name);
-        id && parts.state().find(*id)->is_active) {
+        id && parts.state().find(*id)->rules().has_peers) {
         co_await await_peers(parts, *id, call.turn.budget);
     }
     co_await parts.watch.await_directory_everywhere(call.turn.budget);
@@ -312,7 +312,7 @@ Result<void> check_keeps_a_copy(const State& state, const directory::SetRegions&
     for (const base::GroupId first : state.branches_in(command.keyspace)) {
         std::vector<base::GroupId> kept = state.peers_of(first);
         kept.push_back(first);
-        if (state.find(first)->is_active && std::erase_if(kept, leaves) > 0 &&
+        if (state.find(first)->rules().has_peers && std::erase_if(kept, leaves) > 0 &&
             std::ranges::none_of(kept, is_whole)) {
             return fail(Errc::kInvalid,
                         fmt::format("no remaining region answers that it has a whole copy of '{}'; "

@@ -81,7 +81,7 @@ Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
     Commands commands;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         const auto place = std::ranges::find(keyspace.regions, region);
-        if (keyspace.state == directory::KeyspaceState::kActive && !keyspace.is_active &&
+        if (keyspace.state == directory::KeyspaceState::kActive && keyspace.rules().has_home &&
             place != keyspace.regions.end() && place != keyspace.regions.begin()) {
             commands.emplace_back(directory::PauseRegion{id, region, kPaused});
         }

@@ -41,7 +41,7 @@ std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& grou
     std::uint64_t oldest = groups.empty() ? kAgeUnknown : 0;
     for (const GroupId group : groups) {
         const directory::Branch& branch = *directory.find(group);
-        if (branch.is_home() && !branch.is_active &&
+        if (branch.is_sole_home() &&
             hears_partition(branch, [&](NodeId node) { return reports.contains(node); })) {
             continue;
         }

@@ -204,8 +204,7 @@ std::string troubled_nodes(const ClusterStatus& status) {
 std::string stopped_homes(const directory::State& state) {
     for (const auto& [group, home] : state.contents().branches) {
         const directory::Keyspace& keyspace = *state.find(home.keyspace);
-        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_home() ||
-            home.is_active) {
+        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_sole_home()) {
             continue;
         }
         const bool is_sync = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
@@ -329,7 +328,8 @@ std::string changes_of_mode(const directory::State& state) {
         const std::size_t left = directory::changing_partitions(state, id);
         if (left > 0 && keyspace.state == directory::KeyspaceState::kActive) {
             text += fmt::format("{}'{}' is becoming {}, {} to go", text.empty() ? "" : "; ",
-                                keyspace.name, keyspace.mode(), many(left, "partition"));
+                                keyspace.name, rules_of(keyspace.wanted_mode()).name,
+                                many(left, "partition"));
         }
     }
     return text;
@@ -375,8 +375,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     }
     for (const auto& [group, branch] : directory.contents().branches) {
         if (probes.leader_of(group) == NodeId{}) {
-            ++(branch.is_home() && !branch.is_active ? status.leaderless
-                                                     : status.leaderless_branches);
+            ++(branch.is_sole_home() ? status.leaderless : status.leaderless_branches);
         }
     }
     return status;

@@ -141,8 +141,7 @@ std::string lost_branches(const directory::State& state) {
             });
             if (std::ranges::any_of(groups, [&](base::GroupId group) {
                     const directory::Branch& branch = *state.find(group);
-                    return branch.is_home() && !branch.is_active &&
-                           directory::has_lost_majority(branch);
+                    return branch.is_sole_home() && directory::has_lost_majority(branch);
                 })) {
                 first = "its home has moved (distkv failover run " +
                         state.cluster().regions.at(region).name + ") and ";

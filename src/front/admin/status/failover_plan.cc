@@ -248,7 +248,7 @@ std::vector<KeyspacePlan> plan_failover(const Safety& safety, RegionId region,
         KeyspacePlan plan{.keyspace = id};
         for (const GroupId home : safety.state.branches_in(id)) {
             if (const directory::Branch& branch = *safety.state.find(home);
-                has_safety(keyspace) && !branch.is_active && branch.region == region) {
+                has_safety(keyspace) && branch.is_sole_home() && branch.region == region) {
                 const auto [way, to] = plan_home(safety, home, survivors);
                 plan.homes[home] = way;
                 plan.to = way >= plan.way ? to : plan.to;

@@ -86,7 +86,7 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
     Lag lag;
     for (const GroupId group : branches) {
         const directory::Branch& it = *directory.find(group);
-        if (it.is_home() && !it.is_active && it.deposed == directory::Deposed::kNo) {
+        if (it.is_sole_home() && it.deposed == directory::Deposed::kNo) {
             continue;  // A tag, or a move that is under way, has put a home here. It cannot lag.
         }
         std::optional<RegionReport::Branch> branch;

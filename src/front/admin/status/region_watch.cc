@@ -137,7 +137,7 @@ RegionReport RegionWatch::own() const {
             }
         }
         if (const auto* const led = parts_.partitions.replicas.last_led(group);
-            led != nullptr && machine->now().state.is_active()) {
+            led != nullptr && machine->now().state.rules().has_peers) {
             model::RegionStamps has = led->active.news.closed();
             for (const model::Origin& peer : machine->now().state.peers) {
                 has.raise(peer.region, machine->now().seen.of(peer));
@@ -145,12 +145,9 @@ RegionReport RegionWatch::own() const {
             report.active[group] = {led->active.held_bytes, led->active.crowded_keys,
                                     parts_.partitions.merger.is_drained(group), std::move(has)};
         }
-        if (branch->is_active || !branch->is_home()) {
-            const partition::Record& record = machine->now();
+        if (!branch->is_sole_home()) {
             const auto age = parts_.partitions.replicas.age_of(group);
-            report.branches[group] = {.is_whole = record.state.is_active()
-                                                      ? record.peering.is_whole(record.state)
-                                                      : record.is_whole(),
+            report.branches[group] = {.is_whole = machine->now().has_copy(),
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {

@@ -9,7 +9,7 @@ namespace {
 
 std::string cure_of(const directory::State& state, const directory::Branch& branch) {
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
-    if (!branch.is_active || keyspace.regions.size() < 2) {
+    if (!branch.rules().has_peers || keyspace.regions.size() < 2) {
         return fmt::format(
             " Feeds, backups and transactions of keyspace '{}' may stall meanwhile. Wait, or copy "
             "its keys to a new keyspace.",

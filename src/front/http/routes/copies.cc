@@ -85,7 +85,7 @@ Task<HttpReply> answer_for_copy(Service& service, const HttpTurn& turn, CopyAnsw
     const auto journal = service.cluster().journal_of(keyspace->id);
     const model::Context context{
         .keyspace = keyspace->id,
-        .level = journal && journal->is_active ? model::Level::kSession : model::Level::kStrong,
+        .level = journal ? rules_of(journal->mode).strongest_level : model::Level::kStrong,
         .passes_closed = true,
         .budget = turn.budget};
     Result<HttpReply> reply = co_await answer(service, turn, context);

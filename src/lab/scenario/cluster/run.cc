@@ -136,9 +136,8 @@ private:
         for (const auto& [group, machine] : node.store.machines()) {
             const partition::Record& record = machine->now();
             notify(bed_.on.replica, node, group, record);
-            const multiraft::GroupView* here = record.state.is_home() && !record.state.is_active()
-                                                   ? node.host.find(group)
-                                                   : nullptr;
+            const multiraft::GroupView* here =
+                record.state.is_sole_home() ? node.host.find(group) : nullptr;
             if (here != nullptr && here->is_leader() &&
                 here->applied.at.term == here->core.term()) {
                 notify(bed_.on.home_leader, node, group, record);

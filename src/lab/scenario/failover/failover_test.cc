@@ -341,11 +341,8 @@ TEST(FailoverLong, ThePageAboutAvailabilityIsTrue) {
         EXPECT_TRUE(page.str().contains(section)) << "the page should say:\n" << section;
     }
     const std::pair<std::string, Arrange> others[] = {
-        {"## Global\n",
-         [](directory::Policy& policy, const auto& regions) {
-             policy.span = regions;
-             policy.protection.acknowledge = Acknowledge::kSync;
-         }},
+        {"## Global\n", [](directory::Policy& policy,
+                           const auto& regions) { policy.set_mode(directory::Global{regions}); }},
         {"## A tag with its home in the far region\n",
          [](directory::Policy& policy, const auto& regions) {
              policy.tags["probe"] = regions.back();

@@ -215,7 +215,7 @@ private:
              co_await running.world.sleep_for(50us)) {
             for (const base::GroupId group : running.host.groups()) {
                 const partition::StoreMachine* const machine = running.store.find(group);
-                if (machine != nullptr && machine->now().state.is_active() &&
+                if (machine != nullptr && machine->now().state.rules().has_peers &&
                     machine->now().state.holds(model::slot_of(key))) {
                     static_cast<void>(co_await running.partitions.upkeep.remove_keys(
                         group, machine->now().state, std::vector(1, key)));
@@ -246,7 +246,8 @@ private:
             .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "stray"}};
         storage::Batch batch;
         for (const auto& [group, machine] : store.machines()) {
-            if (const partition::GroupState& state = machine->now().state; state.is_active()) {
+            if (const partition::GroupState& state = machine->now().state;
+                state.rules().has_peers) {
                 storage::add_to(batch, {.name = {state.space(), state.slots.from, "stray"},
                                         .effects = {effect}});
             }
@@ -272,7 +273,7 @@ private:
         for (const auto& [group, machine] : store.machines()) {
             const partition::GroupState& state = machine->now().state;
             for (auto rows = storage::slots(state.space(), state.slots);
-                 state.is_active() || state.was_active;) {
+                 state.may_have_conflicts();) {
                 const storage::First first = store.engine().first(rows.from, rows.until).value();
                 if (first.presence == storage::Presence::kAbsent) {
                     break;

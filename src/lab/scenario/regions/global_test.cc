@@ -74,8 +74,8 @@ TEST(GlobalLong, ItChangesFromActiveAndBackWhileLeadersCrash) {
             co_await here.settle();
             const directory::Keyspace& keyspace = *here.state().find(kDefaultKeyspace);
             EXPECT_EQ(keyspace.is_global(), mode == "global");
-            EXPECT_EQ(keyspace.is_active, mode == "active");
-            EXPECT_EQ(here.state().contents().branches.size(), keyspace.is_active ? 24U : 8U);
+            EXPECT_EQ(keyspace.mode() == model::Mode::kActive, mode == "active");
+            EXPECT_EQ(here.state().contents().branches.size(), mode == "active" ? 24U : 8U);
             EXPECT_EQ(co_await here.say("GET global"), R"("kept")");
         }
         EXPECT_EQ(co_await here.say("GET active"), R"("kept")");

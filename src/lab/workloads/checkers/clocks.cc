@@ -100,7 +100,7 @@ private:
         };
         for (const auto& [address, running] : bed_.reactors) {
             for (const auto& [group, machine] : running->store.machines()) {
-                if (run_.is_mixed || machine->now().state.is_active()) {
+                if (run_.is_mixed || machine->now().state.rules().has_peers) {
                     skip_to(machine->now().seen.newest());
                 }
             }

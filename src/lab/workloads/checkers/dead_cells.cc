@@ -96,8 +96,7 @@ private:
         co_await running.world.sleep_for(bed_.time_until(run_.length - kSearchedBeforeEnd));
         for (const base::GroupId group : running.host.groups()) {
             const partition::StoreMachine* const machine = running.store.find(group);
-            if (machine != nullptr &&
-                (machine->now().state.is_active() || machine->now().state.was_active) &&
+            if (machine != nullptr && machine->now().state.may_have_conflicts() &&
                 running.directory.state().find(group) != nullptr) {
                 co_await search(running, group, machine->now());
             }

@@ -67,7 +67,7 @@ private:
             return;
         }
         const directory::State& state = *bed_.newest_directory();
-        if (!state.find(state.keyspace_named(kMergedKeyspace).value())->is_active) {
+        if (!state.find(state.keyspace_named(kMergedKeyspace).value())->rules().merges) {
             return;  // A primary keyspace refuses to read the counter.
         }
         if (rests_.size() != 1) {

@@ -134,9 +134,8 @@ private:
                 {.name = kMergedKeyspace, .partitions = 2, .replication = bed_.layout.replicas},
                 running.clock, running.directory.state(), running.probes);
             if (command && running.directory.leads_in_term() != 0) {
-                command->policy.is_active = true;
+                command->policy.set_mode(directory::Active{});
                 command->policy.merge = keeps_siblings_ ? "siblings" : "";
-                command->policy.protection.acknowledge = directory::Acknowledge::kAsync;
                 static_cast<void>(co_await submit(running, *std::move(command), 2s));
             }
         }

@@ -8,8 +8,7 @@
 
 namespace distkv::workloads {
 
-using directory::Acknowledge;
-using directory::ModeGoal;
+using directory::Mode;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -17,14 +16,11 @@ namespace {
 
 constexpr std::string_view kWanderers = "wanderers";
 
-directory::Policy first_step(const directory::Keyspace& keyspace, ModeGoal goal) {
+directory::Policy first_step(const directory::Keyspace& keyspace, Mode goal) {
     directory::Policy policy = keyspace.policy();
-    policy.is_active = false;
-    policy.span.clear();
-    policy.protection.acknowledge = Acknowledge::kSemiSync;
-    policy.goal = goal;
-    const bool is_direct =
-        goal != ModeGoal::kNone && keyspace.mode() == "primary" && !keyspace.has_active();
+    policy.set_mode(directory::Primary{goal});
+    const bool is_direct = goal != Mode::kPrimary && keyspace.wanted_mode() == Mode::kPrimary &&
+                           !keyspace.has_active();
     return is_direct ? directory::at_its_goal(policy, keyspace.regions) : policy;
 }
 
@@ -54,14 +50,15 @@ private:
             co_return co_await move_home(running, id);
         }
         const bool has_arrived = directory::changing_partitions(state, id) == 0;
-        if (has_arrived && std::exchange(reached_, keyspace.mode()) != keyspace.mode()) {
+        const std::string_view wanted = rules_of(keyspace.wanted_mode()).name;
+        if (has_arrived && std::exchange(reached_, wanted) != wanted) {
             ++bed_.counter(fmt::format("keyspaces that became {}", reached_));
         }
-        if (is_late() ? keyspace.mode() == "primary"
+        if (is_late() ? keyspace.wanted_mode() == Mode::kPrimary
                       : running.world.rng().below(has_arrived ? 2 : 10) != 0) {
             co_return;
         }
-        const auto goal = static_cast<ModeGoal>(is_late() ? 0 : running.world.rng().below(3));
+        const auto goal = static_cast<Mode>(is_late() ? 0 : running.world.rng().below(3));
         co_await submit(
             running, directory::SetPolicy{id, keyspace.policy_version, first_step(keyspace, goal)},
             3s);

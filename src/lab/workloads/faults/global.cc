@@ -91,15 +91,16 @@ private:
             directory::SetPolicy command{kDefaultKeyspace, keyspace->policy_version, *keyspace};
             directory::Policy& policy = command.policy;
             if (!keyspace->is_global()) {
-                policy.span = keyspace->regions;
+                policy.mode_setting = directory::Global{keyspace->regions};
                 policy.protection = {.acknowledge = directory::Acknowledge::kSync};
                 policy.versions_behind = 0;
             } else if (const std::uint64_t choice = rng.below(3); choice == 0) {
-                policy.span.clear();
+                policy.mode_setting = directory::Primary{};
                 policy.protection = bed_.facts.protection;
                 policy.replication_factor = factor_;
             } else if (choice == 1) {
-                std::ranges::rotate(policy.span, policy.span.begin() + 1);
+                auto& span = std::get<directory::Global>(policy.mode_setting).span;
+                std::ranges::rotate(span, span.begin() + 1);
             } else {
                 policy.replication_factor = policy.replication_factor == 5 ? factor_ : 5;
             }

@@ -43,10 +43,9 @@ private:
             }
             const directory::Keyspace& keyspace = *state.find(*id);
             directory::SetPolicy command{*id, keyspace.policy_version, keyspace.policy()};
-            command.policy.is_active = !keyspace.is_active;
-            command.policy.protection.acknowledge = keyspace.is_active
-                                                        ? directory::Acknowledge::kSemiSync
-                                                        : directory::Acknowledge::kAsync;
+            command.policy.set_mode(keyspace.mode() == model::Mode::kActive
+                                        ? directory::ModeSetting(directory::Primary{})
+                                        : directory::Active{});
             co_await submit(running, std::move(command), 2s);
         }
     }
