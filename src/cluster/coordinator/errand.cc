@@ -255,12 +255,12 @@ Result<Errand::Route> Errand::route_home() {
         return base::fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
     }
     // The home of a partition that has become primary remembers only its own answers.
-    if (!home.is_active() && context_->was_active && is_repeated &&
+    if (home.rules().has_home && context_->was_active && is_repeated &&
         context_->branch != home.group) {
         return base::fail(Errc::kInvalid, "the mode of the partition has changed");
     }
     home_ = home.group;
-    if (home.is_active()) {
+    if (home.rules().has_peers) {
         CHECK(context_->branch == GroupId{} || context_->branch == home.group,
               "only the branch that may have run a write knows its id");
         owner_.prepare_for_active(*context_, home);
@@ -273,12 +273,13 @@ Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) co
     const Route home = TRY(owner_.route(keyspace, slot_));
     const auto* const step = std::get_if<partition::TxnCall>(&trip_->asked);
     if (step == nullptr) {
-        return home.is_active() ? consistency::needs_primary("a read of the past")
-                                : Result<Route>(home);
+        return home.rules().has_past ? Result<Route>(home)
+                                     : consistency::needs_primary("a read of the past");
     }
     const bool begins = std::holds_alternative<partition::Fetch>(step->step) ||
                         std::holds_alternative<partition::FetchPast>(step->step);
-    if (begins && (home.is_active() || owner_.parts_.directory().find(keyspace)->is_active)) {
+    if (begins && (!home.rules().has_transactions ||
+                   !owner_.parts_.directory().find(keyspace)->rules().has_transactions)) {
         return consistency::needs_primary("a transaction over several partitions");
     }
     return home;
@@ -358,7 +359,7 @@ void Errand::explain(model::Span span, const Result<Answered>& answer) {
                       .group = where_.group,
                       .span = span,
                       .asked = node_,
-                      .choice = choice_for(consistency::need_of(*context_), where_.is_active())};
+                      .choice = choice_for(consistency::need_of(*context_), where_.mode)};
     if (context_->level != level_ && context_->level == model::Level::kEventual) {
         asked.choice = model::Choice::kDowngraded;
     } else if (asked.choice == model::Choice::kNearest && !is_nearby_) {
@@ -418,7 +419,7 @@ Task<void> Errand::try_again(time::Duration took) {
 // An active branch that has no copy yet says kNotFound. The nearest other one then serves, unless
 // an attempt may have taken effect. Returns whether there is one to ask.
 bool Errand::avoids_copying() {
-    if (last_.code != Errc::kNotFound || !where_.is_active() || where_.is_closed ||
+    if (last_.code != Errc::kNotFound || !where_.rules().has_peers || where_.is_closed ||
         came_with_branch_ || (request_ != nullptr && request_->is_repeated)) {
         return false;
     }

@@ -96,7 +96,10 @@ bool Coordinator::has_strong_script(const model::Context& context, std::span<con
     return context.level == model::Level::kSession &&
            context.on_partition != model::OnPartition::kAvailable &&
            std::ranges::any_of(ops, commands::is_script) &&
-           !route(context.keyspace, model::slot_of(ops.front().key)).value_or(Route()).is_active();
+           route(context.keyspace, model::slot_of(ops.front().key))
+                   .value_or(Route())
+                   .rules()
+                   .strongest_level == model::Level::kStrong;
 }
 
 Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool writes,
@@ -235,13 +238,13 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
                                                      model::SlotId slot, base::ByteView key) {
     const Result<Route> where = route_read(context, slot);
     if (!where || model::is_hidden(key) ||
-        (where->is_active() &&
+        (where->rules().has_peers &&
          (context.level == model::Level::kCausal || !seen_elsewhere(context, *where).empty()))) {
         return std::nullopt;
     }
     const auto value = parts_.partitions.reads.get_now(
         where->group, where->policy_version, where->epoch_for(context), context, slot, key);
-    if (value && (where->is_active() || context.level == model::Level::kCausal)) {
+    if (value && (where->rules().has_peers || context.level == model::Level::kCausal)) {
         add_region(context, *where,
                    parts_.partitions.replicas.store().find(where->group)->now().seen.newest());
     }

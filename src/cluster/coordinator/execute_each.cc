@@ -63,7 +63,7 @@ struct Coordinator::Split {
     // keyspace none can.
     [[nodiscard]] bool must_stay_together() const {
         return ops.size() > 1 && std::ranges::any_of(ops, may_leave) &&
-               !owner.route(context.keyspace, {}).value_or(Route()).is_active();
+               owner.route(context.keyspace, {}).value_or(Route()).rules().has_transactions;
     }
 
     // Usually the replica ends the request of a pipeline when it has done enough. It cannot do so
@@ -129,12 +129,12 @@ struct Coordinator::Split {
     // While the mode changes, the primary partitions must treat the client as the active ones do.
     void prepare_if_active() {
         const directory::Keyspace* const keyspace = owner.parts_.directory().find(context.keyspace);
-        if (keyspace == nullptr || !(keyspace->is_active || keyspace->has_active())) {
+        if (keyspace == nullptr || !keyspace->strictest_rules().has_peers) {
             return;
         }
         for (const Part& part : parts) {
             const Result<Route> where = owner.route_write(context, part.places[0].slot);
-            if (where && where->is_active()) {
+            if (where && where->rules().has_peers) {
                 return owner.prepare_for_active(context, *where);
             }
         }

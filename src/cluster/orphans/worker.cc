@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "control/knows_more.h"
-#include "orphans/dropped.h"
+#include "orphans/active/dropped.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"
 #include "orphans/search.h"
@@ -61,8 +61,7 @@ bool cannot_list_orphans(const Parts& parts, GroupId group) {
         return !here->core.is_guarded();
     }
     const partition::GroupState& state = parts.store.find(group)->now().state;
-    return must_be_replaced(parts, group) && state.is_decided() && !state.has_branches &&
-           !state.is_global && !state.is_active();
+    return must_be_replaced(parts, group) && state.is_decided() && !state.reaches_other_regions();
 }
 
 // One attempt to list the orphans of a branch, or of a voter that has diverged.

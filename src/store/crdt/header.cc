@@ -151,6 +151,11 @@ FieldExpiry field_expiry_of(const Summary& summary) {
     return {first_ms, count == summary.of(Type::kMap) ? last_ms : UINT64_MAX};
 }
 
+bool has_active_owner(KeyState::Group cells) {
+    return std::ranges::any_of(cells,
+                               [](const Effect& one) { return one.field.owner.is_active(); });
+}
+
 // The summary changes without the state's knowledge, so what comes from there is compared.
 const Header& header_of(const KeyState& state) {
     const FieldExpiry fields = field_expiry_of(state.summary);
