@@ -112,8 +112,9 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         !continues) {
         return {};
     }
-    for (const base::ByteView bytes : TRY(followed.unbundled())) {
-        TRY(stage_followed(TRY(read_and_keep(bytes, staged)), staged));
+    for (Skimmed one; const base::ByteView bytes : TRY(followed.unbundled())) {
+        TRY(read_and_keep(bytes, one, staged));
+        TRY(stage_followed(one, staged));
     }
     staged.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged.copying.value_or(now_.copying);
@@ -125,11 +126,12 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
 }
 
 // Stages an entry of the home's log.
-Result<void> StoreMachine::stage_followed(Entry entry, Staged& staged) const {
+Result<void> StoreMachine::stage_followed(Skimmed& one, Staged& staged) const {
+    Entry& entry = one.entry;
     const time::Hlc at = entry.header.hlc;
     staged.cuts.firm = entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
     const base::Overloaded by_kind{
-        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
+        [&](Changes& changes) { return stage(changes.outcomes, one, staged); },
         [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
         [&](const Configure& home) {
             staged.state = staged.state.value_or(now_.state);

@@ -25,7 +25,7 @@ base::Bytes journal_row(Hlc previous, base::ByteView entry) {
 // Returns 0 unless the entry finishes a transaction.
 Hlc decision_of(const Entry& entry) {
     const auto* const changes = std::get_if<Changes>(&entry.what);
-    return changes == nullptr || MUTANT(journal_shows_the_finish)
+    return changes == nullptr || changes->outcomes.empty() || MUTANT(journal_shows_the_finish)
                ? Hlc{}
                : changes->outcomes.front().decided_at;
 }

@@ -77,13 +77,13 @@ Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) con
 }
 
 // The same for an entry that is to take effect, so that it goes into the journal.
-Result<Entry> StoreMachine::read_and_keep(base::ByteView bytes, Staged& staged) const {
-    const GroupState& state = staged.state ? *staged.state : now_.state;
-    Result<Entry> entry = skim_entry(bytes);
-    if (state.journal_ms > 0 && entry) {
-        add_to_journal(rows_id(state), staged.seen.newest(), *entry, bytes, staged.batch);
+Result<void> StoreMachine::read_and_keep(base::ByteView bytes, Skimmed& into,
+                                         Staged& staged) const {
+    TRY(skim_entry(bytes, into));
+    if (const GroupState& state = staged.state ? *staged.state : now_.state; state.journal_ms > 0) {
+        add_to_journal(rows_id(state), staged.seen.newest(), into.entry, bytes, staged.batch);
     }
-    return entry;
+    return {};
 }
 
 Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const {
@@ -95,9 +95,11 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     if (staged.done.empty()) {  // Most batches are one entry.
         staged.done.reserve(bundled.size());
         staged.sets.reserve(bundled.size());
+        staged.changes.reserve(bundled.size());
     }
-    for (const base::ByteView bytes : bundled) {
-        TRY(stage(TRY(read_and_keep(bytes, staged)), entry.index, staged));
+    for (Skimmed one; const base::ByteView bytes : bundled) {
+        TRY(read_and_keep(bytes, one, staged));
+        TRY(stage(one, entry.index, staged));
     }
     // An answer of another shape would end in a CHECK, before any checker could see it.
     const auto shape_of = [](const auto& done) {
@@ -112,10 +114,10 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
 }
 
 // Stages an entry of this group's own log. stage_followed() does it for those of the home's log.
-Result<void> StoreMachine::stage(Entry&& entry, std::uint64_t index, Staged& staged) const {
+Result<void> StoreMachine::stage(Skimmed& one, std::uint64_t index, Staged& staged) const {
     const base::Overloaded by_kind{
-        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
-        [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
+        [&](Changes& changes) { return stage(changes.outcomes, one, staged); },
+        [&](Clear& clear) { return stage(std::move(clear), one.entry, staged); },
         [&](const Configure& configure) { return stage(configure, index, staged); },
         [&](const Joined& joined) { return stage(joined, staged); },
         [&](Followed& followed) {
@@ -129,9 +131,7 @@ Result<void> StoreMachine::stage(Entry&& entry, std::uint64_t index, Staged& sta
             if (merged.peering) {
                 staged.peering = std::move(merged.peering);
             }
-            Changes changes;
-            changes.outcomes.push_back(std::move(merged.outcome));
-            return stage(std::move(changes), entry, staged);
+            return stage(std::span(&merged.outcome, 1), one, staged);
         },
         [&](const Closed& closed) {
             staged.cuts.firm = staged.cuts.firm_at(closed.until);
@@ -142,10 +142,13 @@ Result<void> StoreMachine::stage(Entry&& entry, std::uint64_t index, Staged& sta
             staged.audits = true;
             return Result<void>();
         }};
-    return std::visit(by_kind, entry.what);
+    return std::visit(by_kind, one.entry.what);
 }
 
-Result<void> StoreMachine::stage(Changes&& changes, const Entry& entry, Staged& staged) const {
+// `outcomes` has what the views lack, if the entry has any of that.
+Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one,
+                                 Staged& staged) const {
+    const Entry& entry = one.entry;
     // A snapshot that began shortly before the first write must find the partition empty.
     if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
         const time::Hlc before = time::Hlc::at(entry.header.hlc.physical() - kEmptyPast);
@@ -154,28 +157,42 @@ Result<void> StoreMachine::stage(Changes&& changes, const Entry& entry, Staged& 
     }
     staged.note_stamp(entry.header);
     const GroupState& state = staged.state ? *staged.state : now_.state;
-    for (Outcome& outcome : changes.outcomes) {
-        Staged::Set set{.at = entry.header.hlc,
+    for (std::size_t i = 0; i < one.views.size(); ++i) {
+        const OutcomeView& view = one.views[i];
+        Staged::Set& set = staged.sets.emplace_back(
+            Staged::Set{.at = entry.header.hlc,
                         .space = state.space(),
                         .in = staged.position,
-                        .encoded = outcome.skimmed_set,
+                        .bytes = view.set.size(),
+                        .first_change = staged.changes.size(),
                         .epoch = state.is_home() ? std::nullopt : std::optional(entry.header.epoch),
-                        .writer = std::move(outcome.client.name),
-                        .is_transacted = outcome.commits()};
-        TRY(storage::split_change_set(set.encoded, set.changes));
-        set.is_folded = set.is_transacted &&
-                        storage::add_folded(staged.batch, set.space, set.encoded, set.changes);
+                        .writer = view.client.name,
+                        .is_transacted = !outcomes.empty() && outcomes[i].commits()});
+        TRY(storage::split_change_set(view.set, staged.changes));
+        set.end_change = staged.changes.size();
+        set.is_folded = set.is_transacted && storage::add_folded(staged.batch, set.space, view.set,
+                                                                 staged.changes_of(set));
         if (!set.is_folded) {
-            for (const storage::EncodedChange& change : set.changes) {
+            for (const storage::EncodedChange& change : staged.changes_of(set)) {
                 TRY(storage::add_to(&staged.batch, set.space, change));
             }
         }
-        staged.sets.push_back(std::move(set));
-        if (!outcome.steps.empty()) {
-            outcome.raise_by_finish(staged.seen);
-            for (TxnStep& step : outcome.steps) {
-                staged.steps.emplace_back(entry.header.hlc, std::move(step));
-            }
+        staged.counts += view.adds;
+        if (!staged.counts.is_possible()) {
+            return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
+        }
+        base::Bytes& answer = staged.done
+                                  .emplace_back(view.request, view.needs_from, entry.header.hlc,
+                                                base::Bytes(view.answer))
+                                  .answer;
+        if (LongReplies::is_long(answer) && !is_failure(answer)) {
+            answer = store_.long_replies().keep_logged(group_, view.request, std::move(answer));
+        }
+    }
+    for (Outcome& outcome : outcomes) {
+        outcome.raise_by_finish(staged.seen);
+        for (TxnStep& step : outcome.steps) {
+            staged.steps.emplace_back(entry.header.hlc, std::move(step));
         }
         if (!outcome.span.empty()) {
             staged.spans.push_back(outcome.span);
@@ -183,18 +200,6 @@ Result<void> StoreMachine::stage(Changes&& changes, const Entry& entry, Staged& 
         for (model::Event& message : outcome.messages) {
             staged.messages.emplace_back(entry.header.hlc, std::move(message));
         }
-        staged.counts += outcome.adds;
-        if (!staged.counts.is_possible()) {
-            return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
-        }
-        if (LongReplies::is_long(outcome.answer) && !is_failure(outcome.answer)) {
-            outcome.answer = store_.long_replies().keep_logged(group_, outcome.request,
-                                                               std::move(outcome.answer));
-        }
-        staged.done.push_back({.id = outcome.request,
-                               .needs_from = outcome.needs_from,
-                               .at = entry.header.hlc,
-                               .answer = std::move(outcome.answer)});
     }
     return {};
 }
@@ -304,7 +309,7 @@ Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
 
 void StoreMachine::note_past(const Staged& staged, Past& past) {
     for (const Staged::Set& set : staged.sets) {
-        past.note(set.at, set.changes, set.epoch, set.is_transacted);
+        past.note(set.at, staged.changes_of(set), set.epoch, set.is_transacted);
     }
 }
 
@@ -319,14 +324,14 @@ void StoreMachine::note_keys(const Staged& staged) {
         written_ = LastWrites(staged.seen.newest());
     }
     for (const Staged::Set& set : staged.sets) {
+        const std::span changes = staged.changes_of(set);
         const bool is_large =
-            set.is_folded || (set.is_transacted && set.encoded.size() > kPoolAppliesBytesMax);
+            set.is_folded || (set.is_transacted && set.bytes > kPoolAppliesBytesMax);
         if (!is_large) {
-            store_.pool().apply(group_, {set.in.term, set.in.index, set.at}, set.space,
-                                set.changes);
+            store_.pool().apply(group_, {set.in.term, set.in.index, set.at}, set.space, changes);
         }
-        for (const storage::EncodedChange& change : set.changes) {
-            if (is_large && set.changes.size() <= kPoolForgetsKeysMax) {
+        for (const storage::EncodedChange& change : changes) {
+            if (is_large && changes.size() <= kPoolForgetsKeysMax) {
                 store_.pool().forget(storage::PartName{set.space, change.slot, change.key});
             } else if (is_large) {
                 store_.pool().forget(model::SlotRange{change.slot, {change.slot.value + 1}});

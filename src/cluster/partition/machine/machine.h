@@ -118,10 +118,10 @@ private:
     struct Staged;
 
     base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
-    base::Result<void> stage(Entry&& entry, std::uint64_t index, Staged& staged) const;
+    base::Result<void> stage(Skimmed& one, std::uint64_t index, Staged& staged) const;
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
-    [[nodiscard]] base::Result<Entry> read_and_keep(base::ByteView bytes, Staged& staged) const;
-    base::Result<void> stage_followed(Entry entry, Staged& staged) const;
+    base::Result<void> read_and_keep(base::ByteView bytes, Skimmed& into, Staged& staged) const;
+    base::Result<void> stage_followed(Skimmed& one, Staged& staged) const;
     base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
     void stage_new_mode(const GroupState& before, Staged& staged) const;
     base::Result<void> stage(const Joined& joined, Staged& staged) const;
@@ -132,7 +132,7 @@ private:
     [[nodiscard]] GroupState with_spare_space(GroupState state) const;
     [[nodiscard]] base::Result<base::Bytes> name_of(const Copied::Row& row,
                                                     const GroupState& state) const;
-    base::Result<void> stage(Changes&& changes, const Entry& entry, Staged& staged) const;
+    base::Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one, Staged& staged) const;
     base::Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
     void begin_past_at(time::Hlc stamp, Staged& staged) const;
     world::Task<base::Result<base::Bytes>> own_row(base::Bytes key);

@@ -16,15 +16,17 @@ struct StoreMachine::Staged {
         time::Hlc at;
         model::SpaceId space;
         raft::Position in;
-        base::ByteView encoded;  // It points into that entry, or into `received`.
-        std::vector<storage::EncodedChange> changes;  // They point into `encoded`.
-        std::optional<std::uint64_t> epoch;           // Set at a branch, which may take it back.
-        base::Bytes writer = {};
+        std::size_t bytes = 0;
+        std::size_t first_change = 0;  // In `changes`.
+        std::size_t end_change = 0;
+        std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
+        base::ByteView writer = {};
         bool is_transacted = false;
         bool is_folded = false;  // Its cells are not checked.
     };
     std::vector<Set> sets;
-    raft::Position position;  // Of the entry that is being staged.
+    std::vector<storage::EncodedChange> changes;  // They point into entries, or into `received`.
+    raft::Position position;                      // Of the entry that is being staged.
     std::forward_list<Followed> received;
     std::vector<std::pair<time::Hlc, model::Event>> messages;
     struct Done {
@@ -56,6 +58,10 @@ struct StoreMachine::Staged {
     bool clears = false;  // What the buffer pool has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;
+
+    [[nodiscard]] std::span<const storage::EncodedChange> changes_of(const Set& set) const {
+        return std::span(changes).first(set.end_change).subspan(set.first_change);
+    }
 
     void note_stamp(const model::EntryHeader& header) {
         if (header.begins_tenure) {

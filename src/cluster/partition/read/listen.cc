@@ -73,10 +73,11 @@ void StoreMachine::note_events(Staged& staged) {
     }
     for (const Staged::Set& set : staged.sets) {
         std::optional<base::ByteView> last;
-        for (const storage::EncodedChange& change : set.changes) {
+        for (const storage::EncodedChange& change : staged.changes_of(set)) {
             if (std::exchange(last, change.key) != change.key && !model::is_hidden(change.key)) {
-                events_.changes.add(set.at, now,
-                                    {.name = base::Bytes(change.key), .text = set.writer});
+                events_.changes.add(
+                    set.at, now,
+                    {.name = base::Bytes(change.key), .text = base::Bytes(set.writer)});
             }
         }
     }
@@ -85,7 +86,7 @@ void StoreMachine::note_events(Staged& staged) {
 // Notes the keys of transactions, and wakes the requests that wait for them.
 void StoreMachine::note_steps(const Staged& staged) {
     for (const Staged::Set& set : staged.sets) {
-        for (const storage::EncodedChange& change : set.changes) {
+        for (const storage::EncodedChange& change : staged.changes_of(set)) {
             if (set.is_transacted) {
                 transacted_.add(change.key, set.at);
                 store_.key_waits().wake(group_, change.key);

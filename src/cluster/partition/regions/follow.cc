@@ -31,27 +31,21 @@ bool is_second_hand(const Entry& entry) {
     return std::visit(by_kind, entry.what);
 }
 
-Result<void> check_changes(const Entry& entry, model::SpaceId space) {
-    std::vector<storage::EncodedChange> all;
-    if (const auto* const changes = std::get_if<Changes>(&entry.what)) {
-        for (const Outcome& outcome : changes->outcomes) {
-            TRY(storage::split_change_set(outcome.skimmed_set, all));
-        }
-    }
-    for (const storage::EncodedChange& change : all) {
-        TRY(storage::add_to(nullptr, space, change));
-    }
-    return {};
-}
-
 // Refuses entries that no replica could apply: unreadable, or written while the source was no home.
 // Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
 // continue the write `newest`.
 Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::SpaceId space,
                                                time::Hlc newest) {
-    for (const base::ByteView bytes : TRY(next.unbundled())) {
-        const Entry entry = TRY(skim_entry(bytes));
-        TRY(check_changes(entry, space));
+    for (Skimmed one; const base::ByteView bytes : TRY(next.unbundled())) {
+        TRY(skim_entry(bytes, one));
+        std::vector<storage::EncodedChange> changes;
+        for (const OutcomeView& view : one.views) {
+            TRY(storage::split_change_set(view.set, changes));
+        }
+        for (const storage::EncodedChange& change : changes) {
+            TRY(storage::add_to(nullptr, space, change));
+        }
+        const Entry& entry = one.entry;
         if (is_second_hand(entry)) {
             return base::fail(
                 Errc::kRetry,

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/format.h"
 #include "base/limits.h"
@@ -34,7 +35,7 @@ enum class Kind : std::uint8_t {
     kMerged = 12,
 };
 
-using SpaceOfKeys = std::optional<model::SpaceId>;  // nullopt: a reader only skims.
+using SpaceOfKeys = std::optional<model::SpaceId>;  // nullopt: change sets stay encoded.
 
 constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
 
@@ -66,7 +67,7 @@ Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& al
 
 }  // namespace
 
-void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
+void first_fields(auto& f, auto& outcome) {
     f(outcome.request.coordinator, outcome.request.incarnation, outcome.request.sequence);
     f(outcome.needs_from);
     f.bytes(outcome.client.name, model::kClientNameBytesMax);
@@ -74,11 +75,16 @@ void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
     f.bytes(outcome.answer, kFrameBytesMax);
     f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
     f(outcome.adds.hidden, outcome.adds.sagas);
-    if (f.is_reading() && !space) {
-        f.bytes(outcome.skimmed_set, kFrameBytesMax);
-        return;
-    }
-    if (!outcome.encoded_set.empty()) {
+}
+
+void fields(auto& f, Like<OutcomeView> auto& view) {
+    first_fields(f, view);
+    f.bytes(view.set, kFrameBytesMax);
+}
+
+void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
+    first_fields(f, outcome);
+    if (f.is_reading() ? !space : !outcome.encoded_set.empty()) {
         f.bytes(outcome.encoded_set, kFrameBytesMax);
         return;
     }
@@ -160,10 +166,16 @@ constexpr auto whole_outcome_fields(SpaceOfKeys space) {
     };
 }
 
-void fields(auto& f, Like<Changes> auto& changes, SpaceOfKeys space) {
-    f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
-    f.check(!changes.outcomes.empty(), "an entry has no requests");
+void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space, auto* views) {
+    views != nullptr ? f.list(*views, kUnbounded, "request")
+                     : f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
+    const std::size_t count = views != nullptr ? views->size() : changes.outcomes.size();
+    f.check(count > 0, "an entry has no requests");
     if (f.goes_on(has_hints(changes))) {
+        if constexpr (std::same_as<decltype(changes), Changes&>) {
+            changes.outcomes.resize(count);
+        }
+        CHECK(changes.outcomes.size() == count);
         for (auto& outcome : changes.outcomes) {
             hint_fields(f, outcome);
             check_decision(f, outcome);
@@ -219,15 +231,17 @@ void fields(auto& f, Like<TakenBack> auto& back) {
     f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
 }
 
-void fields(auto& f, Like<Merged> auto& merged, SpaceOfKeys space) {
+void fields(auto& f, Like<Merged> auto& merged, model::SpaceId space, auto* views) {
     f(merged.write, merged.adds_to_seen);
     f.maybe(merged.peering, "changes the peering");
-    whole_outcome_fields(space)(f, merged.outcome);
+    views != nullptr ? f.items(*views, 1, "request", base::ByType())
+                     : fields(f, merged.outcome, space);
+    hint_fields(f, merged.outcome);
     check_decision(f, merged.outcome);
 }
 
 // All that follows the header.
-void fields(auto& f, Like<Entry> auto& entry, SpaceOfKeys space) {
+void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space, auto* views) {
     using enum Kind;
     // In the order of the variant.
     const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,     kFollowed,
@@ -242,7 +256,7 @@ void fields(auto& f, Like<Entry> auto& entry, SpaceOfKeys space) {
     }
     f.alternative(entry.what, index, [&]<class T>(auto& f, T& what) {
         if constexpr (Like<T, Changes> || Like<T, Merged>) {
-            fields(f, what, space);
+            fields(f, what, space, views);
         } else {
             f(what);
         }
@@ -272,10 +286,7 @@ Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space) {
 }
 
 Result<Outcome> skim_outcome(base::ByteView bytes) {
-    Outcome outcome =
-        TRY(base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt)));
-    outcome.encoded_set = std::exchange(outcome.skimmed_set, {});
-    return outcome;
+    return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt));
 }
 
 bool Entry::is_firm() const {
@@ -287,9 +298,10 @@ bool Entry::is_firm() const {
     return std::visit(by_kind, what);
 }
 
-void encode(const Entry& entry, base::Encoder& out) {
+void encode(const Entry& entry, base::Encoder& out, std::span<const OutcomeView> views) {
     entry.header.encode(out);
-    base::write_fields(out, entry, base::fields_with(model::SpaceId{}));
+    base::ToBytes f(out);
+    fields(f, entry, {}, views.empty() ? nullptr : &views);
 }
 
 base::Bytes encode(const Entry& entry) {
@@ -314,9 +326,10 @@ Result<std::vector<base::ByteView>> Followed::unbundled() const {
 
 namespace {
 
-Result<Entry> read_entry(base::ByteView bytes, SpaceOfKeys space) {
+Result<void> read_entry(base::ByteView bytes, model::SpaceId space, Entry& entry,
+                        std::vector<OutcomeView>* views) {
     base::Decoder in(bytes);
-    Entry entry{.header = TRY(model::EntryHeader::decode(in)), .what = {}};
+    entry.header = TRY(model::EntryHeader::decode(in));
     const std::uint64_t level = entry.header.feature_level;
     if (level > model::kFeatureLevelKnown) {
         return base::fail(Errc::kInvalid,
@@ -325,22 +338,22 @@ Result<Entry> read_entry(base::ByteView bytes, SpaceOfKeys space) {
                                       level, model::kFeatureLevelKnown));
     }
     base::FromBytes f(in);
-    fields(f, entry, space);
+    fields(f, entry, space, views);
     f.end();
-    if (!f.ok()) {
-        return std::move(f).error();
-    }
-    return entry;
+    return f.ok() ? Result<void>() : std::move(f).error();
 }
 
 }  // namespace
 
 Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
-    return read_entry(bytes, space);
+    Entry entry;
+    TRY(read_entry(bytes, space, entry, nullptr));
+    return entry;
 }
 
-Result<Entry> skim_entry(base::ByteView bytes) {
-    return read_entry(bytes, std::nullopt);
+Result<void> skim_entry(base::ByteView bytes, Skimmed& into) {
+    into.views.clear();
+    return read_entry(bytes, {}, into.entry, &into.views);
 }
 
 Result<model::Dot> write_in(base::ByteView bytes) {

@@ -35,6 +35,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <variant>
 #include <vector>
 
@@ -102,8 +103,6 @@ struct Outcome {
 
     // If not empty, this is the change set in its encoding, and `set` is empty.
     base::Bytes encoded_set = {};
-    // skim_entry() sets this instead. It points into the bytes of the entry.
-    base::ByteView skimmed_set = {};
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
@@ -111,6 +110,19 @@ struct Outcome {
     void raise_by_finish(model::VersionVector& seen) const;
 
     bool operator==(const Outcome&) const = default;
+};
+
+// The first fields of an Outcome, which are all that most requests have. It owns no bytes.
+struct OutcomeView {
+    model::ProposalId request;
+    std::uint64_t needs_from = 0;
+    struct {
+        base::ByteView name;
+        model::RegionId region;
+    } client;
+    base::ByteView answer;
+    KeyCounts adds;
+    base::ByteView set;  // Encoded, and not checked.
 };
 
 // For Intent::changes. The last one leaves the change set in `encoded_set`, unchecked.
@@ -234,7 +246,9 @@ struct Entry {
     bool operator==(const Entry&) const = default;
 };
 
-void encode(const Entry& entry, base::Encoder& out);
+// With `views`, an entry is written or read without a copy of its requests. Its outcomes then hold
+// only the fields that a view lacks. If no request has any of those, Changes has no outcomes.
+void encode(const Entry& entry, base::Encoder& out, std::span<const OutcomeView> views = {});
 base::Bytes encode(const Entry& entry);
 
 // A bundle is this head, then Encoder::bytes() of each entry.
@@ -244,8 +258,12 @@ base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 
 // The decoded keys get `space`, the space of the partition that the entry is for.
 base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
-// The same, but change sets stay in Outcome::skimmed_set, and are not checked.
-base::Result<Entry> skim_entry(base::ByteView bytes);
+// The same with views, which point into `bytes`. It overwrites `into`, and reuses its memory.
+struct Skimmed {
+    Entry entry;
+    std::vector<OutcomeView> views;
+};
+base::Result<void> skim_entry(base::ByteView bytes, Skimmed& into);
 
 // Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or
 // follows a group other than `source`, where positions mean something else. Without a `source`, any

@@ -15,6 +15,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         if (const auto entry = partition::decode_entry(one, {1})) {
             CHECK(partition::encode(*entry) == one);
         }
+        if (partition::Skimmed skimmed; partition::skim_entry(one, skimmed)) {
+            base::Encoder again;
+            partition::encode(skimmed.entry, again, skimmed.views);
+            CHECK(again.view() == one);
+        }
     }
     return 0;
 }

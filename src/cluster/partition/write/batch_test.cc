@@ -62,7 +62,7 @@ TEST(Batches, ShareAnEntryInWhichEachRequestHasItsOwnHeader) {
         const auto log = (co_await leader.host.committed(test::kGroup, before, 1 << 20)).value();
         const std::vector<base::ByteView> bundled = unbundle(log.at(0).body.view()).value();
         for (std::size_t i = 0; i < batch.requests.size(); ++i) {
-            const Entry entry = skim_entry(bundled.at(i)).value();
+            const Entry entry = decode_entry(bundled.at(i), {1}).value();
             EXPECT_EQ(entry.header.hlc, batch.replies[i].value()->at);
             EXPECT_EQ(std::get<Changes>(entry.what).outcomes.size(), 1U);
             EXPECT_EQ(co_await served(leader, batch.requests[i]), batch.replies[i]->value())

@@ -165,8 +165,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     if (!keys.has_changes()) {
         return Attempt{Yield{}};
     }
-    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
-                  std::move(reply));
+    return finish(id, leading, request, evaluation, std::move(reply));
 }
 
 void Writes::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {

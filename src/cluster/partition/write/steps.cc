@@ -57,8 +57,8 @@ Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const Att
                                          const WrittenKeys& written) {
     CHECK(!leading.proposals.state(), "a step goes by the applied state of the group");
     const Record& record = store_.find(id)->now();
-    const Entry entry{.header = header_of(leading, record.state, at),
-                      .what = Changes{std::move(outcomes)}};
+    Entry entry{.header = header_of(leading, record.state, at),
+                .what = Changes{std::move(outcomes)}};
     const std::uint64_t index = TRY(append(id, leading, entry, attempt));
     for (const Outcome& outcome : std::get<Changes>(entry.what).outcomes) {
         leading.writes.note_request(index, outcome.request);
@@ -93,21 +93,21 @@ base::Bytes Writes::answer_to_log(GroupId id, const Leading& leading,
 }
 
 // Shortens an entry that is too large. Fails if it has no long reply.
-Result<Entry> Writes::without_long_replies(GroupId id, const Leading& leading, Entry entry) {
+Result<void> Writes::leave_out_long_replies(GroupId id, const Leading& leading, Entry& entry,
+                                            std::span<OutcomeView> views) {
     bool is_shorter = false;
-    if (auto* const changes = std::get_if<Changes>(&entry.what)) {
-        for (Outcome& one : changes->outcomes) {
-            if (LongReplies::is_long(one.answer)) {
-                store_.long_replies().keep(id, leading.tenure, one.request,
-                                           std::exchange(one.answer, {}));
-                is_shorter = true;
-            }
+    const auto shorten = [&](auto& one) {
+        if (LongReplies::is_long(one.answer)) {
+            store_.long_replies().keep(id, leading.tenure, one.request,
+                                       base::Bytes(std::exchange(one.answer, {})));
+            is_shorter = true;
         }
+    };
+    std::ranges::for_each(views, shorten);
+    if (auto* const changes = std::get_if<Changes>(&entry.what)) {
+        std::ranges::for_each(changes->outcomes, shorten);
     }
-    if (!is_shorter) {
-        return commands::too_many_changes();
-    }
-    return entry;
+    return is_shorter ? Result<void>() : commands::too_many_changes();
 }
 
 }  // namespace distkv::partition

@@ -60,26 +60,21 @@ Attempt pending(const Leading& leading, const GroupState& state, const Request& 
                          .awaits_true_time = follows_true_time(state, request)}};
 }
 
-Entry entry_of(model::EntryHeader&& header, const GroupState& state, const Request& request,
-               time::Hlc first, base::Bytes&& answer, commands::Written&& written,
-               const KeyCounts& adds) {
-    Entry entry{.header = std::move(header), .what = {}};
-    Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
-    outcome.request = request.id;
-    outcome.needs_from = request.needs_from;
-    outcome.client = request.context.client;
-    outcome.answer = std::move(answer);
-    outcome.adds = adds;
-    outcome.span = span_of(first, entry.header.hlc);
-    outcome.encoded_set = std::move(written.changes);
+// Returns the fields of an outcome that its view lacks. Most requests in one region have none.
+Changes hints_of(const GroupState& state, const Request& request, Span span,
+                 commands::Written& written) {
+    Changes changes;
+    const bool spans_regions = state.has_branches || state.is_global || state.is_active();
+    if (!spans_regions && span.empty() && written.messages.empty() && !written.labels) {
+        return changes;
+    }
+    Outcome& outcome = changes.outcomes.emplace_back();
+    outcome.span = span;
     outcome.messages = std::move(written.messages);
     outcome.labels = std::move(written.labels);
     outcome.cause = state.journal_ms > 0 ? request.context.seen : time::Hlc{};
-    if (state.is_active()) {
-        entry.header.causes = request.context.elsewhere;
-    }
     Hints& hints = outcome.hints;
-    if (state.has_branches || state.is_global || state.is_active()) {
+    if (spans_regions) {
         for (const auto& [place, by, sum] : written.increments) {
             hints.increments.push_back({.place = place, .by = by, .sum = sum});
         }
@@ -94,7 +89,7 @@ Entry entry_of(model::EntryHeader&& header, const GroupState& state, const Reque
     if (state.has_branches || state.is_global) {
         hints.is_guarded = std::ranges::any_of(request.ops, commands::is_guarded);
     }
-    return entry;
+    return changes;
 }
 
 }  // namespace
@@ -274,19 +269,20 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
 
 // Returns the index of the entry, which the request shares with the others of this pass. From now
 // on the request counts as pending.
-Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& entry,
-                                     const model::ProposalId& request) {
+Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
+                                     const model::ProposalId& request,
+                                     std::span<OutcomeView> views) {
     CHECK(entry.header.hlc > leading.writes.newest() || MUTANT(partition_stamps_go_back),
           "stamps ascend along the log");
     CHECK(entry.header.epoch == leading.tenure.epoch);
     encoded_.clear();
     encoded_.raw(kBundleHead);
-    const auto* const changes = std::get_if<Changes>(&entry.what);
-    encoded_.nested([&] { encode(entry, encoded_); },
-                    changes != nullptr ? changes->outcomes[0].encoded_set.size() : 0);
+    encoded_.nested([&] { encode(entry, encoded_, views); },
+                    views.empty() ? 0 : views[0].set.size());
     const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
-        return append(id, leading, TRY(without_long_replies(id, leading, entry)), request);
+        TRY(leave_out_long_replies(id, leading, entry, views));
+        return append(id, leading, entry, request, views);
     }
     WritesInFlight::Bundle& bundle = leading.writes.bundle_;
     if (bundle.bytes + body.size() <= kBundleBytesMax &&
@@ -401,18 +397,17 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request) {
         return Attempt{Yield{}};
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
-    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
-                  std::move(reply));
+    return finish(id, leading, request, evaluation, std::move(reply));
 }
 
 // A request that changed nothing is answered at once if a read would be: it depends on no pending
 // write and on no expiry that a later leader may not know of, and this node is certainly the
 // leader. Otherwise it goes into the log like any other.
-Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader&& header,
-                               const Request& request, Evaluation& evaluation, Reply&& reply) {
+Result<Attempt> Writes::finish(GroupId id, Leading& leading, const Request& request,
+                               Evaluation& evaluation, Reply&& reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
     const time::Hlc first = reply.at;
-    header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
+    reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
     // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
     // something at a former home, and must not count as an orphan there.
@@ -427,10 +422,19 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader&
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
     expired_ += written.expired;
-    const Entry entry = entry_of(std::move(header), record.state, request, first,
-                                 answer_to_log(id, leading, request.id, reply, has_changes),
-                                 std::move(written), evaluation.adds());
-    const std::uint64_t index = TRY(append(id, leading, entry, request.id));
+    const base::Bytes answer = answer_to_log(id, leading, request.id, reply, has_changes);
+    OutcomeView view{.request = request.id,
+                     .needs_from = request.needs_from,
+                     .client = {request.context.client.name, request.context.client.region},
+                     .answer = answer,
+                     .adds = evaluation.adds(),
+                     .set = written.changes};
+    Entry entry{.header = header_of(leading, evaluation.state(), reply.at),
+                .what = hints_of(record.state, request, span_of(first, reply.at), written)};
+    if (record.state.is_active()) {
+        entry.header.causes = request.context.elsewhere;
+    }
+    const std::uint64_t index = TRY(append(id, leading, entry, request.id, {&view, 1}));
     if (evaluation.state().limit.is_set()) {
         note_written(leading, record, evaluation);
     }

@@ -169,18 +169,19 @@ private:
     base::Result<Attempt> evaluate(Batch& batch, const model::Request& request);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
-    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
-                                       const model::ProposalId& request);
+    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, Entry& entry,
+                                       const model::ProposalId& request,
+                                       std::span<OutcomeView> views = {});
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
                                                      std::size_t count, time::Hlc& first);
     void note_pending(base::GroupId id, Leading& leading, const storage::LogPlace& at,
                       Evaluation& evaluation);
-    base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader&& header,
-                                 const model::Request& request, Evaluation& evaluation,
-                                 model::Reply&& reply);
+    base::Result<Attempt> finish(base::GroupId id, Leading& leading, const model::Request& request,
+                                 Evaluation& evaluation, model::Reply&& reply);
 
     // steps.cc
-    base::Result<Entry> without_long_replies(base::GroupId id, const Leading& leading, Entry entry);
+    base::Result<void> leave_out_long_replies(base::GroupId id, const Leading& leading,
+                                              Entry& entry, std::span<OutcomeView> views);
     [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
     [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
 
