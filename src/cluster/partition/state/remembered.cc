@@ -15,18 +15,24 @@ namespace distkv::partition {
 using base::Errc;
 using base::Result;
 
+// Returns the first answer that is not below that number. Most requests are newer than all.
+Remembered::Answers::const_iterator Remembered::place_of(const Answers& answers,
+                                                         std::uint64_t sequence) {
+    return answers.empty() || answers.back().sequence < sequence
+               ? answers.end()
+               : std::ranges::lower_bound(answers, sequence, {}, &Answer::sequence);
+}
+
 Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id) const {
     if (id.sequence == 0 || MUTANT(partition_forgets_proposals)) {
         return std::nullopt;
     }
     const auto life = lives_.find({id.coordinator, id.incarnation});
     const std::uint64_t gone = life == lives_.end() ? forgotten_ : life->second.gone;
-    // Most requests are newer than all that are remembered.
-    if (life != lives_.end() && !life->second.answers.empty() &&
-        id.sequence <= life->second.answers.rbegin()->first) {
-        const auto answer = life->second.answers.find(id.sequence);
-        if (answer != life->second.answers.end()) {
-            return answer->second;
+    if (life != lives_.end()) {
+        const auto* const answer = place_of(life->second.answers, id.sequence);
+        if (answer != life->second.answers.end() && answer->sequence == id.sequence) {
+            return answer->bytes;
         }
     }
     if (id.sequence <= gone) {
@@ -49,17 +55,15 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time
     }
     // The number may be among those dropped already. The leader could not know that when it
     // evaluated the request: earlier entries were not applied yet.
-    if (id.sequence > life.gone) {
-        const auto [kept, is_first] = life.answers.try_emplace(id.sequence);
-        if (is_first) {
-            life.bytes += answer.size();
-            bytes_ += answer.size();
-            kept->second = std::move(answer);
-        }
+    const auto* const next = place_of(life.answers, id.sequence);
+    if (id.sequence > life.gone && (next == life.answers.end() || next->sequence != id.sequence)) {
+        life.bytes += answer.size();
+        bytes_ += answer.size();
+        life.answers.insert(next, {id.sequence, std::move(answer)});
     }
     while (!life.answers.empty() &&
-           (life.answers.begin()->first < needs_from || life.answers.size() > limits_.answers_max ||
-            life.bytes > limits_.bytes_max)) {
+           (life.answers.front().sequence < needs_from ||
+            life.answers.size() > limits_.answers_max || life.bytes > limits_.bytes_max)) {
         drop_first(life);
     }
     keep_within_bounds();
@@ -74,19 +78,21 @@ void Remembered::remove(const model::ProposalId& id) {
     if (life == lives_.end()) {
         return;
     }
-    if (const auto answer = life->second.answers.extract(id.sequence)) {
-        CHECK(life->second.bytes >= answer.mapped().size());
-        life->second.bytes -= answer.mapped().size();
-        bytes_ -= answer.mapped().size();
+    const auto* const answer = place_of(life->second.answers, id.sequence);
+    if (answer != life->second.answers.end() && answer->sequence == id.sequence) {
+        CHECK(life->second.bytes >= answer->bytes.size());
+        life->second.bytes -= answer->bytes.size();
+        bytes_ -= answer->bytes.size();
+        life->second.answers.erase(answer);
     }
 }
 
 void Remembered::drop_first(Life& life) {
-    const auto first = life.answers.begin();
-    life.gone = std::max(life.gone, first->first);
-    life.bytes -= first->second.size();
-    bytes_ -= first->second.size();
-    life.answers.erase(first);
+    const Answer& first = life.answers.front();
+    life.gone = std::max(life.gone, first.sequence);
+    life.bytes -= first.bytes.size();
+    bytes_ -= first.bytes.size();
+    life.answers.pop_front();
 }
 
 // The coordinator that has been silent longest loses all its answers at once. They are the least
@@ -106,7 +112,7 @@ void Remembered::keep_within_bounds() {
 // Forgets coordinators that have long been silent; then, while too many are left, the least recent.
 void Remembered::forget_the_silent(time::Hlc now) {
     const auto highest_of = [](const Life& its) {
-        return its.answers.empty() ? its.gone : its.answers.rbegin()->first;
+        return its.answers.empty() ? its.gone : its.answers.back().sequence;
     };
     const auto forget = [&](auto life) {
         const Life& its = life->second;
@@ -138,9 +144,13 @@ void remembered_fields(auto& f, auto& lives, auto& forgotten) {
     const auto each_name = [](auto& f, auto& name) { f(name.coordinator, name.incarnation); };
     const auto each_life = [](auto& f, auto& life) {
         f(life.gone, life.last);
-        f.table(life.answers, base::kUnbounded, "request",
-                base::BytesUpTo{base::limits::kFrameBytesMax});
-        f.check(life.answers.empty() || life.answers.begin()->first > life.gone,
+        std::optional<std::uint64_t> before;
+        f.list(life.answers, base::kUnbounded, "request", [&before](auto& f, auto& answer) {
+            f(answer.sequence);
+            f.check(std::exchange(before, answer.sequence) < answer.sequence, "it is out of order");
+            f.bytes(answer.bytes, base::limits::kFrameBytesMax);
+        });
+        f.check(life.answers.empty() || life.answers.front().sequence > life.gone,
                 "it has an answer that was dropped");
     };
     f.version(1);

@@ -18,6 +18,8 @@
 #include <map>
 #include <optional>
 
+#include <boost/container/devector.hpp>
+
 #include "base/codec.h"
 #include "base/result.h"
 #include "model/entry_header.h"
@@ -64,14 +66,21 @@ private:
         std::uint64_t incarnation = 0;
         auto operator<=>(const Name&) const = default;
     };
+    struct Answer {
+        std::uint64_t sequence = 0;
+        base::Bytes bytes;
+        bool operator==(const Answer&) const = default;
+    };
+    using Answers = boost::container::devector<Answer>;  // An array that shrinks at its front too.
     struct Life {
         std::uint64_t gone = 0;  // Answers up to this number were dropped.
         time::Hlc last;
-        std::map<std::uint64_t, base::Bytes> answers;
+        Answers answers;  // Their numbers ascend.
         std::size_t bytes = 0;
         bool operator==(const Life&) const = default;
     };
 
+    static Answers::const_iterator place_of(const Answers& answers, std::uint64_t sequence);
     void drop_first(Life& life);
     void keep_within_bounds();
     void forget_the_silent(time::Hlc now);
