@@ -64,6 +64,8 @@ public:
 
     // Returns a new stamp, or kRetry while the ceiling is in the way.
     base::Result<time::Hlc> stamp_now();
+    // The same for a caller that has read the time already (time_at()).
+    base::Result<time::Hlc> stamp_at(time::WallTime wall);
     // The same without a new reading of the wall clock, for the further stamps of one step.
     base::Result<time::Hlc> stamp_again() { return stamp_at(clock_.last().physical()); }
 
@@ -104,7 +106,6 @@ public:
     [[nodiscard]] time::Duration writing_for() const;
 
 private:
-    base::Result<time::Hlc> stamp_at(time::WallTime wall);
     void watch(const time::ClockReading& reading);
     [[nodiscard]] base::Result<time::Duration> epsilon_at(const time::ClockReading& reading) const;
     void settle(time::Standing standing, time::Duration ahead);

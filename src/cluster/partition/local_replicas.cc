@@ -192,10 +192,10 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 // briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
 // adds does not accumulate. A lead that only a wrong clock explains is lost sooner, at half speed:
 // writes are stamped by this time, and stay ahead for as long as it does (decision 61).
-time::Hlc LocalReplicas::expiry_time(Leading& leading) {
-    const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
-    const time::MonoTime now = world_.mono_now();
+time::Hlc LocalReplicas::expiry_time(Leading& leading, const time::ClockReading& reading) {
+    const time::Hlc wall = time::Hlc::at(clock_.time_at(reading));
     LeaderClock& own = leading.clock;
+    const time::MonoTime now = std::max(reading.mono, own.base_at_);  // The tenure may be younger.
     // Stamps count microseconds, so shorter steps would be lost to rounding.
     using Steps = std::chrono::duration<std::int64_t, std::ratio<1, 100'000>>;
     const time::Duration elapsed = std::chrono::duration_cast<Steps>(now - own.base_at_);

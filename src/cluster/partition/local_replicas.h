@@ -97,7 +97,10 @@ public:
     // Appends an entry that no client has asked for, and that has no stamp.
     base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
 
-    [[nodiscard]] time::Hlc expiry_time(Leading& leading);
+    [[nodiscard]] time::Hlc expiry_time(Leading& leading, const time::ClockReading& reading);
+    [[nodiscard]] time::Hlc expiry_time(Leading& leading) {
+        return expiry_time(leading, clock_.read_clocks());
+    }
     // If a wrong clock has left that time ahead, returns when the wall will have caught up; else 0.
     [[nodiscard]] time::Hlc ahead_until(base::GroupId id) const;
     [[nodiscard]] time::Hlc ceiling_for(base::GroupId id, time::Hlc moment);

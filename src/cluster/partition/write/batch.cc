@@ -59,6 +59,7 @@ Task<void> Writes::serve() {
              due_.pop_front()) {
             work += run_batch(due_.front());
         }
+        now_.reset();  // It must not be older than a request.
         while (!answered_.empty()) {
             QueuedWrite& write = take_first(answered_);
             std::exchange(write.reply_to_,

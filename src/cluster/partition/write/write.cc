@@ -109,7 +109,7 @@ Result<void> Writes::check_request_id(const Leading& leading, const Request& req
         TRY(check_sender_(node));
     }
     const time::Hlc seen = leading.writes.newest();
-    if (named <= options_.latest_from(node) || named <= seen.ahead_by(time::SkewLimits{}.refusal)) {
+    if (named <= seen.ahead_by(time::SkewLimits{}.refusal) || named <= options_.latest_from(node)) {
         return {};
     }
     return base::fail(
@@ -314,16 +314,14 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     }
     const time::Hlc above =
         MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
-    const bool knows_time = batch_ != nullptr && batch_->has_read_clock;
-    const auto stamp = knows_time ? clock_.stamp_again() : clock_.stamp_now();
+    const time::ClockReading now = now_ ? *now_ : clock_.read_clocks();
+    now_ = batch_ != nullptr ? std::optional(now) : std::nullopt;
+    const auto stamp = clock_.stamp_at(clock_.time_at(now));
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};
     }
-    if (!knows_time) {
-        leading.promises.raise_expired_until(replicas_.expiry_time(leading));
-    }
-    if (batch_ != nullptr) {
-        batch_->has_read_clock = true;
+    if (batch_ == nullptr || !std::exchange(batch_->has_expiry_time, true)) {
+        leading.promises.raise_expired_until(replicas_.expiry_time(leading, now));
     }
     first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {

@@ -130,7 +130,7 @@ private:
         const GroupState& state;  // The proposed one, if there is one.
         base::Result<void> permitted;
         base::Result<void> has_room;
-        bool has_read_clock = false;
+        bool has_expiry_time = false;
         std::uint64_t work = 0;
     };
 
@@ -209,9 +209,11 @@ private:
     base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
     std::deque<base::GroupId> due_;             // Has each group whose queue is not empty.
     Queue answered_;                            // Their callers have not been told yet.
-    Batch* batch_ = nullptr;                    // Set only during run_batch().
-    base::Encoder encoded_;                     // The buffer of append().
-    std::optional<WriteTimes> times_;           // Set only while an explained request is evaluated.
+    std::optional<time::ClockReading>
+        now_;                          // The batches of a pass share it, once one has read it.
+    Batch* batch_ = nullptr;           // Set only during run_batch().
+    base::Encoder encoded_;            // The buffer of append().
+    std::optional<WriteTimes> times_;  // Set only while an explained request is evaluated.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
     CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
