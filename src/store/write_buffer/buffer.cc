@@ -79,7 +79,7 @@ void sort_rows(std::span<SortedRow> rows, const auto& name, int rounds_left) {
 }  // namespace
 
 Buffer::Buffer(std::size_t bytes_expected)
-    : last_notes_(2 * std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
+    : last_notes_(std::bit_ceil(bytes_expected / kRowBytes)) {}
 
 void Buffer::add(const storage::Batch& batch) {
     rows_.reserve(std::bit_ceil(rows_.size() + batch.size()));
@@ -88,10 +88,10 @@ void Buffer::add(const storage::Batch& batch) {
         folded_.push_back({count() + place, rows});
         bytes_ += rows->bytes();
     }
-    // The rows of one key come together.
+    // The rows of one space come together, and so do those of one key.
     ByteView key;
-    Count* of_space = nullptr;
-    Count* of_elements = nullptr;
+    LastNotes* of_space = nullptr;
+    LastNotes* of_key = nullptr;
     batch.for_each(keep(batch.all_bytes()), [&](const Change& change) {
         if (change.kind == Kind::kRemoveRange) {
             ranges_.push_back(count());
@@ -99,17 +99,21 @@ void Buffer::add(const storage::Batch& batch) {
             return;
         }
         if (key.empty() || !change.key.starts_with(key)) {
+            if (key.empty() || !change.key.starts_with(key.substr(0, kSpaceBytes))) {
+                of_space = &last_notes(change.key.substr(0, kSpaceBytes));
+            }
             key = key_of(change.key);
-            of_space = &last_note(change.key.substr(0, kSpaceBytes), Under::kWhole);
-            of_elements = &last_note(key, Under::kWhole);
+            of_key = &last_notes(key);
         }
         const ByteView part =
             key.size() > kSpaceBytes ? storage::part_of(change.key, key.size()) : key;
-        note(last_note(part.size() > key.size() ? part : key, Under::kPart));
         if (part.size() > key.size()) {
-            note(*of_elements);
+            note(last_notes(part).of_part);
+            note(of_key->of_whole);
+        } else {
+            note(of_key->of_part);
         }
-        note(*of_space);
+        note(of_space->of_whole);
         rows_.push_back({change});
     });
     bytes_ += batch.bytes() + batch.size() * kRowBytes;
@@ -123,9 +127,8 @@ ByteView Buffer::keep(ByteView bytes) {
     return {room, bytes.copy(room, bytes.size())};
 }
 
-Buffer::Count& Buffer::last_note(ByteView prefix, Under under) {
-    const std::uint64_t hash = XXH3_64bits(prefix.data(), prefix.size());
-    return last_notes_[(hash << 1U | std::to_underlying(under)) & (last_notes_.size() - 1)];
+Buffer::LastNotes& Buffer::last_notes(ByteView prefix) {
+    return last_notes_[XXH3_64bits(prefix.data(), prefix.size()) & (last_notes_.size() - 1)];
 }
 
 // Of the row that is being added.
@@ -140,13 +143,13 @@ bool Buffer::touches(ByteView from, ByteView until) {
     const auto is_below_until = [until](ByteView name) { return until.empty() || name < until; };
     bool may_have_rows = true;
     if (storage::is_of_one_part(from, until)) {
-        may_have_rows = put_noted_in_order(last_note(storage::part_of(from), Under::kPart));
+        may_have_rows = put_noted_in_order(last_notes(storage::part_of(from)).of_part);
     } else if (const ByteView key = key_of(from);
                !key.empty() && storage::ends_with_prefix(key, until)) {
-        may_have_rows = put_noted_in_order(last_note(key, Under::kPart));
-        may_have_rows |= put_noted_in_order(last_note(key, Under::kWhole));
+        may_have_rows = put_noted_in_order(last_notes(key).of_part);
+        may_have_rows |= put_noted_in_order(last_notes(key).of_whole);
     } else if (from.size() >= kSpaceBytes && until.starts_with(from.substr(0, kSpaceBytes))) {
-        may_have_rows = put_noted_in_order(last_note(from.substr(0, kSpaceBytes), Under::kWhole));
+        may_have_rows = put_noted_in_order(last_notes(from.substr(0, kSpaceBytes)).of_whole);
     } else {
         for (; in_order_until_ < count(); ++in_order_until_) {
             put_in_order(in_order_until_);

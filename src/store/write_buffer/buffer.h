@@ -66,7 +66,10 @@ private:
     static constexpr Count kInOrder = kNone - 1;  // There were notes, and their rows are in order.
 
     // Each row is noted under its part and its whole space; an element also under its whole key.
-    enum class Under : std::uint8_t { kPart, kWhole };
+    struct LastNotes {
+        Count of_part = kNone;
+        Count of_whole = kNone;
+    };
 
     struct Row {
         Change change;
@@ -79,7 +82,7 @@ private:
     };
 
     base::ByteView keep(base::ByteView bytes);
-    Count& last_note(base::ByteView prefix, Under under);
+    LastNotes& last_notes(base::ByteView prefix);
     void note(Count& last);
     void put_in_order(Count row);
     bool put_noted_in_order(Count& last);
@@ -90,7 +93,7 @@ private:
     std::vector<Count> ranges_;                   // The rows that remove a range.
     std::vector<storage::Batch::Folded> folded_;  // Their places are in `rows_`.
     std::vector<Note> notes_;
-    std::vector<Count> last_notes_;  // By hash.
+    std::vector<LastNotes> last_notes_;  // By hash.
     Names names_{&memory_};
     Count in_order_until_ = 0;
     std::vector<Count> scratch_;
