@@ -225,7 +225,7 @@ void Loop::apply(Group& group) {
     group.apply_began = began;
     host_.counts.entries_applied += entries.size();
     group.calls.after_apply(entries);
-    group.core.step(host_.world.mono_now(), raft::Applied{group.applied.at.index});
+    group.core.step(began, raft::Applied{group.applied.at.index});
     retention_.after_apply(group, bytes);
     if (!waiting.empty()) {
         make_ready(group);

@@ -80,7 +80,7 @@ Effects Core::take_effects() {
     log_.shrink(std::min(durable_last_, handed_), options_.cache_bytes_max);
     // Our own vote may have made us the leader just now.
     touched_ = is_dirty() && !refused_ && has_room();
-    return std::exchange(effects_, Effects{});
+    return std::move(effects_);  // That leaves its vectors empty.
 }
 
 void Core::tick() {

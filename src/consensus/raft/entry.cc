@@ -12,7 +12,7 @@ constexpr std::uint8_t kVersion = 1;
 }  // namespace
 
 base::Bytes encode_for_log(const Entry& entry) {
-    base::Encoder out;
+    base::Encoder out(sizeof kVersion + sizeof entry.kind + entry.body.size());
     out.fixed(kVersion);
     out.fixed(static_cast<std::uint8_t>(entry.kind));
     out.raw(entry.body.view());
