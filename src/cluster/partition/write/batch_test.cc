@@ -2,6 +2,7 @@
 #include <list>
 
 #include "model/slot.h"
+#include "multiraft/frame.h"
 #include "partition/txn/participant_test.h"
 
 namespace distkv::partition {
@@ -128,6 +129,48 @@ TEST(Batches, ThePermissionIsCheckedAfterTheLastRequestCame) {
         const Together late(leader, {setting_if_absent("n")});
         co_await leader.world.sleep_for(200ms);
         EXPECT_EQ(late.heard(), "retry");
+    });
+}
+
+// Plays a second voter, which has the leader's log up to `has`, and promises a lease.
+void answer_as_follower(Leader& leader, raft::MessageKind kind, raft::Position has) {
+    base::Encoder frame;
+    frame.fixed(multiraft::kFrameVersion);
+    multiraft::encode(test::kGroup,
+                      {.kind = kind,
+                       .from = {2},
+                       .to = {1},
+                       .term = leader.core().term(),
+                       .at = has,
+                       .sent_at = leader.world.mono_now(),
+                       .lease = 100ms},
+                      frame);
+    leader.host.receive({.from = {{2}, {0}}, .payload = std::move(frame).take()});
+}
+
+// A leader that hands its group over gives up the lease once its successor has the whole log. The
+// successor may then remove the key at once, so no request may hear that it exists.
+TEST(Batches, TheLeaseIsCheckedAfterTheLastRequestCame) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        co_await served(leader, incrementing("n", 1));
+        EXPECT_TRUE(co_await leader.host.change(test::kGroup, {.add_voters = {{.id = {2}}}}));
+        while (!leader.core().membership().is_voter({2})) {
+            co_await leader.world.sleep_for(1ms);
+        }
+        answer_as_follower(leader, raft::MessageKind::kHeartbeatAnswer, {});
+        EXPECT_TRUE(co_await leader.host.transfer(test::kGroup, {2}));
+        const Together leased(leader, {setting_if_absent("n")});
+        co_await leader.world.sleep_for(1ms);
+        EXPECT_EQ(leased.heard(), "done");
+
+        const Together early(leader, {setting_if_absent("n")});
+        EXPECT_TRUE(leader.host.lease_index(test::kGroup));
+        answer_as_follower(leader, raft::MessageKind::kAppendAnswer, leader.core().log().last());
+        EXPECT_FALSE(leader.host.lease_index(test::kGroup));
+        const Together late(leader, {setting_if_absent("n")});
+        co_await leader.world.sleep_for(1ms);
+        EXPECT_EQ(leader.core().role(), raft::Role::kLeader);
+        EXPECT_EQ(early.heard() + " " + late.heard(), "retry retry");
     });
 }
 
