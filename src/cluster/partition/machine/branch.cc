@@ -192,7 +192,7 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
 Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) const {
     CHECK(staged.copying.has_value());
     CHECK(staged.copying->next_piece == copied.number + 1, "every piece is staged");
-    Record record = TRY(decode_record(copied.record));
+    Record& record = staged.copied.emplace(TRY(decode_record(copied.record)));
     const GroupState state = staged.state.value_or(now_.state);
     remove(rows_of(state), staged.batch);
     staged.state = with_spare_space(state);
@@ -205,11 +205,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.seen = std::move(record.seen);
     staged.cuts = {.firm = staged.seen.newest(), .made = std::move(record.cuts.made)};
     staged.reigns = std::move(record.reigns);
-    staged.tenures = std::move(record.tenures);
     staged.starts.clear();
-    staged.remembered = std::move(record.remembered);
-    staged.retries = std::move(record.retries);
-    staged.transactions = std::move(record.transactions);
     staged.done.clear();
     staged.steps.clear();
     std::ranges::copy(record.spans.all, std::back_inserter(staged.spans));

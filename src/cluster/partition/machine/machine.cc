@@ -72,11 +72,7 @@ Task<Result<Mark>> StoreMachine::open() {
     co_return now_.mark;
 }
 
-Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) const {
-    return decode_entry(bytes, (staged.state ? *staged.state : now_.state).space());
-}
-
-// The same for an entry that is to take effect, so that it goes into the journal.
+// Reads an entry that is to take effect, and adds it to the journal.
 Result<void> StoreMachine::read_and_keep(base::ByteView bytes, Skimmed& into,
                                          Staged& staged) const {
     TRY(skim_entry(bytes, into));
@@ -163,17 +159,18 @@ Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one
             Staged::Set{.at = entry.header.hlc,
                         .space = state.space(),
                         .in = staged.position,
-                        .bytes = view.set.size(),
                         .first_change = staged.changes.size(),
                         .epoch = state.is_home() ? std::nullopt : std::optional(entry.header.epoch),
                         .writer = view.client.name,
                         .is_transacted = !outcomes.empty() && outcomes[i].commits()});
         TRY(storage::split_change_set(view.set, staged.changes));
         set.end_change = staged.changes.size();
-        set.is_folded = set.is_transacted && storage::add_folded(staged.batch, set.space, view.set,
-                                                                 staged.changes_of(set));
-        if (!set.is_folded) {
-            for (const storage::EncodedChange& change : staged.changes_of(set)) {
+        const std::span changes = staged.changes_of(set);
+        const bool is_folded =
+            set.is_transacted && storage::add_folded(staged.batch, set.space, view.set, changes);
+        set.is_large = is_folded || (set.is_transacted && view.set.size() > kPoolAppliesBytesMax);
+        if (!is_folded) {
+            for (const storage::EncodedChange& change : changes) {
                 TRY(storage::add_to(&staged.batch, set.space, change));
             }
         }
@@ -181,13 +178,11 @@ Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one
         if (!staged.counts.is_possible()) {
             return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
         }
-        base::Bytes& answer = staged.done
-                                  .emplace_back(view.request, view.needs_from, entry.header.hlc,
-                                                base::Bytes(view.answer))
-                                  .answer;
+        base::Bytes answer(view.answer);
         if (LongReplies::is_long(answer) && !is_failure(answer)) {
             answer = store_.long_replies().keep_logged(group_, view.request, std::move(answer));
         }
+        staged.done.emplace_back(view.request, view.needs_from, set.at, std::move(answer));
     }
     for (Outcome& outcome : outcomes) {
         outcome.raise_by_finish(staged.seen);
@@ -245,21 +240,17 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     if (has_passed(after.at, record.rows_until)) {
         record.rows_until = {};
     }
-    record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
-    if (staged.retries) {
-        record.retries = *staged.retries;
-    }
-    if (staged.transactions) {
-        record.transactions = *staged.transactions;
+    if (staged.copied) {
+        record.remembered = std::move(staged.copied->remembered);
+        record.retries = std::move(staged.copied->retries);
+        record.transactions = std::move(staged.copied->transactions);
+        record.tenures = std::move(staged.copied->tenures);
     }
     for (const auto& [at, step] : staged.steps) {
         record.transactions.apply(step, at);
     }
     for (const Span& span : staged.spans) {
         record.spans.add(span);
-    }
-    if (staged.tenures) {
-        record.tenures = *staged.tenures;
     }
     for (const Tenures::Start& start : staged.starts) {
         record.tenures.go_on(start);
@@ -325,15 +316,13 @@ void StoreMachine::note_keys(const Staged& staged) {
     }
     for (const Staged::Set& set : staged.sets) {
         const std::span changes = staged.changes_of(set);
-        const bool is_large =
-            set.is_folded || (set.is_transacted && set.bytes > kPoolAppliesBytesMax);
-        if (!is_large) {
+        if (!set.is_large) {
             store_.pool().apply(group_, {set.in.term, set.in.index, set.at}, set.space, changes);
         }
         for (const storage::EncodedChange& change : changes) {
-            if (is_large && changes.size() <= kPoolForgetsKeysMax) {
+            if (set.is_large && changes.size() <= kPoolForgetsKeysMax) {
                 store_.pool().forget(storage::PartName{set.space, change.slot, change.key});
-            } else if (is_large) {
+            } else if (set.is_large) {
                 store_.pool().forget(model::SlotRange{change.slot, {change.slot.value + 1}});
             }
             if (by_key) {

@@ -119,7 +119,6 @@ private:
 
     base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
     base::Result<void> stage(Skimmed& one, std::uint64_t index, Staged& staged) const;
-    [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
     base::Result<void> read_and_keep(base::ByteView bytes, Skimmed& into, Staged& staged) const;
     base::Result<void> stage_followed(Skimmed& one, Staged& staged) const;
     base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;

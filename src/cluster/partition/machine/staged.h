@@ -16,13 +16,12 @@ struct StoreMachine::Staged {
         time::Hlc at;
         model::SpaceId space;
         raft::Position in;
-        std::size_t bytes = 0;
         std::size_t first_change = 0;  // In `changes`.
         std::size_t end_change = 0;
         std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
         base::ByteView writer = {};
         bool is_transacted = false;
-        bool is_folded = false;  // Its cells are not checked.
+        bool is_large = false;  // Its cells may be unchecked. The pool forgets its keys.
     };
     std::vector<Set> sets;
     std::vector<storage::EncodedChange> changes;  // They point into entries, or into `received`.
@@ -43,18 +42,16 @@ struct StoreMachine::Staged {
     Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the buffer pool has is outdated.
     std::optional<Reigns> reigns;
-    std::optional<Tenures> tenures;      // Replaces the current ones.
-    std::vector<Tenures::Start> starts;  // For Tenures::go_on(), after that.
+    std::vector<Tenures::Start> starts;  // For Tenures::go_on().
     std::optional<Peering> peering;
     model::RegionStamps causes;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;
     bool needs_record = false;  // It goes in the same batch, so a crash leaves no unowned rows.
-    std::optional<Remembered> remembered;      // From a copy; replaces the current one.
-    std::optional<Retries> retries;            // From a copy; replaces the current one.
-    std::optional<Transactions> transactions;  // From a copy; replaces the current ones.
-    KeyCounts counts;                          // As they will be after the run.
+    // The record of a copy. Its answers, retries, transactions and tenures replace ours.
+    std::optional<Record> copied;
+    KeyCounts counts;     // As they will be after the run.
     bool clears = false;  // What the buffer pool has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;

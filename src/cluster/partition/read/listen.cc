@@ -52,7 +52,7 @@ std::optional<model::Coverage> coverage_of(const Record& record, const Leading& 
 void StoreMachine::note_events(Staged& staged) {
     const time::Hlc newest = staged.seen.newest();
     events_.stands_at(now_.seen.newest());
-    if (staged.remembered || staged.takes_back) {  // A copy, or a cut.
+    if (staged.copied || staged.takes_back) {
         events_.stands_at(newest);
         return;
     }

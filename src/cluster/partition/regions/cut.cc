@@ -81,10 +81,11 @@ Result<Cuts> Cuts::decode(base::Decoder& in) {
 
 // Afterwards the branch is as if it had never received these writes. It follows no log any more.
 Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Staged& staged) const {
+    const GroupState& state = staged.state ? *staged.state : now_.state;
     for (const base::Bytes& bytes : back.entries) {
-        const Entry entry = TRY(read(bytes, staged));
+        const Entry entry = TRY(decode_entry(bytes, state.space()));
         const model::EntryHeader& header = entry.header;
-        if (staged.state.value_or(now_.state).is_home() || header.hlc != staged.seen.newest() ||
+        if (state.is_home() || header.hlc != staged.seen.newest() ||
             header.hlc <= staged.cuts.firm || entry.is_firm()) {
             break;
         }
@@ -96,8 +97,7 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
                 staged.steps.emplace_back(time::Hlc{}, inverse_of(step, outcome));
             }
         }
-        if (const GroupState& state = staged.state ? *staged.state : now_.state;
-            state.journal_ms > 0) {
+        if (state.journal_ms > 0) {
             remove_from_journal(rows_id(state), entry, staged.batch);
         }
         staged.seen = header.dependencies;
