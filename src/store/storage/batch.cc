@@ -6,21 +6,6 @@
 
 namespace distkv::storage {
 
-namespace {
-
-// Most batches fit, and so allocate twice in all.
-constexpr std::size_t kChangesAtFirst = 16;
-constexpr std::size_t kBytesAtFirst = 1000;
-
-}  // namespace
-
-void Batch::reserve_at_first() {
-    if (sizes_.empty()) {
-        sizes_.reserve(kChangesAtFirst);
-        bytes_.reserve(kBytesAtFirst);
-    }
-}
-
 void Batch::add(const Change& change) {
     add(change.kind, [&](base::Encoder& into) { into.raw(change.key); }, change.value);
 }

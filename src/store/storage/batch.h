@@ -46,15 +46,11 @@ public:
 
     // As add(), but `write_key` appends the key to the batch's own bytes. That saves a buffer.
     void add(Kind kind, std::invocable<base::Encoder&> auto write_key, base::ByteView value) {
-        reserve_at_first();
         const std::size_t before = bytes();
         write_key(bytes_);
         sizes_.push_back({kind, bytes() - before, value.size()});
         bytes_.raw(value);
     }
-
-    // Makes room for that many more bytes of keys and values.
-    void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
 
     // Calls `take` with each change. Its views point into `copy`, which must equal all_bytes().
     [[nodiscard]] base::ByteView all_bytes() const { return bytes_.view(); }
@@ -71,6 +67,7 @@ public:
     [[nodiscard]] std::size_t size() const { return sizes_.size(); }
     [[nodiscard]] std::size_t bytes() const { return all_bytes().size(); }
     [[nodiscard]] bool empty() const { return sizes_.empty(); }
+    // Keeps its memory, unless its bytes were many.
     void clear() {
         sizes_.clear();
         folded_.clear();
@@ -83,8 +80,6 @@ private:
         std::size_t key;
         std::size_t value;
     };
-
-    void reserve_at_first();
 
     std::vector<Sizes> sizes_;
     base::Encoder bytes_;  // Key, value, key, value, ...

@@ -24,15 +24,6 @@ constexpr std::size_t kPoolAppliesBytesMax = std::size_t{256} << 10;
 constexpr std::size_t kPoolForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
 constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
 
-// A guess. Rows have longer names than the cells of an entry.
-std::size_t row_bytes_of(std::span<const raft::Entry> entries) {
-    std::size_t bytes = 0;
-    for (const raft::Entry& entry : entries) {
-        bytes += entry.body.size() * 3 / 2;
-    }
-    return std::min(bytes, std::size_t{1} << 20);
-}
-
 }  // namespace
 
 StoreMachine::StoreMachine(Store& store, storage::GroupId group)
@@ -341,11 +332,11 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
           "an entry is applied once");
     CHECK(entries.empty() || entries.back().index <= after.at.index);
     Staged staged;
+    staged.batch = std::move(store_.spare_batch);
     staged.batch.set_rows_at_once(store_.engine().rows_at_once());
     staged.counts = now_.counts;
     staged.seen = now_.seen;
     staged.cuts = now_.cuts;
-    staged.batch.reserve(row_bytes_of(entries));
     for (const raft::Entry& entry : entries) {
         TRY(stage(entry, staged));
     }
@@ -366,6 +357,8 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
             return base::fail(Errc::kRetry, applied.error().detail);
         }
     }
+    staged.batch.clear();
+    store_.spare_batch = std::move(staged.batch);
     note_keys(staged);
     // A Clear has passed these by, or another leader has replaced their entries.
     store_.pool().drop_pending(group_, {after.at.term, after.at.index, time::kHlcMax});

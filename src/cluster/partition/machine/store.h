@@ -54,6 +54,9 @@ public:
     // Makes all partitions durable as they are, or were when a flush that is under way began.
     world::Task<base::Result<void>> flush();
 
+    // An empty batch that has memory already. A machine takes it to apply entries, and returns it.
+    storage::Batch spare_batch;
+
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
     [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
