@@ -9,6 +9,7 @@
 #include "os/node.h"
 #include "rocks_engine/rocks_engine.h"
 #include "storage/change_set.h"
+#include "storage/key_change_test.h"
 #include "storage/version_key.h"
 
 namespace distkv::cli {

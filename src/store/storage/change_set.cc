@@ -238,17 +238,6 @@ Result<void> add_set(model::SpaceId space, ByteView set, Batch& batch) {
 
 }  // namespace
 
-void add_to(Batch& batch, const KeyChange& change) {
-    for (const auto& [field, cell] : change.effects) {
-        batch.put(version_key(change.name, field, cell.dot), crdt::encode_cell(cell));
-    }
-    if (change.summary == crdt::Summary{}) {
-        batch.remove(summary_key(change.name));
-    } else if (change.summary) {
-        batch.put(summary_key(change.name), crdt::encode_summary(*change.summary));
-    }
-}
-
 Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
     for (RowReader rows(change.cells); rows.has_more();) {
         const ByteView cell = TRY(rows.next_cell());
@@ -317,14 +306,6 @@ Result<void> remove_superseded(ByteView names, model::SpaceId space, Batch& batc
         }
     }
     return f.ok() ? Result<void>() : std::move(f).error();
-}
-
-Batch to_batch(const ChangeSet& changes) {
-    Batch batch;
-    for (const KeyChange& change : changes.keys) {
-        add_to(batch, change);
-    }
-    return batch;
 }
 
 }  // namespace distkv::storage

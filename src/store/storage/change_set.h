@@ -119,10 +119,8 @@ private:
     model::Dot earlier_;  // The last dot that differs from that of `name_`.
 };
 
-// These keep the past: superseded versions stay until they are removed later. The last one checks
-// all of the change; without a batch it does only that.
-void add_to(Batch& batch, const KeyChange& change);
-Batch to_batch(const ChangeSet& changes);
+// Checks all of the change, and adds its rows if there is a batch. That keeps the past: superseded
+// versions stay until they are removed later.
 base::Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
 
 // Adds a set folded and unchecked, if it has too many rows for the batch. Else returns false.

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "storage/inspect.h"
+#include "storage/key_change_test.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;

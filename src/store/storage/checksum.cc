@@ -73,15 +73,6 @@ Checksum Summer::finish() {
     return sum_;
 }
 
-Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state) {
-    const Bytes key = key_prefix(name);
-    Summer summer;
-    for (const crdt::Effect& cell : state.all()) {
-        summer.add(key, cell);
-    }
-    return summer.finish();
-}
-
 Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector* as_of,
                               const Snapshot& at, std::size_t cells_max, Summer& into) {
     auto walk = TRY(VersionWalk::over(engine, range, &at, as_of));

@@ -45,9 +45,6 @@ private:
     bool has_element_ = false;  // The key has a live element.
 };
 
-// Returns the checksum of one key. `state` must have all its cells.
-Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state);
-
 struct ChecksumStep {
     std::optional<base::Bytes> next;  // Where to resume; nullopt if the range is done.
     Range missing;                    // Not empty: bring this into memory first.

@@ -36,7 +36,10 @@ Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
         if (summary == outcome.hints.summaries.rend()) {
             return base::fail(Errc::kCorrupt, "a write lacks the summary that it replaced");
         }
-        storage::add_to(batch, {.name = change.name, .summary = *summary++});
+        const base::Bytes row = storage::summary_key(change.name);
+        *summary == crdt::Summary{} ? batch.remove(row)
+                                    : batch.put(row, crdt::encode_summary(*summary));
+        ++summary;
     }
     return {};
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "partition/leader_test.h"
+#include "storage/key_change_test.h"
 
 namespace distkv::partition {
 namespace {

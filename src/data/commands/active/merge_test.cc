@@ -8,6 +8,7 @@
 #include "commands/active/merging_region_test.h"
 #include "crdt/liveness.h"
 #include "storage/checksum.h"
+#include "storage/key_change_test.h"
 
 namespace distkv::commands {
 namespace {

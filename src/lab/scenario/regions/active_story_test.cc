@@ -5,6 +5,7 @@
 #include "model/hidden.h"
 #include "model/slot.h"
 #include "scenario/regions/visitor_test.h"
+#include "storage/key_change_test.h"
 #include "storage/version_walk.h"
 
 namespace distkv::scenario::test {

@@ -149,8 +149,8 @@ private:
                     .field = {},
                     .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "rot"}};
                 storage::Batch batch;
-                storage::add_to(
-                    batch, {.name = name, .effects = {effect}, .summary = {}, .superseded = {}});
+                batch.put(storage::version_key(name, effect.field, effect.cell.dot),
+                          crdt::encode_cell(effect.cell));
                 if (running.store.engine().apply(batch)) {
                     ++corrupted_;
                     bed_.facts.corrupted_groups.insert(group);
