@@ -130,7 +130,7 @@ private:
         const GroupState& state;  // The proposed one, if there is one.
         base::Result<void> permitted;
         base::Result<void> has_room;
-        bool has_read_clock = false;
+        bool has_expiry_time = false;
         std::uint64_t work = 0;
     };
 
@@ -171,18 +171,19 @@ private:
                                    const LockWaits& waits);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
-    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
-                                       const model::ProposalId& request);
+    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, Entry& entry,
+                                       const model::ProposalId& request,
+                                       std::span<OutcomeView> views = {});
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
                                                      std::size_t count, time::Hlc& first);
     void note_pending(base::GroupId id, Leading& leading, const storage::LogPlace& at,
                       Evaluation& evaluation);
-    base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader&& header,
-                                 const model::Request& request, Evaluation& evaluation,
-                                 model::Reply&& reply);
+    base::Result<Attempt> finish(base::GroupId id, Leading& leading, const model::Request& request,
+                                 Evaluation& evaluation, model::Reply&& reply);
 
     // steps.cc
-    base::Result<Entry> without_long_replies(base::GroupId id, const Leading& leading, Entry entry);
+    base::Result<void> leave_out_long_replies(base::GroupId id, const Leading& leading,
+                                              Entry& entry, std::span<OutcomeView> views);
     [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
     [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
 
@@ -210,9 +211,11 @@ private:
     base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
     std::deque<base::GroupId> due_;             // Has each group whose queue is not empty.
     Queue answered_;                            // Their callers have not been told yet.
-    Batch* batch_ = nullptr;                    // Set only during run_batch().
-    base::Encoder encoded_;                     // The buffer of append().
-    std::optional<WriteTimes> times_;           // Set only while an explained request is evaluated.
+    // The batches of a pass share it, once one has read it.
+    std::optional<time::ClockReading> now_;
+    Batch* batch_ = nullptr;           // Set only during run_batch().
+    base::Encoder encoded_;            // The buffer of append().
+    std::optional<WriteTimes> times_;  // Set only while an explained request is evaluated.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
     CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
