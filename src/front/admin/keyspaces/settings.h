@@ -19,8 +19,8 @@ inline constexpr std::string_view kNearest = "nearest";  // The standby, if no r
 // What the settings of one request are applied to. Only the policy starts with present values.
 struct KeyspaceDraft {
     const directory::State& state;
-    directory::Policy
-        policy;  // A mode that is named has no span yet. That follows from the regions.
+    // A mode that is named has no span yet. That follows from the regions.
+    directory::Policy policy;
     std::vector<directory::RegionId> regions = {};
     directory::RegionId home = {};
     std::optional<std::uint64_t> partitions = {};
