@@ -68,7 +68,7 @@ public:
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     // If an operation may touch keys beside its own, all go in one request, to keep their order.
-    // In a pipeline, the reads of slots that it does not write are requests of their own.
+    // In a pipeline, some operations may be left for another round (model::Done::is_left).
     // At a level with snapshots, operations that all read are as of one moment.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);

@@ -104,19 +104,6 @@ TEST(Coordinator, NothingIsEncodedForAnotherReactor) {
     });
 }
 
-// The keys a and e are in one partition, but in two slots.
-TEST(Coordinator, AReadOfAPipelineWaitsOnlyForTheWritesToItsSlot) {
-    in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
-        ASSERT_EQ(cluster.group_of("a"), cluster.group_of("e"));
-        EXPECT_EQ(cluster.say("INCR e"), "1");
-        cluster.machine(cluster.home_of("a")).disk().hang_for(1s);
-        how.timeout = 500ms;
-        how.context.is_pipeline = how.is_pipeline;
-        EXPECT_EQ(cluster.say(from, "INCR a, GET e, GET a", how),
-                  how.is_pipeline ? "unknown 1 unknown" : "unknown");
-    });
-}
-
 TEST(Coordinator, AWriteThatOutlastsItsBudgetIsUnknown) {
     in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
         EXPECT_EQ(cluster.say(from, "INCR a", how), "1");

@@ -1,7 +1,6 @@
 // Operations on many partitions, as a pipeline or an MGET has them. They are split into one request
 // for each partition, and their answers are put back in order.
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -26,7 +25,6 @@ struct Coordinator::Split {
         std::size_t op = 0;
         model::SlotId slot;
         bool writes = false;
-        bool is_apart = false;  // From the writes of its partition.
     };
     struct Part {  // The operations of one request.
         std::span<const Place> places;
@@ -84,7 +82,7 @@ struct Coordinator::Split {
         ops = may_end_early ? ops : ops.first(taken);
     }
 
-    void split(bool stay_together) {
+    void find_places(bool stay_together) {
         const directory::State& directory = owner.parts_.directory();
         places.clear();
         places.reserve(ops.size());
@@ -93,32 +91,59 @@ struct Coordinator::Split {
             places.push_back({directory.branch_of(context.keyspace, slot).value_or(base::GroupId()),
                               i, slot, model::writes(ops[i].action)});
         }
-        if (context.is_pipeline && !only_reads() && std::ranges::none_of(ops, model::is_wide)) {
-            set_reads_apart();
-        }
-        std::ranges::sort(places, {}, [](const Place& one) {
-            return std::tuple(one.home, one.is_apart, one.op);
-        });
-        make_parts();
     }
 
-    // A pipeline promises an order only within a slot. So a read of a slot that it does not write
-    // can keep its level. It shares no refusal with the writes, and leaves no answer in the log.
-    void set_reads_apart() {
-        for (Place& one : places) {
-            one.is_apart = !one.writes && std::ranges::none_of(places, [&](const Place& other) {
-                return other.writes && other.slot == one.slot;
-            });
+    // Whether this node can have the read answered without a call to a far home.
+    [[nodiscard]] bool is_near(const Place& read) const {
+        const bool needs_home = consistency::need_of(context).needs_home() ||
+                                owner.has_strong_script(context, ops.subspan(read.op, 1));
+        return !needs_home || owner.likely_leader(read.home) == owner.parts_.world.node();
+    }
+
+    // A read that shares a request with a write or a transaction becomes strong, shares its fate,
+    // and leaves its answer in the log. So the near reads of a pipeline have a round of their own
+    // first, unless an earlier operation may concern their keys. Returns whether there are any.
+    bool keep_first_reads(bool stays_together) {
+        if (std::ranges::all_of(places, &Place::writes) || (only_reads() && !stays_together)) {
+            return false;
         }
+        std::vector<Place> first;
+        std::vector<model::SlotId> held;
+        for (const Place& one : places) {
+            const bool may_go =
+                !one.writes && std::ranges::count(held, one.slot) == 0 && is_near(one);
+            const bool is_last = may_leave(ops[one.op]);
+            if (may_go && (!is_last || one.op == 0)) {
+                first.push_back(one);
+            }
+            if (is_last) {
+                break;
+            }
+            held.insert(held.end(), may_go ? 0 : 1, one.slot);
+        }
+        if (first.empty()) {
+            return false;
+        }
+        places = std::move(first);
+        return true;
+    }
+
+    void split() {
+        const bool stays_together = must_stay_together();
+        find_places(false);
+        if (!(context.is_pipeline && keep_first_reads(stays_together)) && stays_together) {
+            find_places(true);
+        }
+        std::ranges::sort(places, {}, [](const Place& one) { return std::pair(one.home, one.op); });
+        make_parts();
     }
 
     void make_parts() {
         parts.clear();
         parts.reserve(places.size());
         for (auto from = places.begin(); from != places.end();) {
-            const auto until = std::find_if(from, places.end(), [&](const Place& one) {
-                return one.home != from->home || one.is_apart != from->is_apart;
-            });
+            const auto until = std::find_if(
+                from, places.end(), [&](const Place& one) { return one.home != from->home; });
             parts.push_back({{from, until}, std::ranges::any_of(from, until, &Place::writes)});
             from = until;
         }
@@ -203,7 +228,8 @@ struct Coordinator::Split {
         if (std::ranges::any_of(done, is_too_old)) {  // The homes find a moment together.
             context.moment = {};
             reply_bytes = 0;
-            split(true);
+            find_places(true);
+            make_parts();
             co_await run([](const Part&) { return true; });
         } else if (context.session != nullptr) {  // The client never sees the later answers.
             context.session->snapshot = std::min(context.session->snapshot, moment);
@@ -302,10 +328,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     if (split.context.is_pipeline) {
         split.bound_pipeline();
     }
-    if (has_strong_script(split.context, split.ops)) {
-        consistency::make_strong(split.context);
-    }
-    split.split(split.must_stay_together());
+    split.split();
     split.prepare_if_active();
     if (split.parts.size() > 1 && split.only_reads() &&
         (split.context.is_causal || consistency::need_of(split.context).is_snapshot)) {

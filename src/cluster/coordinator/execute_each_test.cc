@@ -83,6 +83,39 @@ TEST(EarlyEnd, BoundsTheWork) {
     EXPECT_EQ(cluster.say("LLEN a"), fmt::format(":{}\r\n", 50 * answers));
 }
 
+TEST(EarlyEnd, DoesNotSpendItsWorkOnKeysThatItNeverReaches) {
+    SmallCluster cluster({});
+    std::vector<model::Op> removals;
+    for (int i = 0; i < 100; ++i) {
+        cluster.say(fmt::format("SET {{a}}{} {}", i, std::string(100'000, 'v')));
+        removals.push_back(ops_of(fmt::format("DEL {{a}}{}", i)).at(0));
+    }
+    EXPECT_GT(answers_to(cluster, removals, kPipelined), 50U);
+}
+
+// The keys a and e are in one partition, but in two slots. None of the reads sees a later write.
+TEST(Rounds, NearReadsGoBeforeTheWritesOfOtherSlots) {
+    SmallCluster cluster({});
+    ASSERT_EQ(cluster.group_of("a"), cluster.group_of("e"));
+    EXPECT_EQ(cluster.say("SET e 7"), "-");
+    SmallCluster::Asking how = kPipelined;
+    const char* const lines = "GET a, INCR a, GET e, GET a, INCR e";
+    EXPECT_EQ(cluster.say(cluster.home_of("b"), lines, how), "- 7") << "this node leads";
+    how.context.level = model::Level::kEventual;
+    EXPECT_EQ(cluster.say(kOutsider, lines, how), "- 7") << "any replica will do";
+    how.context.level = model::Level::kStrong;
+    EXPECT_EQ(cluster.say(kOutsider, lines, how), "- 1 7 1 8") << "one call is enough";
+}
+
+// Together they would be a transaction, which needs the home.
+TEST(Rounds, AWeakReadThatMayUseAnyKeyGoesAlone) {
+    SmallCluster cluster({});
+    SmallCluster::Asking how = kPipelined;
+    how.context.level = model::Level::kEventual;
+    EXPECT_EQ(cluster.say(kOutsider, "GET a, GET d, SORT_RO c, GET b", how), "- -");
+    EXPECT_EQ(cluster.say(kOutsider, "SORT_RO c, GET b", how), "*0\r\n");
+}
+
 TEST(EarlyEnd, BoundsTheBytesOfReads) {
     SmallCluster cluster({});
     cluster.say("SET a " + std::string(300'000, 'v'));

@@ -42,6 +42,25 @@ bool names_many_keys(const Request& request) {
     return keys >= kLargeFromKeys;
 }
 
+// A transaction may run twice, and must do the same each time. So the request of a pipeline does
+// not end early by its work here, but is cut in advance. A large operation then has the limits of a
+// request to itself. A write stays a write, and counts as repeated so that it is always logged:
+// another attempt must not run the rest.
+Request to_drive(Request request, bool is_large) {
+    constexpr std::ptrdiff_t kPipelinedMax = 16;
+    if (std::exchange(request.is_pipeline, false)) {
+        std::vector<model::Op>& ops = request.ops;
+        const auto write = std::ranges::find_if(ops, model::writes, &model::Op::action);
+        const std::ptrdiff_t kept = std::max(is_large ? 1 : kPipelinedMax,
+                                             write == ops.end() ? 0 : write - ops.begin() + 1);
+        if (kept < std::ssize(ops)) {
+            request.is_repeated = write != ops.end();
+            ops.erase(ops.begin() + kept, ops.end());
+        }
+    }
+    return request;
+}
+
 bool is_alone(const Member& member) {
     return member.runs_alone || member.is_large;
 }
@@ -150,10 +169,10 @@ Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_la
         return &member;
     }
     ++counts_.requests;
-    Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary, request));
+    Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary,
+                                                               to_drive(request, is_large)));
     member.request.id = id;
-    member.request.is_pipeline = false;  // It may run twice, and must do the same each time.
-    member.is_large = is_large || names_many_keys(request);
+    member.is_large = is_large || names_many_keys(member.request);
     model::Context& context = member.request.context;
     if (std::exchange(context.explanation, nullptr) != nullptr) {
         member.how.emplace();

@@ -71,6 +71,15 @@ bool Pipeline::needs_round() const {
     return std::ranges::any_of(done_, model::is_left);
 }
 
+bool Pipeline::has_written() const {
+    for (std::size_t i = 0; i < ops_.size(); ++i) {
+        if (!model::is_left(done_[i]) && model::writes(ops_[i].action)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 // While the results that wait for their turn are large, only the operations before them run.
 std::vector<std::size_t> Pipeline::next_round() const {
     CHECK(model::is_left(done_[said_]), "the replies so far are written before the next round");
@@ -104,7 +113,7 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
     std::vector<Result<Done>> results;
     if (context) {
         context->is_pipeline = true;
-        if (!is_whole && std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
+        if (has_written()) {
             consistency::make_strong(*context);  // A read must see the writes before it.
         }
         results = co_await service.cluster().run_each(*std::move(context), is_whole ? ops_ : some);
@@ -112,7 +121,7 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
         results.assign(round.size(), std::unexpected(context.error()));
     }
     CHECK(results.size() == round.size());
-    CHECK(!model::is_left(results.front()), "each round makes progress");
+    CHECK(!std::ranges::all_of(results, model::is_left), "each round makes progress");
     for (std::size_t at = 0; at < round.size(); ++at) {
         const std::size_t i = round[at];
         Result<Done>& done = results[at];

@@ -8,9 +8,10 @@
 // keys among them, all are one request, and keep their order. Replies always do. So does everything
 // at the levels prefix and causal, where a write to another slot begins a new pipeline.
 //
-// A long pipeline may take several *rounds*, because a partition ends a request when it has done
-// enough (model::Done::is_left). The replies so far are written after each round. So a pipeline of
-// large values holds about one of them for each partition, and not all.
+// A pipeline may take several *rounds* (model::Done::is_left). Reads that need not wait for its
+// writes go first, and a partition ends a request when it has done enough. The replies so far are
+// written after each round. So a pipeline of large values holds about one of them for each
+// partition, and not all.
 #pragma once
 
 #include <cstddef>
@@ -47,8 +48,8 @@ public:
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-    // Runs a round, and adds each result to the client's session. It settles at least the first
-    // operation that has no result. Without a context, all of those fail.
+    // Runs a round, and adds each result to the client's session. Without a context, the
+    // operations of that round fail.
     world::Task<void> run(RespService& service, base::Result<model::Context> context,
                           Connection& client);
 
@@ -71,6 +72,7 @@ private:
         bool runs_alone = false;    // It was refused together with others, perhaps for their sake.
     };
 
+    [[nodiscard]] bool has_written() const;
     [[nodiscard]] std::vector<std::size_t> next_round() const;
 
     std::vector<model::Op> ops_;

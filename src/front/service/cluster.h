@@ -147,7 +147,7 @@ public:
     // Runs operations on any partitions, and returns one result for each, in order. Those of one
     // partition take effect together and in order, those of different ones independently. The level
     // applies to reads that go with no write. `ops` must stay in place until the task ends.
-    // In a pipeline, any operation but the first may be left for later (model::Done::is_left).
+    // In a pipeline, some operations may be left for later, but never all (model::Done::is_left).
     virtual world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) = 0;
 

@@ -307,7 +307,8 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
                              leading != nullptr ? leading->writes.gone() : none, reply);
     }
     if (ran && !*ran) {
-        return evaluation.needs();
+        const auto first = evaluation.before_large(request, reply);
+        return first ? try_present(id, here, *first, basis, progress) : evaluation.needs();
     }
     if (basis.way == Way::kMajority) {
         TRY(check_needs_no_leader(record, evaluation));

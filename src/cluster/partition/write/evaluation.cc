@@ -125,7 +125,8 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
         static_cast<void>(keys_.open(watched.key));
     }
     for (const model::Op& op : request.ops) {
-        if (needs_driver()) {
+        // A pipeline may end early. It must not spend all its work on keys that it never reaches.
+        if (needs_driver() || (request.is_pipeline && work() > work_max() / 4)) {
             break;
         }
         if (!state_.prefixes.is_set() || !has_key_for_slot(op)) {
@@ -154,6 +155,18 @@ Result<bool> Evaluation::run(const model::Request& request, std::uint64_t seed,
         }
     }
     return true;
+}
+
+std::optional<model::Request> Evaluation::before_large(const model::Request& request,
+                                                       const model::Reply& reply) const {
+    if (!request.is_pipeline || !work_.is_exceeded() || reply.answers.empty()) {
+        return std::nullopt;
+    }
+    CHECK(reply.answers.size() < request.ops.size());
+    model::Request first = request;
+    first.ops.resize(reply.answers.size());
+    first.is_repeated = true;  // A write that ends early needs an entry.
+    return first;
 }
 
 std::optional<std::uint64_t> Evaluation::uses_of(base::ByteView key) {

@@ -42,6 +42,10 @@ public:
                               : Attempt{NeedsRows{missing()}};
     }
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
+    // If run() has met a large operation in a pipeline, returns a request of those before it. They
+    // are evaluated again by themselves, so that only the large one goes to the driver.
+    [[nodiscard]] std::optional<model::Request> before_large(const model::Request& request,
+                                                             const model::Reply& reply) const;
 
     // With more work than this in open_keys() and run(), the request is large, and needs a driver.
     void limit_work(std::uint64_t most) { work_.most = most; }
@@ -73,8 +77,9 @@ public:
 private:
     [[nodiscard]] bool needs_driver() const { return meets_others_ || work_.is_exceeded(); }
     base::Result<void> spend(std::uint64_t work) override;
-    [[nodiscard]] bool has_worked_long() const override {
-        return work() > std::min(work_.most, commands::kWorkAtOnce) / 2;
+    [[nodiscard]] bool has_worked_long() const override { return work() > work_max() / 2; }
+    [[nodiscard]] std::uint64_t work_max() const {
+        return std::min(work_.most, commands::kWorkAtOnce);
     }
     [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
         return gone_->last_written(key);

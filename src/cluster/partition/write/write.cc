@@ -374,7 +374,8 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
     Result<bool> ran = evaluation.run(request, request.id.sequence, leading.writes.gone_, reply);
     batch.work += evaluation.work();
     if (ran && !*ran) {
-        return evaluation.needs();
+        const auto first = evaluation.before_large(request, reply);
+        return first ? evaluate(batch, *first, waits) : evaluation.needs();
     }
     // Only now are all keys known: a script may use some that it has not named. Even an error must
     // not come from a key that a transaction has changed.

@@ -57,6 +57,29 @@ TEST(LargeRequests, RunInStepsInAKeyspaceOfOnePartition) {
     });
 }
 
+// Each has the limits of a request to itself, and a failure is its own.
+TEST(LargeRequests, OfAPipelineRunOneByOneAndWithoutTheSmallOnes) {
+    ThreeNodes planet(1, 120s);
+    planet.act(12s, 1, [&](node::Running& running) -> Task<void> {
+        RespClient client(running.world);
+        EXPECT_TRUE(co_await client.connect("node-1:6379", 1s));
+        std::vector<TxnWords> lines = {{"SELECT", "1"}};
+        for (int i = 0; i < 3; ++i) {
+            lines.insert(lines.end(), 5, {"INCR", "a"});
+            lines.push_back({"EVAL",
+                             "for i = 1, 5000 do redis.call('INCR', 'b') end "
+                             "return redis.call('INCR', 'a')",
+                             "1", "a"});
+        }
+        const auto replies = co_await client.ask_all(lines, 60s);
+        for (std::size_t i = 1; i < replies.size(); ++i) {
+            EXPECT_EQ(to_string(replies[i].value()), std::to_string(i));
+        }
+        EXPECT_EQ(sum_of(planet, &txn::Counts::large), 3U);
+    });
+    planet.play();
+}
+
 // No driver can list keys. The script must neither see that, nor run twice.
 TEST(LargeRequests, StillListTheKeysOfTheirOnlyPartition) {
     talk_at_length([](Talk& talk) -> Task<void> {
