@@ -39,15 +39,15 @@ class Work(typing.NamedTuple):
 
 
 SET = ("SET", "key:{n}", VALUE)
-WORK = (Work("set", 30_400, 13_000, SET),
+WORK = (Work("set", 29_600, 13_000, SET),
         Work("get", 3_100, 3_300, ("GET", "key:{n}")),
-        Work("incr", 31_500, 15_000, ("INCR", "count:{n}")),
-        Work("hset", 21_700, 11_000, ("HSET", "hash", "field:{n}", VALUE)),
-        Work("lpush", 25_400, 13_000, ("LPUSH", "list", VALUE)),
-        Work("zadd", 75_000, 33_000, ("ZADD", "zset", "{any}", "member:{n}")),
-        Work("script", 65_400, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
+        Work("incr", 29_900, 15_000, ("INCR", "count:{n}")),
+        Work("hset", 20_800, 11_000, ("HSET", "hash", "field:{n}", VALUE)),
+        Work("lpush", 22_600, 13_000, ("LPUSH", "list", VALUE)),
+        Work("zadd", 67_100, 33_000, ("ZADD", "zset", "{any}", "member:{n}")),
+        Work("script", 64_800, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
         Work("set-ex", 41_300, 15_600, ("SET", "cache:{n}", VALUE, "EX", "3600")),
-        Work("get-far", 10_900, 6_000, ("GET", "key:{n}"), reactors=16))
+        Work("get-far", 9_800, 6_000, ("GET", "key:{n}"), reactors=16))
 
 
 def send(clients, words, numbers):
