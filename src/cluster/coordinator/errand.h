@@ -139,7 +139,8 @@ public:
     void submit_to(base::NodeId node, base::GroupId group, std::shared_ptr<Trip> trip,
                    time::Budget budget);
 
-    // Returns when all have ended. Attempts on this node time out only while somebody waits here.
+    // Returns when all errands have ended. This function holds the timer of their attempts on this
+    // node, so the caller must await it, or those attempts never time out.
     world::Task<void> join();
 
 private:
