@@ -74,12 +74,16 @@ class CountedNode:
         self.folder = folder
         self.switch = folder / "slow"
         self.switch.write_bytes(b"\0")
+        # Callgrind counts `rep movsb` once for each byte. The size from which glibc copies with it depends on the
+        # processor, so a ZADD would cost a sixth more on one machine than on another.
+        by_vectors = ":".join(f"glibc.cpu.x86_rep_{kind}_threshold={1 << 30}" for kind in ("movsb", "stosb"))
         callgrind = ["env", f"LD_PRELOAD={folder}/slow_clock.so", f"SLOW_CLOCK={self.switch}",
+                     f"GLIBC_TUNABLES={by_vectors}",
                      f"DISTKV_NODE_REACTORS={reactors}",
                      "valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
                      f"--callgrind-out-file={folder}/callgrind.out"]
         self.node = real_nodes.Node(1, folder, folder / f"data{reactors}", real_nodes.free_ports(3), [],
-                                    enter=callgrind)
+                                    enter=callgrind, program=folder / "distkv")
 
     def connect(self, database):
         clients = [socket.create_connection(("127.0.0.1", self.node.resp), 120).makefile("rwb", 1 << 16)
@@ -132,7 +136,6 @@ def measure_all(folder, chosen):
     """Prints the table, and returns the names of the counts that have grown."""
     # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
     subprocess.run(["strip", "-g", "-o", folder / "distkv", real_nodes.PROGRAM], check=True)
-    real_nodes.PROGRAM = folder / "distkv"
     subprocess.run(["clang-19", "-O2", "-shared", "-fPIC", pathlib.Path(__file__).with_name("slow_clock.c"),
                     "-o", folder / "slow_clock.so"], check=True)
     print(f"{'':8}{'instructions':>14}{'recorded':>10}{'wanted':>10}{'allocations':>13}")
