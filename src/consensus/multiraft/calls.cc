@@ -24,7 +24,7 @@ void Calls::answer(CallNumber call, Result<raft::Position> outcome) {
     if (world::PendingCalls::Call* waiting = replies_.find(call)) {
         Reply& reply = static_cast<Reply&>(*waiting);
         reply.outcome = std::move(outcome);
-        reply.changed.wake_all();
+        reply.then ? reply.then() : reply.changed.wake_all();
     }
 }
 

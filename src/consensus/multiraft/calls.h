@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -11,19 +10,9 @@
 
 #include "multiraft/group_view.h"
 #include "multiraft/pending.h"
-#include "world/world.h"
+#include "multiraft/reply.h"
 
 namespace distkv::multiraft {
-
-// The caller's end of a call. Its number is also the ticket that the core gets.
-struct Reply : world::PendingCalls::Call {
-    explicit Reply(world::World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
-
-    world::Task<base::Result<raft::Position>> wait();
-
-    std::optional<base::Result<raft::Position>> outcome;
-    world::Signal changed;
-};
 
 std::unexpected<base::Error> not_here(GroupId group);
 

@@ -153,15 +153,16 @@ bool Host::extend(GroupId id, Position at, base::ByteView more) {
     return group != nullptr && parts_->has_room && group->core.extend(at, more);
 }
 
-Task<Result<void>> Host::outcome(GroupId id, Position at) {
+void Host::watch(GroupId id, Position at, Reply& reply) {
     Group* const group = parts_->find(id);
     CHECK(group != nullptr);
-    Reply reply(parts_->world);
     group->calls.add_proposal(at, reply.number());
-    while (!reply.outcome) {  // Reply::wait() would cost every write another coroutine frame.
-        co_await reply.changed.wait();
-    }
-    static_cast<void>(CO_TRY(std::move(*reply.outcome)));
+}
+
+Task<Result<void>> Host::outcome(GroupId id, Position at) {
+    Reply reply(parts_->world);
+    watch(id, at, reply);
+    static_cast<void>(CO_TRY(co_await reply.wait()));
     co_return Result<void>();
 }
 

@@ -23,6 +23,7 @@
 
 #include "multiraft/group_view.h"
 #include "multiraft/machine.h"
+#include "multiraft/reply.h"
 #include "wal/log.h"
 #include "world/world.h"
 
@@ -180,6 +181,8 @@ public:
     // entry is applied, and while this node leads in the same term.
     base::Result<raft::Position> append(GroupId id, raft::Body body);
     world::Task<base::Result<void>> outcome(GroupId id, raft::Position at);
+    // As outcome(), without a task: `reply` gets the fate of the entry.
+    void watch(GroupId id, raft::Position at, Reply& reply);
 
     // Adds to the entry that was appended last, if no pass has come since. Else it returns false.
     [[nodiscard]] bool extend(GroupId id, raft::Position at, base::ByteView more);

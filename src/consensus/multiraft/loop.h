@@ -30,8 +30,8 @@ public:
         // The Note::kPromises values that were last handed to the log; nullopt if it refused them.
         std::optional<time::Hlc> ceiling_written;
         std::optional<raft::Position> repair_written;
-        std::deque<raft::Entry> to_apply;  // Committed entries that follow Group::applied.
-        time::MonoTime apply_again{};      // The machine had no room, and is left alone until then.
+        std::vector<raft::Entry> to_apply;  // Committed entries that follow Group::applied.
+        time::MonoTime apply_again{};  // The machine had no room, and is left alone until then.
     };
 
     Loop(Context& host, Elections& elections, Sleep& sleep, Snapshots& snapshots,

@@ -179,7 +179,7 @@ void Loop::take_completed() {
 }
 
 void Loop::apply(Group& group) {
-    std::deque<raft::Entry>& waiting = group.loop.to_apply;
+    std::vector<raft::Entry>& waiting = group.loop.to_apply;
     if (waiting.empty() || group.loading) {
         return;
     }
@@ -187,14 +187,10 @@ void Loop::apply(Group& group) {
     if (began < group.loop.apply_again) {
         return;
     }
-    std::vector<raft::Entry> entries;
-    entries.reserve(waiting.size());
-    bool ends_batch = false;
-    while (!waiting.empty() && !ends_batch) {
-        ends_batch = group.machine->ends_batch(waiting.front());
-        entries.push_back(std::move(waiting.front()));
-        waiting.pop_front();
-    }
+    const auto last = std::find_if(waiting.begin(), waiting.end() - 1, [&](const raft::Entry& one) {
+        return group.machine->ends_batch(one);
+    });
+    const std::span<const raft::Entry> entries(waiting.begin(), last + 1);
     Mark after = {.at = entries.back().position(), .membership = {}};
     std::size_t bytes = 0;
     bool same_members = true;
@@ -215,8 +211,6 @@ void Loop::apply(Group& group) {
         if (outcome.error().code != Errc::kRetry) {
             fail(outcome.error());
         }
-        waiting.insert(waiting.begin(), std::make_move_iterator(entries.begin()),
-                       std::make_move_iterator(entries.end()));
         group.loop.apply_again = host_.world.mono_now() + kApplyAgainAfter;
         return;
     }
@@ -225,6 +219,7 @@ void Loop::apply(Group& group) {
     group.apply_began = began;
     host_.counts.entries_applied += entries.size();
     group.calls.after_apply(entries);
+    waiting.erase(waiting.begin(), last + 1);
     group.core.step(began, raft::Applied{group.applied.at.index});
     retention_.after_apply(group, bytes);
     if (!waiting.empty()) {

@@ -1,5 +1,6 @@
 // Advances the commit index, and hands committed entries to the owner.
 #include <algorithm>
+#include <iterator>
 
 #include "base/check.h"
 #include "raft/core.h"
@@ -52,9 +53,11 @@ void Core::hand_out(std::vector<Entry> entries) {
     handed.last = handed_;
     handed_bytes_ += handed.bytes;
     handed_out_.push_back(handed);
-    auto& out = effects_.apply;
-    out.insert(out.end(), std::make_move_iterator(entries.begin()),
-               std::make_move_iterator(entries.end()));
+    if (effects_.apply.empty()) {
+        effects_.apply = std::move(entries);
+    } else {
+        std::ranges::move(entries, std::back_inserter(effects_.apply));
+    }
 }
 
 // Hands out only entries that are durable here: the state must not run ahead of its log.

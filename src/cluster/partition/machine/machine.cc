@@ -79,11 +79,7 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     }
     const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
     staged.position = entry.position();
-    if (staged.done.empty()) {  // Most batches are one entry.
-        staged.done.reserve(bundled.size());
-        staged.sets.reserve(bundled.size());
-        staged.changes.reserve(bundled.size());
-    }
+    staged.changes.reserve(bundled.size());
     for (Skimmed one; const base::ByteView bytes : bundled) {
         TRY(read_and_keep(bytes, one, staged));
         TRY(stage(one, entry.index, staged));

@@ -5,12 +5,18 @@
 #include <optional>
 #include <vector>
 
+#include <boost/container/small_vector.hpp>
+
 #include "partition/machine/machine.h"
 
 namespace distkv::partition {
 
 // The effects of a run of entries, collected before any is applied. All of them apply, or none.
 struct StoreMachine::Staged {
+    // Most runs are one entry with a few requests, and need no allocation for them.
+    template <class T>
+    using ForEachRequest = boost::container::small_vector<T, kFewRequests>;
+
     storage::Batch batch;
     struct Set {
         time::Hlc at;
@@ -23,7 +29,7 @@ struct StoreMachine::Staged {
         bool is_transacted = false;
         bool is_large = false;  // Its cells may be unchecked. The pool forgets its keys.
     };
-    std::vector<Set> sets;
+    ForEachRequest<Set> sets;
     std::vector<storage::EncodedChange> changes;  // They point into entries, or into `received`.
     raft::Position position;                      // Of the entry that is being staged.
     std::forward_list<Followed> received;
@@ -35,7 +41,7 @@ struct StoreMachine::Staged {
         base::Bytes answer;
         bool is_taken_back = false;
     };
-    std::vector<Done> done;
+    ForEachRequest<Done> done;
     std::vector<std::pair<time::Hlc, TxnStep>> steps;
     std::vector<Span> spans;
     model::VersionVector seen;  // As it will be after the run.

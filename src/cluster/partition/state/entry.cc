@@ -312,6 +312,7 @@ base::Bytes encode(const Entry& entry) {
 
 Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes) {
     std::vector<base::ByteView> all;
+    all.reserve(kFewRequests);
     TRY(unbundle_into(bytes, all));
     return all;
 }

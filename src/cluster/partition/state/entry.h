@@ -253,6 +253,7 @@ base::Bytes encode(const Entry& entry);
 
 // A bundle is this head, then Encoder::bytes() of each entry.
 inline constexpr base::ByteView kBundleHead{"\1\1\0\13", 4};
+inline constexpr std::size_t kFewRequests = 8;  // Most bundles have no more.
 // Returns the entries of a bundle, none for empty bytes, and any other entry as it is.
 base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 

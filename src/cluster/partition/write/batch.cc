@@ -55,6 +55,13 @@ Task<Result<Reply>> Writes::submit(GroupId id, const model::Request& request,
 // much work it lets others run: without heartbeats, a busy leader would be deposed.
 Task<void> Writes::serve() {
     for (;;) {
+        for (; !settled_.empty(); settled_.pop_front()) {
+            const Result<raft::Position>& fate = *settled_.front().fate.outcome;
+            for (Queue& writes = settled_.front().writes; !writes.empty();) {
+                QueuedWrite& write = take_first(writes);
+                fate ? after_entry(write) : answer(write, std::unexpected(fate.error()));
+            }
+        }
         for (std::uint64_t work = 0; !due_.empty() && work < commands::kWorkAtOnce;
              due_.pop_front()) {
             work += run_batch(due_.front());
@@ -66,7 +73,7 @@ Task<void> Writes::serve() {
                           {})(write.failure_ ? std::unexpected(*std::move(write.failure_))
                                              : Result<Reply>(std::move(write.pending_.reply)));
         }
-        if (due_.empty()) {
+        if (due_.empty() && settled_.empty()) {
             co_await has_work_.wait();
         } else {
             co_await world_.yield();
@@ -99,21 +106,17 @@ std::uint64_t Writes::run_batch(GroupId id) {
         queues_.erase(id);
         return 1;
     }
-    Queue appended;
     for (batch_ = &*batch; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
-        run_one(*batch, take_first(queue), appended);
+        run_one(*batch, take_first(queue));
     }
     batch_ = nullptr;
-    if (!appended.empty()) {
-        tasks_.spawn("entries", await_entries(id, std::move(appended)));
-    }
     if (!queue.empty()) {
         due_.push_back(id);
     }
     return batch->work;
 }
 
-void Writes::run_one(Batch& batch, QueuedWrite& write, Queue& appended) {
+void Writes::run_one(Batch& batch, QueuedWrite& write) {
     if (write.request_.context.explanation != nullptr) {
         times_ = WriteTimes{.checking = world_.mono_now()};
     }
@@ -128,7 +131,7 @@ void Writes::run_one(Batch& batch, QueuedWrite& write, Queue& appended) {
         if (write.pending_.awaits_true_time) {
             write.interval_.emplace(replicas_.commit_wait());
         }
-        write.pending_.at.index == 0 ? after_entry(write) : appended.push_back(write);
+        write.pending_.at.index == 0 ? after_entry(write) : await_entry(batch, write);
     } else {
         write.task_.spawn("wait", wait_outside(write, *std::move(attempt)));
     }
@@ -179,15 +182,19 @@ Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
     waited ? enqueue(write) : answer(write, waited);
 }
 
-// A large batch has several entries. A write whose caller has left is no longer in the list.
-Task<void> Writes::await_entries(GroupId id, Queue writes) {
-    while (!writes.empty()) {
-        const raft::Position at = writes.front().pending_.at;
-        const Result<void> applied = co_await await_applied(id, writes.front().pending_.life, at);
-        while (!writes.empty() && writes.front().pending_.at == at) {
-            applied ? after_entry(take_first(writes)) : answer(take_first(writes), applied);
-        }
+void Writes::await_entry(Batch& batch, QueuedWrite& write) {
+    const raft::Position at = write.pending_.at;
+    CHECK(at.index > batch.here.group.applied.at.index, "the batch has just appended to it");
+    if (batch.last == nullptr || batch.last->writes.back().pending_.at != at) {
+        const auto entry = appended_.emplace(appended_.end(), world_);
+        entry->fate.then = [this, entry] {
+            settled_.splice(settled_.end(), appended_, entry);
+            has_work_.wake_all();
+        };
+        host_.watch(batch.id, at, entry->fate);
+        batch.last = &*entry;
     }
+    batch.last->writes.push_back(write);
 }
 
 void Writes::after_entry(QueuedWrite& write) {

@@ -277,6 +277,18 @@ TEST(Batches, LargeValuesCountAsWork) {
     on_one_node([&](World& world) { return lead(world, story, {}, std::size_t{256} << 20); });
 }
 
+TEST(Batches, AWriteIsUnknownIfItsReplicaGoesAwayBeforeItsEntryCommits) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        leader.held_up = true;
+        Together batch(leader, {incrementing("n"), incrementing("m")});
+        co_await leader.world.sleep_for(200ms);
+        EXPECT_EQ(batch.heard(), "waits waits");
+        EXPECT_TRUE(co_await leader.host.destroy(test::kGroup));
+        co_await leader.world.sleep_for(200ms);
+        EXPECT_EQ(batch.heard(), "unknown outcome unknown outcome");
+    });
+}
+
 TEST(Batches, ACallerMayLeaveAtAnyTime) {
     on_a_leader([](Leader& leader) -> Task<void> {
         leader.held_up = true;

@@ -2,8 +2,8 @@
 // reactor are a *batch*. They share the checks of leadership, a reading of the clock, an entry of
 // the log, and the wait for it. But each keeps its own id, stamps and answer, and fails alone.
 //
-//     enqueue() -> run_batch() -> await_entries() -> await_acknowledged() -> its answer
-//        ^            |                              only for standbys and commit-wait
+//     enqueue() -> run_batch() -> await_entry() -> await_acknowledged() -> its answer
+//        ^            |                            only for standbys and commit-wait
 //        +-- wait_outside()       for a cold key or a lock; or it goes to the driver from there
 //
 // A request is evaluated, appended and noted in the buffer pool in one step. So commands take
@@ -13,6 +13,7 @@
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -122,6 +123,15 @@ public:
 private:
     using Queue = boost::intrusive::list<QueuedWrite, boost::intrusive::constant_time_size<false>>;
 
+    // The writes that share an entry, while they wait for its fate. With many partitions an entry
+    // has only a few, so a task for each entry would cost about as much as one for each write.
+    struct Appended {
+        explicit Appended(world::World& world) : fate(world) {}
+
+        multiraft::Reply fate;
+        Queue writes;  // One whose caller has left is no longer in it.
+    };
+
     // What holds for all requests of a batch, because nothing else runs in between.
     struct Batch {
         base::GroupId id;
@@ -132,16 +142,17 @@ private:
         base::Result<void> has_room;
         bool has_expiry_time = false;
         std::uint64_t work = 0;
+        Appended* last = nullptr;  // A large batch has several entries.
     };
 
     // batch.cc
     world::Task<void> serve();
     base::Result<Batch> begin_batch(base::GroupId id);
     std::uint64_t run_batch(base::GroupId id);
-    void run_one(Batch& batch, QueuedWrite& write, Queue& appended);
+    void run_one(Batch& batch, QueuedWrite& write);
     [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
     world::Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
-    world::Task<void> await_entries(base::GroupId id, Queue writes);
+    void await_entry(Batch& batch, QueuedWrite& write);
     void after_entry(QueuedWrite& write);
     world::Task<void> answer_when_acknowledged(QueuedWrite& write);
     void answer(QueuedWrite& write, const base::Result<void>& outcome);
@@ -210,7 +221,9 @@ private:
     const PartitionOptions& options_ = replicas_.options();
     base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
     std::deque<base::GroupId> due_;             // Has each group whose queue is not empty.
-    Queue answered_;                            // Their callers have not been told yet.
+    std::list<Appended> appended_;
+    std::list<Appended> settled_;  // Their fate is known.
+    Queue answered_;               // Their callers have not been told yet.
     // The batches of a pass share it, once one has read it.
     std::optional<time::ClockReading> now_;
     Batch* batch_ = nullptr;           // Set only during run_batch().
