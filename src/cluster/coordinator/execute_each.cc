@@ -37,9 +37,8 @@ struct Coordinator::Split {
         if (!model::is_wide(op)) {
             return false;
         }
-        const auto& words = std::get<model::Call>(op.action).words;
         const commands::Command* const row =
-            commands::row_for(std::vector<base::ByteView>(words.begin(), words.end()));
+            commands::row_for(std::get<model::Call>(op.action).words);
         const auto is_elsewhere = [slot = model::slot_of(op.key)](base::ByteView key) {
             return model::slot_of(key) != slot;
         };

@@ -82,8 +82,7 @@ bool has_key_for_slot(const model::Op& op) {
     if (call == nullptr) {
         return false;
     }
-    const commands::Command* const row =
-        commands::row_for(std::vector<base::ByteView>(call->words.begin(), call->words.end()));
+    const commands::Command* const row = commands::row_for(call->words);
     return row != nullptr && (row->flags & commands::flag::kHidden) != 0;
 }
 

@@ -155,15 +155,11 @@ constexpr Command kScriptCommands[] = {
 model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion version) {
     const bool writes = (flags & lua::kNoWrites) == 0;
     const bool is_function = !script.function.empty();
-    model::Call call{.writes = writes,
-                     .needs_room = writes && (flags & lua::kAllowOom) == 0,
-                     .is_wide = true,
-                     .speaks_resp3 = version == wire::RespVersion::k3};
-    std::vector<base::Bytes>& words = call.words;
+    const base::Bytes name = base::Bytes(is_function ? "fcall" : "eval") + (writes ? "" : "_ro");
+    const base::Bytes key_count = std::to_string(script.keys.size());
+    std::vector<ByteView> words;
     words.reserve(5 + script.keys.size() + script.arguments.size());
-    words.emplace_back(is_function ? "fcall" : "eval").append(writes ? "" : "_ro");
-    words.emplace_back(is_function ? script.function : script.sha);
-    words.push_back(std::to_string(script.keys.size()));
+    words.assign({name, is_function ? script.function : script.sha, key_count});
     words.insert(words.end(), script.keys.begin(), script.keys.end());
     words.insert(words.end(), script.arguments.begin(), script.arguments.end());
     if (is_function) {
@@ -171,7 +167,11 @@ model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion v
     }
     words.emplace_back(script.code);
     return {.key = base::Bytes(script.keys.empty() ? ByteView() : script.keys.front()),
-            .action = std::move(call)};
+            .action = model::Call{.words = model::CallWords::of(words),
+                                  .writes = writes,
+                                  .needs_room = writes && (flags & lua::kAllowOom) == 0,
+                                  .is_wide = true,
+                                  .speaks_resp3 = version == wire::RespVersion::k3}};
 }
 
 bool is_script(const model::Op& op) {

@@ -93,8 +93,7 @@ std::vector<ByteView> keys_named_by(const model::Op& op) {
     if (!model::is_wide(op)) {
         return {op.key};
     }
-    const std::vector<base::Bytes>& said = std::get<model::Call>(op.action).words;
-    const std::vector<ByteView> words(said.begin(), said.end());
+    const RespArguments words = std::get<model::Call>(op.action).words;
     const Command* const row = row_for(words);
     return row != nullptr && row->takes(words.size()) ? row->keys.in(words)
                                                       : std::vector<ByteView>();
@@ -104,7 +103,7 @@ model::Op call_of(RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version) {
     const std::vector<ByteView> named = keys.in(words);
     return {.key = base::Bytes(named.empty() ? ByteView() : named.front()),
-            .action = model::Call{.words = {words.begin(), words.end()},
+            .action = model::Call{.words = model::CallWords::of(words),
                                   .writes = (flags & flag::kWrite) != 0,
                                   .needs_room = (flags & flag::kDenyOom) != 0,
                                   .is_wide = named.size() != 1 || (flags & flag::kAnyKeys) != 0,

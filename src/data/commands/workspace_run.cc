@@ -210,7 +210,7 @@ Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
 }
 
 Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
-    const std::vector<ByteView> words(call.words.begin(), call.words.end());
+    const wire::RespArguments words = call.words;
     const Command* const command = row_for(words);
     if (command == nullptr || !command->takes(words.size())) {
         return refuse("ERR the node that holds the key does not support this command; upgrade it");

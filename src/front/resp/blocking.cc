@@ -80,7 +80,7 @@ Task<void> RespSession::block(Turn& turn) {
             auto& call = std::get<model::Call>(op.action);
             call.has_waited = true;
             if (!wait.words.empty()) {
-                call.words = std::move(wait.words);
+                call.words = model::CallWords::of(wait.words);
             }
             if (is_first) {
                 watching.spawn("watch_client", watch_client(waiter));

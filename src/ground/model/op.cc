@@ -1,6 +1,7 @@
 #include "model/op.h"
 
 #include <array>
+#include <utility>
 
 namespace distkv::model {
 
@@ -45,6 +46,24 @@ bool needs_room(const Action& action) {
 
 std::string_view name_of(const Action& action) {
     return kActionNames.at(action.index());
+}
+
+CallWords CallWords::of(std::span<const base::ByteView> words) {
+    std::size_t bytes = words.size_bytes();
+    for (const base::ByteView word : words) {
+        bytes += word.size();
+    }
+    // An array of numbers has the alignment of the views, and is not filled with zeros first.
+    auto block = std::make_shared_for_overwrite<std::size_t[]>((bytes / sizeof(std::size_t)) + 1);
+    auto* const views = reinterpret_cast<base::ByteView*>(block.get());
+    char* next = reinterpret_cast<char*>(views + words.size());
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        next += std::construct_at(views + i, next, words[i].copy(next, words[i].size()))->size();
+    }
+    CallWords made;
+    made.first_ = {std::move(block), views};
+    made.count_ = words.size();
+    return made;
 }
 
 }  // namespace distkv::model

@@ -5,8 +5,12 @@
 // pass it on. An action that answers with an error has done nothing.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <initializer_list>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -159,10 +163,39 @@ struct Audience {
     bool operator==(const Audience&) const = default;
 };
 
+// The words of a command, such as "HSET", a key, a field and a value. On its way to a partition an
+// operation is held by its pipeline, by its request, and perhaps by another reactor. The words
+// never change, so all these copies share one block of memory. It converts to a span of its words,
+// which is valid for as long as any copy lives.
+class CallWords {
+public:
+    // These copy the bytes.
+    static CallWords of(std::span<const base::ByteView> words);
+    static CallWords of(const std::vector<base::Bytes>& words) {
+        return of(std::vector<base::ByteView>(words.begin(), words.end()));
+    }
+    CallWords(std::initializer_list<base::ByteView> words) : CallWords(of(std::span(words))) {}
+    CallWords() = default;
+
+    [[nodiscard]] std::size_t size() const { return first_ ? count_ : 0; }
+    [[nodiscard]] bool empty() const { return size() == 0; }
+    [[nodiscard]] const base::ByteView* begin() const { return first_.get(); }
+    [[nodiscard]] const base::ByteView* end() const { return begin() + size(); }
+    [[nodiscard]] base::ByteView operator[](std::size_t at) const { return begin()[at]; }
+    [[nodiscard]] base::ByteView front() const { return *begin(); }
+    [[nodiscard]] base::ByteView back() const { return *(end() - 1); }
+
+    bool operator==(const CallWords& other) const { return std::ranges::equal(*this, other); }
+
+private:
+    std::shared_ptr<const base::ByteView> first_;  // Their bytes follow the last view.
+    std::size_t count_ = 0;
+};
+
 // A row of commands/table.h in the client's own words: a command on collections, or a script. The
 // key of the operation chooses the partition. Answers bytes: the reply, encoded in RESP.
 struct Call {
-    std::vector<base::Bytes> words;
+    CallWords words;
     bool writes = false;
     bool needs_room = false;
     bool is_wide = false;  // It may touch other keys of the partition too.

@@ -1,5 +1,7 @@
 #include "model/op.h"
 
+#include <utility>
+
 #include <gtest/gtest.h>
 
 namespace distkv::model {
@@ -32,6 +34,27 @@ TEST(Op, WhatWritesAndWhatItIsCalled) {
         EXPECT_TRUE(writes(action)) << name;
         EXPECT_EQ(name_of(action), name);
     }
+}
+
+TEST(CallWords, OwnTheirBytes) {
+    std::vector<base::Bytes> said{"HSET", "", base::Bytes(5000, '\0'), "v"};
+    const CallWords words = CallWords::of(said);
+    const std::vector<base::Bytes> before = std::exchange(said, {"other"});
+    EXPECT_TRUE(std::ranges::equal(words, before));
+    EXPECT_NE(words, CallWords::of(said));
+}
+
+TEST(CallWords, ACopySharesThemAndOutlivesTheOriginal) {
+    std::optional<CallWords> original(CallWords{"GET", "key"});
+    const CallWords copy = *original;
+    EXPECT_EQ(copy[1].data(), (*original)[1].data());
+    original.reset();
+    EXPECT_EQ(copy, (CallWords{"GET", "key"}));
+}
+
+TEST(CallWords, MayBeNone) {
+    EXPECT_TRUE(CallWords().empty());
+    EXPECT_EQ(CallWords::of(std::vector<base::Bytes>()), CallWords());
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 namespace distkv::model {
 
 using base::Bytes;
+using base::ByteView;
 using base::Errc;
 using base::fail;
 using base::Like;
@@ -91,7 +92,7 @@ std::size_t bytes_of(const Op& op) {
     const auto [value, equals] = bytes_of(op.action);
     std::size_t bytes = op.key.size() + value.size() + equals.size();
     if (const auto* const call = std::get_if<Call>(&op.action)) {
-        for (const Bytes& word : call->words) {
+        for (const ByteView word : call->words) {
             bytes += sizeof(std::uint32_t) + word.size();
         }
         bytes += call->rights.size();
@@ -214,8 +215,11 @@ void fields(auto& f, Like<Call> auto& action) {
     bool has_audiences = !action.audiences.empty();
     bool has_rights = !action.rights.empty();
     f.bits(action.speaks_resp3, has_audiences, action.has_waited, has_rights);
-    f.list(action.words, limits::kRespArgumentsMax, "word",
-           base::BytesUpTo{limits::kRequestBytesMax});
+    std::vector<ByteView> words(action.words.begin(), action.words.end());
+    f.list(words, limits::kRespArgumentsMax, "word", base::BytesUpTo{limits::kRequestBytesMax});
+    if (f.is_reading()) {
+        f.derive(action.words, CallWords::of(words));
+    }
     if (has_audiences) {
         f.list(action.audiences, limits::kCommandElementsMax, "audience", [](auto& f, auto& each) {
             f.choice(each.kind, Audience::Kind::kShard, "kind");

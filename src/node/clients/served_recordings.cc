@@ -21,10 +21,9 @@ std::string command_behind(const model::Action& action) {
         "INCRBYFLOAT", "GETDEL", "GETEX",    "DEL",    "EXPIRE", "DEL",    "TTL"};
     static_assert(std::size(kNames) + 1 == std::variant_size_v<model::Action>);
     const auto* const call = std::get_if<model::Call>(&action);
-    return call == nullptr
-               ? std::string(kNames[action.index()])
-               : commands::upper_case(
-                     base::ByteView(call->words.at(0)).substr(0, model::Subject::kCommandBytesMax));
+    return call == nullptr ? std::string(kNames[action.index()])
+                           : commands::upper_case(
+                                 call->words.front().substr(0, model::Subject::kCommandBytesMax));
 }
 
 void note_error(service::Recording& recording, const auto& result) {

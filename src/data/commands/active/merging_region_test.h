@@ -81,11 +81,11 @@ struct MergingRegion {
     }
 
     std::string run(std::string_view line) {
-        model::Call call;
+        std::vector<base::ByteView> words;
         for (const auto word : std::views::split(line, ' ')) {
-            call.words.emplace_back(word.begin(), word.end());
+            words.emplace_back(word.begin(), word.end());
         }
-        return run({"k", call});
+        return run({"k", model::Call{.words = model::CallWords::of(words)}});
     }
 
     std::string run(const model::Op& op) {

@@ -292,18 +292,19 @@ Result<Op> guarded(Guard guard, std::vector<Op> ops) {
         keys.push_back(model::hidden_key(Hidden::kIdempotency, *guard.key));
         guard.digest = guard.digest.empty() ? digest_of_body(within.ops) : guard.digest;
     }
-    model::Call call{
-        .words = {Bytes(kGuardedRow), std::to_string(keys.size())},
-        .writes = true,
-        .needs_room = guard.key || std::ranges::any_of(within.ops, model::needs_room, &Op::action),
-        .is_wide = true};
     // Requests with the same first key run as a convoy, so it must be the client's.
     const bool has_key = !within.ops.empty() && !within.ops.front().key.empty();
     Bytes first(has_key ? within.ops.front().key : model::name_in(keys.back()));
-    std::ranges::move(keys, std::back_inserter(call.words));
-    call.words.push_back(base::to_bytes(guard, kGuardFields));
-    call.words.push_back(model::encode(within));
-    return Op{std::move(first), std::move(call)};
+    std::vector<Bytes> words{Bytes(kGuardedRow), std::to_string(keys.size())};
+    std::ranges::move(keys, std::back_inserter(words));
+    words.push_back(base::to_bytes(guard, kGuardFields));
+    words.push_back(model::encode(within));
+    const bool needs_room =
+        guard.key || std::ranges::any_of(within.ops, model::needs_room, &Op::action);
+    return Op{std::move(first), model::Call{.words = model::CallWords::of(words),
+                                            .writes = true,
+                                            .needs_room = needs_room,
+                                            .is_wide = true}};
 }
 
 std::vector<Op> ops_within(const Op& op) {

@@ -63,10 +63,10 @@ constexpr ByteView kDamagedSteps = "damaged: its steps cannot run; use SAGA ABAN
 
 Op move_of(ByteView id, std::vector<Bytes> rest, bool needs_room = false) {
     rest.insert(rest.begin(), {"saga", "run", Bytes(id)});
-    return {
-        Bytes(id),
-        model::Call{
-            .words = std::move(rest), .writes = true, .needs_room = needs_room, .is_wide = true}};
+    return {Bytes(id), model::Call{.words = model::CallWords::of(rest),
+                                   .writes = true,
+                                   .needs_room = needs_room,
+                                   .is_wide = true}};
 }
 
 bool can_be_step(const Op& op) {
@@ -74,7 +74,7 @@ bool can_be_step(const Op& op) {
     if (call == nullptr) {
         return false;
     }
-    const std::vector<ByteView> words(call->words.begin(), call->words.end());
+    const wire::RespArguments words = call->words;
     const Command* const row = row_for(words);
     if (row == nullptr || !row->takes(words.size())) {
         return true;  // A later release may know it. Here it fails like any step.

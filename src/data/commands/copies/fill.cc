@@ -132,21 +132,20 @@ Result<std::vector<ByteView>> keys_of(const Fill::Step& step) {
 }
 
 Result<model::Op> fill_partition(ByteView name, const Fill& fill) {
-    model::Call call{
-        .words = {Bytes(kFillRow), {}, model::hidden_key(model::Hidden::kCursor, name)},
-        .writes = true,
-        .needs_room = true,
-        .is_wide = true};
+    std::vector<Bytes> words{Bytes(kFillRow), {}, model::hidden_key(model::Hidden::kCursor, name)};
     for (const Fill::Step& step : fill.steps) {
         for (const ByteView key : TRY(keys_of(step))) {
-            call.words.emplace_back(key);
+            words.emplace_back(key);
         }
     }
-    call.words[1] = std::to_string(call.words.size() - 2);
+    words[1] = std::to_string(words.size() - 2);
     // A transaction locks its first key, and a child has no key without its prefix.
-    Bytes first(call.words.size() > 3 && !model::is_hidden(call.words[3]) ? call.words[3] : name);
-    call.words.push_back(base::to_bytes(fill));
-    return model::Op{std::move(first), std::move(call)};
+    Bytes first(words.size() > 3 && !model::is_hidden(words[3]) ? words[3] : name);
+    words.push_back(base::to_bytes(fill));
+    return model::Op{std::move(first), model::Call{.words = model::CallWords::of(words),
+                                                   .writes = true,
+                                                   .needs_room = true,
+                                                   .is_wide = true}};
 }
 
 bool is_fill(const model::Op& op) {

@@ -292,7 +292,7 @@ constexpr Command kCopyCommands[] = {
 
 model::Op read_piece(ByteView key, ByteView from) {
     return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),
-            model::Call{.words = {Bytes(kReadPieceRow), Bytes(key), Bytes(from)}}};
+            model::Call{.words = {kReadPieceRow, key, from}}};
 }
 
 Result<Piece> piece_in(const model::OpReply& reply, ByteView key) {
@@ -324,9 +324,10 @@ std::vector<Bytes> write_piece(const Change& change) {
 }
 
 model::Op remove_whole(ByteView key) {
-    return {
-        Bytes(model::is_hidden(key) ? model::name_in(key) : key),
-        model::Call{.words = write_piece({.key = Bytes(key), .is_whole = true}), .writes = true}};
+    return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),
+            model::Call{
+                .words = model::CallWords::of(write_piece({.key = Bytes(key), .is_whole = true})),
+                .writes = true}};
 }
 
 // A partition's name is the least number that lies in it, as in service::named_partitions().

@@ -184,17 +184,17 @@ std::size_t ViewBatch::Step::bytes() const {
 }
 
 model::Op advance_view(ByteView name, const ViewBatch& batch) {
-    model::Call call{.words = {Bytes(kAdvanceViewRow), {}, view_cursor_key(name)},
-                     .writes = true,
-                     .needs_room = !batch.steps.empty(),
-                     .is_wide = true};
+    std::vector<Bytes> words{Bytes(kAdvanceViewRow), {}, view_cursor_key(name)};
     for (const ViewBatch::Step& step : batch.steps) {
         const auto changed = batch.reducer.empty() ? std::span(&step.key, 1) : step.targets;
-        call.words.insert(call.words.end(), changed.begin(), changed.end());
+        words.insert(words.end(), changed.begin(), changed.end());
     }
-    call.words[1] = std::to_string(call.words.size() - 2);
-    call.words.push_back(base::to_bytes(batch));
-    return {Bytes(name), std::move(call)};
+    words[1] = std::to_string(words.size() - 2);
+    words.push_back(base::to_bytes(batch));
+    return {Bytes(name), model::Call{.words = model::CallWords::of(words),
+                                     .writes = true,
+                                     .needs_room = !batch.steps.empty(),
+                                     .is_wide = true}};
 }
 
 Result<bool> has_advanced(const model::OpReply& reply) {
@@ -232,8 +232,8 @@ IndexedKey indexed_key_in(ByteView entry) {
 }
 
 model::Op read_view_part(ByteView name, const EntryRange& range) {
-    return {Bytes(name), model::Call{.words = {Bytes(kReadViewRow), Bytes(name), range.from,
-                                               range.until, std::to_string(range.count)}}};
+    return {Bytes(name), model::Call{.words = {kReadViewRow, name, range.from, range.until,
+                                               std::to_string(range.count)}}};
 }
 
 Result<ViewPart> view_part_in(const model::OpReply& reply) {

@@ -11,6 +11,11 @@
 namespace distkv::commands {
 namespace {
 
+Words words_of(const model::Op& op) {
+    const model::CallWords& words = std::get<model::Call>(op.action).words;
+    return {words.begin(), words.end()};
+}
+
 // Each reply must contain the text.
 void expect_parts(Client& client, const Dialogue& dialogue) {
     for (const auto& [line, part] : dialogue) {
@@ -154,8 +159,7 @@ constexpr lua::Script kCounts{
 
 Fold slice_of(Client& client, const Fold& fold) {
     const model::Op op = fold_slice("s", kCounts, fold);
-    return *fold_in(
-        {.answer = model::MaybeBytes(client.raw(std::get<model::Call>(op.action).words))});
+    return *fold_in({.answer = model::MaybeBytes(client.raw(words_of(op)))});
 }
 
 void append_ones(Client& client, const std::string& name, int events) {
@@ -190,8 +194,7 @@ TEST(Events, AFoldOfOtherEventsBeginsAgainAndIsNotSaved) {
     append_ones(client, "c", 1000);
     append_ones(client, "d", 1);
     const model::Op save = save_state("s", kCounts, stale);
-    EXPECT_TRUE(
-        client.ask_in_words(std::get<model::Call>(save.action).words).contains("no longer"));
+    EXPECT_TRUE(client.ask_in_words(words_of(save)).contains("no longer"));
     EXPECT_EQ(slice_of(client, stale).state, "1000");
 }
 
@@ -201,7 +204,7 @@ void save_states(Client& client) {
     for (Fold fold; !fold.is_done();) {
         fold = slice_of(client, fold);
         if (fold.is_to_be_saved()) {
-            client.raw(std::get<model::Call>(save_state("s", kCounts, fold).action).words);
+            client.raw(words_of(save_state("s", kCounts, fold)));
         }
     }
 }
@@ -220,7 +223,7 @@ std::string archive(Client& client, int version, const std::string& force = "") 
 }
 
 std::string said_to_fold(Client& client, const lua::Script& reducer, const Fold& fold) {
-    return client.ask_in_words(std::get<model::Call>(fold_slice("s", reducer, fold).action).words);
+    return client.ask_in_words(words_of(fold_slice("s", reducer, fold)));
 }
 
 TEST(Events, WhatNeedsArchivedOnesIsToldAndAllElseGoesOn) {

@@ -93,8 +93,7 @@ void Tracking::note_tracked_reads(const Connection& client, std::span<const mode
             note_tracked_reads(client, commands::ops_within(op));
             continue;
         }
-        const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;
-        const std::vector<ByteView> words(own.begin(), own.end());
+        const model::CallWords& words = std::get<model::Call>(op.action).words;
         const commands::Command& command = *commands::row_for(words);
         for (const ByteView key : command.keys.in(words)) {
             note(key, model::writes(op.action) && command.group != "scripting");

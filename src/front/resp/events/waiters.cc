@@ -33,8 +33,7 @@ void Waiters::find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
     for (const model::Op& op : ops) {
         const auto* const call = std::get_if<model::Call>(&op.action);
         if (call != nullptr && call->writes && call->is_wide) {
-            const std::vector<ByteView> words(call->words.begin(), call->words.end());
-            std::ranges::for_each(commands::row_for(words)->keys.in(words), note);
+            std::ranges::for_each(commands::keys_named_by(op), note);
         } else if (call != nullptr && call->needs_room) {
             note(op.key);
         }

@@ -148,8 +148,7 @@ base::Result<void> publish(const Turn& turn, Plan& plan) {
         turn.service.channels().receivers(*turn.client.keyspace, is_sharded, turn.words[1]));
     plan.ops.push_back(
         {.key = base::Bytes(is_sharded ? turn.words[1] : ""),
-         .action = model::Call{.words = {base::Bytes(turn.words[0]), base::Bytes(turn.words[1]),
-                                         base::Bytes(turn.words[2]), receivers},
+         .action = model::Call{.words = {turn.words[0], turn.words[1], turn.words[2], receivers},
                                .writes = true}});
     plan.say = commands::say::encoded;
     return {};

@@ -126,7 +126,7 @@ Task<Result<void>> say_hidden(Turn& turn, model::Hidden kind) {
                                               turn.client.version));
             if (kind == model::Hidden::kSaga) {  // What a saga shows depends on its reader.
                 auto& call = std::get<model::Call>(shows.back().action);
-                call.words.insert(call.words.end(), {":", turn.client.login.user().name});
+                call.words = {words[0], words[1], words[2], ":", turn.client.login.user().name};
                 call.rights = turn.client.permit.for_scripts();
             }
         }

@@ -391,8 +391,8 @@ TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
 
 TEST(Orphans, LostElementsAreListedAndNoRuleTouchesTheirKeys) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
-    const auto call = [](Shopper one, std::vector<base::Bytes> words) -> Task<void> {
-        const base::Bytes key = words[1];
+    const auto call = [](Shopper one, model::CallWords words) -> Task<void> {
+        const base::Bytes key(words[1]);
         static_cast<void>(co_await one.ask(key, model::Call{.words = words, .writes = true}));
     };
     shop.act(Split::kBefore, Split::kOldHome, [&](Shopper one) -> Task<void> {
