@@ -149,7 +149,7 @@ void Errand::take_back() {
 void Errand::time_out() {
     local_.reset();
     if (std::exchange(trip_->sender, nullptr) != nullptr) {
-        hold(std::make_shared<Trip>(Trip{.asked = trip_->asked, .is_plain = trip_->is_plain}));
+        hold(std::make_shared<Trip>(Trip{.asked = trip_->asked}));
         leave_lane();
     }
     trip_->answer = base::fail(Errc::kUnknown, std::string(kNoAnswerInTime));

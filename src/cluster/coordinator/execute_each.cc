@@ -174,8 +174,6 @@ struct Coordinator::Split {
             request.ops[i] = ops[part.places[i].op];
         }
         request.is_pipeline = may_end_early && request.ops.size() > 1;
-        trip->is_plain =
-            !part.writes && context.explanation == nullptr && context.certificate == nullptr;
         return trip;
     }
 

@@ -16,7 +16,6 @@ constexpr time::Duration kLookForLateEvery = std::chrono::milliseconds(100);
 constexpr std::size_t kSpareTripsMax = 1024;
 constexpr std::size_t kSpareOpsMax = 8;
 constexpr std::size_t kSpareOpBytesMax = 2048;
-constexpr std::size_t kPlainGetsBytesMax = std::size_t{1} << 20;
 
 // Another core has written the trips, so their memory is far. Asks early for that of the next two.
 void fetch_ahead(std::span<const std::shared_ptr<Trip>> trips, std::size_t now) {
@@ -31,34 +30,6 @@ void fetch_ahead(std::span<const std::shared_ptr<Trip>> trips, std::size_t now) 
         __builtin_prefetch(request != nullptr ? request->ops.data() : nullptr);
         __builtin_prefetch(reply != nullptr ? reply->answers.data() : nullptr);
     }
-}
-
-// The short way of GET (resp::answer_plain_get), for a request that has nothing else.
-bool answer_plain_gets(partition::Reads& reads, Trip& trip) {
-    const auto& request = std::get<model::Request>(trip.asked);
-    const model::Context& context = request.context;
-    if (context.was_active || consistency::is_snapshot(context.level)) {
-        return false;
-    }
-    model::Reply reply{.at = context.seen, .transacted = context.seen};
-    std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
-        const auto value =
-            std::holds_alternative<model::Get>(op.action) && bytes < kPlainGetsBytesMax
-                ? reads.get_now(trip.group, request.policy_version, request.epoch, context,
-                                model::slot_of(op.key), op.key)
-                : std::nullopt;
-        if (!value) {
-            return false;
-        }
-        bytes += value->bytes.size();
-        reply.at = std::max(reply.at, value->version.hlc);
-        reply.answers.push_back(
-            value->is_missing ? model::OpReply()
-                              : model::OpReply{model::MaybeBytes(value->bytes), value->version});
-    }
-    trip.answer = std::move(reply);
-    return true;
 }
 
 }  // namespace
@@ -88,7 +59,6 @@ void Lanes::recycle(std::shared_ptr<Trip> trip) {
     const auto is_small = [](const model::Op& op) { return bytes_of(op) <= kSpareOpBytesMax; };
     if (spare_.size() < kSpareTripsMax && request != nullptr && request->watched.empty() &&
         request->ops.size() <= kSpareOpsMax && std::ranges::all_of(request->ops, is_small)) {
-        trip->is_plain = false;
         spare_.push_back(std::move(trip));
     }
 }
@@ -148,8 +118,7 @@ void Lanes::serve(ReactorId from, std::shared_ptr<Trip> trip) {
     const time::MonoTime came = world_.pass_began();
     if (came >= trip->due) {
         trip->answer = base::fail(Errc::kRetry, "a reactor of this node is stuck or overloaded");
-    } else if (!(trip->is_plain && answer_plain_gets(partitions_.reads, *trip)) &&
-               !read_at_once(partitions_, *trip)) {
+    } else if (!read_at_once(partitions_, *trip)) {
         const auto guest = guests_.emplace(guests_.end(), from, std::move(trip), came);
         guest->attempt.emplace(partitions_, *guest->trip, [this, guest] { let_go(guest); });
         has_guests_.wake_all();

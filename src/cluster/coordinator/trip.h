@@ -21,7 +21,6 @@ struct Trip {
     base::GroupId group;
     Asked asked;
     time::MonoTime due;        // The sender waits no longer.
-    bool is_plain = false;     // The sender needs only values and their versions.
     Errand* sender = nullptr;  // Null unless it waits for the trip to come back.
 
     // The outcome.

@@ -28,6 +28,10 @@ constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
 // does more at once before it sends the read there.
 constexpr std::uint64_t kWorkOfReplicaMax = 6 * commands::kWorkAtOnce;
 
+// GETs beyond these bounds are evaluated as other reads are, so their work is counted.
+constexpr std::size_t kGetsAtOnceMax = 256;
+constexpr std::size_t kGottenBytesMax = std::size_t{1} << 20;
+
 // Only the leader knows whether a transaction has committed, and what has expired for good.
 Result<void> check_needs_no_leader(const Record& record, Evaluation& evaluation) {
     const auto needs_leader = [&](const auto& at) {
@@ -100,6 +104,25 @@ std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, con
     return model::ValueView{loaded_, view.version()};
 }
 
+// Returns the string if it can be shown without a wait. It is valid until the next call.
+std::optional<model::ValueView> Reads::string_now(const LocalReplica& here, const Basis& basis,
+                                                  time::Hlc seen, model::SlotId slot,
+                                                  base::ByteView key) {
+    const Record& record = here.machine.now();
+    auto value = store_.pool().find_lone_value({record.state.space(), slot, key},
+                                               storage::BufferPool::Which::kApplied);
+    value = value ? value : load_string(here, basis, slot, key);
+    if (!value || (basis.need.is_snapshot
+                       ? std::max(value->version.hlc, basis.need.safe_min) > basis.fresh.safe
+                       : !may_show_now(here, basis, seen, key))) {
+        return std::nullopt;
+    }
+    if (basis.leading != nullptr && record.state.limit.is_set() && !value->is_missing) {
+        replicas_.note_read(*basis.leading, record, key);
+    }
+    return value;
+}
+
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                std::uint64_t epoch, const model::Context& context,
                                                model::SlotId slot, base::ByteView key) {
@@ -127,19 +150,43 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         replica->machine.last_written(key) > replicas_.commit_wait().passed()) {
         return std::nullopt;
     }
-    auto value = store_.pool().find_lone_value({state.space(), slot, key},
-                                               storage::BufferPool::Which::kApplied);
-    value = value ? value : load_string(*replica, basis, slot, key);
-    if (!value || (basis.need.is_snapshot
-                       ? std::max(value->version.hlc, basis.need.safe_min) > basis.fresh.safe
-                       : !may_show_now(*replica, basis, context.seen, key))) {
-        return std::nullopt;
-    }
-    count(basis);
-    if (basis.leading != nullptr && state.limit.is_set() && !value->is_missing) {
-        replicas_.note_read(*basis.leading, record, key);
+    const auto value = string_now(*replica, basis, context.seen, slot, key);
+    if (value) {
+        count(basis);
     }
     return value;
+}
+
+// A request of nothing but GETs needs no workspace either, which would cost it three times as much.
+// Returns whether `reply` has all their answers. If not, it is unchanged.
+bool Reads::get_all_now(const LocalReplica& here, const Request& request, const Basis& basis,
+                        Reply& reply) {
+    const auto is_get = [](const model::Op& op) {
+        return std::holds_alternative<model::Get>(op.action) && !model::is_hidden(op.key);
+    };
+    if (basis.way == Way::kMajority || !request.watched.empty() || request.replay ||
+        request.ops.size() > kGetsAtOnceMax || !std::ranges::all_of(request.ops, is_get)) {
+        return false;
+    }
+    std::vector<model::OpReply> answers;
+    time::Hlc transacted;
+    std::size_t bytes = 0;
+    for (const model::Op& op : request.ops) {
+        const model::SlotId slot = model::slot_of(op.key);
+        const auto value = here.machine.now().state.holds(slot) && bytes < kGottenBytesMax
+                               ? string_now(here, basis, request.context.seen, slot, op.key)
+                               : std::nullopt;
+        if (!value) {
+            return false;
+        }
+        bytes += value->bytes.size();
+        transacted = std::max(transacted, here.machine.last_transacted(op.key));
+        value->is_missing ? answers.emplace_back()
+                          : answers.emplace_back(model::MaybeBytes(value->bytes), value->version);
+    }
+    reply.answers = std::move(answers);
+    reply.transacted = transacted;
+    return true;
 }
 
 std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request) {
@@ -272,8 +319,6 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     return attempt;
 }
 
-// Only the leader answers a strong read, because only it knows the locks. It reports a key as
-// expired only if every later leader will agree.
 Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const Request& request,
                                    const Basis& basis, Progress& progress) {
     const Record& record = here.machine.now();
@@ -286,9 +331,30 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
         reply.at = MUTANT(partition_claims_to_be_recent) ? time::Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));
     }
+    const std::uint64_t misses = store_.pool().counts().misses;
+    if (!get_all_now(here, request, basis, reply)) {
+        if (auto instead = TRY(evaluate_present(id, here, request, basis, progress, reply))) {
+            return *std::move(instead);
+        }
+    }
+    if (request.context.wants_vector) {
+        reply.vector = record.vector();
+    }
+    explain_layer(request, world_.node(), store_.pool().counts().misses == misses);
+    return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
+}
+
+// Adds the answers to `reply`, or returns another outcome of the attempt. Only the leader answers a
+// strong read, because only it knows the locks. It reports a key as expired only if every later
+// leader will agree.
+Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalReplica& here,
+                                                       const Request& request, const Basis& basis,
+                                                       Progress& progress, Reply& reply) {
+    const Record& record = here.machine.now();
+    const GroupState& state = record.state;
+    Leading* const leading = basis.leading;
     const time::Hlc now = leading != nullptr ? replicas_.expiry_time(*leading)
                                              : time::Hlc::at(clock_.stamping_wall());
-    const std::uint64_t misses = store_.pool().counts().misses;
     const LastWrites none;
     Evaluation evaluation(store_, state);
     evaluation.allow_listing(record.counts);
@@ -308,7 +374,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     }
     if (ran && !*ran) {
         const auto first = evaluation.before_large(request, reply);
-        return first ? try_present(id, here, *first, basis, progress) : evaluation.needs();
+        return first ? TRY(try_present(id, here, *first, basis, progress)) : evaluation.needs();
     }
     if (basis.way == Way::kMajority) {
         TRY(check_needs_no_leader(record, evaluation));
@@ -338,11 +404,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     if (counts_uses && !evaluation.has_shown_uses()) {
         replicas_.note_read(*leading, record, evaluation);
     }
-    if (request.context.wants_vector) {
-        reply.vector = record.vector();
-    }
-    explain_layer(request, world_.node(), store_.pool().counts().misses == misses);
-    return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
+    return std::nullopt;
 }
 
 }  // namespace distkv::partition

@@ -116,6 +116,16 @@ private:
     base::Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
                                       const model::Request& request, const Basis& basis,
                                       Progress& progress);
+    base::Result<std::optional<Attempt>> evaluate_present(base::GroupId id,
+                                                          const LocalReplica& here,
+                                                          const model::Request& request,
+                                                          const Basis& basis, Progress& progress,
+                                                          model::Reply& reply);
+    bool get_all_now(const LocalReplica& here, const model::Request& request, const Basis& basis,
+                     model::Reply& reply);
+    std::optional<model::ValueView> string_now(const LocalReplica& here, const Basis& basis,
+                                               time::Hlc seen, model::SlotId slot,
+                                               base::ByteView key);
     std::optional<model::ValueView> load_string(const LocalReplica& here, const Basis& basis,
                                                 model::SlotId slot, base::ByteView key);
     [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis,
