@@ -216,11 +216,13 @@ private:
     // Refuses a request that can never succeed, and raises its level to what it needs.
     base::Result<void> prepare(model::Request& request, model::SlotId slot, bool writes,
                                time::MonoTime now);
-    // These two wait for a single errand: see Errands::submit() and submit_to().
-    world::Task<base::Result<Answered>> ask(model::SlotId slot, Asked asked, time::Budget budget);
-    world::Task<base::Result<Answered>> ask_once(base::NodeId node, base::GroupId group,
-                                                 Asked asked, time::Budget budget);
-    std::shared_ptr<Trip> trip_with(Asked&& asked);
+    // Waits for a single errand: to the partition of a slot, or with one attempt at a node.
+    struct OnceAt {
+        base::NodeId node;
+        base::GroupId group;
+    };
+    using Destination = std::variant<model::SlotId, OnceAt>;
+    world::Task<base::Result<Answered>> ask(Destination to, Asked asked, time::Budget budget);
     void add_heat(model::KeyspaceId keyspace, const model::Op& op);
     [[nodiscard]] bool has_strong_script(const model::Context& context,
                                          std::span<const model::Op> ops) const;

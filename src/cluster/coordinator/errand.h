@@ -16,6 +16,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -129,7 +130,9 @@ public:
     // It is called once for each errand, perhaps within submit(). It must not wait.
     using ReplyTo = std::function<void(std::size_t number, base::Result<Answered>&&)>;
 
-    Errands(Coordinator& owner, ReplyTo reply_to) : owner_(owner), reply_to_(std::move(reply_to)) {}
+    // The memory for `expected` errands is allocated at once.
+    Errands(Coordinator& owner, std::size_t expected, ReplyTo reply_to)
+        : owner_(owner), reply_to_(std::move(reply_to)), memory_(expected * kListedErrandBytes) {}
 
     // Tries the trip's question at the slot's partition, until it is answered or the budget is
     // spent. `number` is for ReplyTo.
@@ -145,6 +148,7 @@ public:
 
 private:
     friend class Errand;
+    static constexpr std::size_t kListedErrandBytes = sizeof(Errand) + (2 * sizeof(void*));
 
     base::Result<time::Hlc> stamp();
     world::Task<base::Result<void>> await_change();
@@ -157,7 +161,8 @@ private:
     std::optional<Outstanding> first_;  // The first write's number keeps all later answers, too.
     std::size_t open_ = 0;              // The errands that have not ended.
     world::Signal changed_{world_.scheduler()};
-    std::list<Errand> all_;
+    std::pmr::monotonic_buffer_resource memory_;
+    std::pmr::list<Errand> all_{&memory_};
 };
 
 }  // namespace distkv::coordinator

@@ -141,27 +141,19 @@ Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool wri
                : check_deadline(parts_, TRY(route_write(context, slot)).group, request, left);
 }
 
-Task<Result<Answered>> Coordinator::ask(model::SlotId slot, Asked asked, time::Budget budget) {
+Task<Result<Answered>> Coordinator::ask(Destination to, Asked asked, time::Budget budget) {
     Result<Answered> answer;
-    Errands errands(*this, [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
-    errands.submit(trip_with(std::move(asked)), slot, budget);
-    co_await errands.join();
-    co_return answer;
-}
-
-Task<Result<Answered>> Coordinator::ask_once(base::NodeId node, GroupId group, Asked asked,
-                                             time::Budget budget) {
-    Result<Answered> answer;
-    Errands errands(*this, [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
-    errands.submit_to(node, group, trip_with(std::move(asked)), budget);
-    co_await errands.join();
-    co_return answer;
-}
-
-std::shared_ptr<Trip> Coordinator::trip_with(Asked&& asked) {
+    Errands errands(*this, 1,
+                    [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
     std::shared_ptr<Trip> trip = lanes_.new_trip();
     trip->asked = std::move(asked);
-    return trip;
+    if (const auto* const once = std::get_if<OnceAt>(&to)) {
+        errands.submit_to(once->node, once->group, std::move(trip), budget);
+    } else {
+        errands.submit(std::move(trip), std::get<model::SlotId>(to), budget);
+    }
+    co_await errands.join();
+    co_return answer;
 }
 
 Task<Result<Reply>> Coordinator::execute(Request request) {
@@ -224,9 +216,9 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
         const Route home = CO_TRY(route_write(context, query.slot));
         const Route where = is_nearby ? nearby(context, query.slot, home) : home;
         query.policy_version = where.policy_version;
-        answer = co_await ask_once(
-            likely_leader(where.group), where.group, query,
-            time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
+        answer =
+            co_await ask(OnceAt{likely_leader(where.group), where.group}, query,
+                         time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout));
         if (answer) {
             break;
         }

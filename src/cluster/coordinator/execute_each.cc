@@ -178,7 +178,8 @@ struct Coordinator::Split {
     }
 
     Task<void> run(auto is_wanted) {
-        Errands errands(owner, [this](std::size_t number, Result<Answered>&& answer) {
+        const auto wanted = std::max<std::size_t>(std::ranges::count_if(parts, is_wanted), 1);
+        Errands errands(owner, wanted, [this](std::size_t number, Result<Answered>&& answer) {
             settle(parts[number], answer_to<Request>(std::move(answer)));
         });
         for (std::size_t number = 0; number < parts.size(); ++number) {

@@ -197,7 +197,7 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
                            .policy_version = parts_.directory().policy_version_of(*branch),
                            .from = ScanPlace::at(branch->slots.from),
                            .keys_min = 0};
-    Result<Answered> page = co_await ask_once(likely_leader(group), group, scan, budget);
+    Result<Answered> page = co_await ask(OnceAt{likely_leader(group), group}, scan, budget);
     co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }
 
