@@ -11,7 +11,7 @@
 namespace distkv::commands {
 namespace {
 
-Words words_of(const model::Op& op) {
+Client::Words words_of(const model::Op& op) {
     const model::CallWords& words = std::get<model::Call>(op.action).words;
     return {words.begin(), words.end()};
 }
