@@ -3,6 +3,7 @@
 
 #include "scenario/regions/visitor_test.h"
 #include "scenario/swarm_test.h"
+#include "workloads/support/own_replica.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -29,13 +30,9 @@ void visit_three_continents(const Visits& story) {
 // Asks the replica on that node, without the delay of a network.
 std::optional<std::int64_t> within_versions(Visitor& visitor, std::uint64_t node,
                                             std::uint64_t versions) {
-    const auto value = visitor.planet.running(node)->coordinator.get_now(
-        {.keyspace = {1}, .level = model::Level::kBounded, .versions_max = versions},
-        model::slot_of("k"), "k");
-    if (!value) {
-        return std::nullopt;
-    }
-    return value->is_missing ? 0 : std::stoll(std::string(value->bytes));
+    return workloads::count_at_own_replica(
+        *visitor.planet.running(node),
+        {.keyspace = {1}, .level = model::Level::kBounded, .versions_max = versions}, "k");
 }
 
 TEST(Versions, TheHomeWaitsForABranchThatItHasPromisedButNotForLong) {

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <array>
 
+#include "workloads/support/own_replica.h"
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
@@ -128,12 +129,12 @@ private:
     Task<void> watch_versions(node::Running& running) {
         const base::Bytes key = key_of_dial(kQuestion);
         for (; !bed_.is_quiet(); co_await running.world.sleep_for(50ms)) {
-            const auto value = running.coordinator.get_now(
+            const auto value = count_at_own_replica(
+                running,
                 {.keyspace = kDefaultKeyspace, .level = model::Level::kBounded, .versions_max = 1},
-                model::slot_of(key), key);
+                key);
             if (value) {
-                const std::string text(value->is_missing ? "0" : value->bytes);
-                judge_versions(bed_.now(), {std::stoll(text), kUnread, kUnread, kUnread});
+                judge_versions(bed_.now(), {*value, kUnread, kUnread, kUnread});
             }
         }
     }
