@@ -214,7 +214,9 @@ private:
     std::string fresh() { return fmt::format("v{}", ++values_); }
 
     Words any_write(base::Rng& rng) {
-        Words words = split(kAnyWrites[rng.below(std::size(kAnyWrites))]);
+        const std::string_view drawn = kAnyWrites[rng.below(std::size(kAnyWrites))];
+        const bool is_brief = drawn.contains(" PX ") || drawn.starts_with("PEXPIRE");
+        Words words = split(is_brief && is_a_wall_ahead() ? "DEL K" : drawn);
         for (std::string& word : words) {
             word = word == "K"   ? fmt::format("{{a}}{}", rng.below(kMergedKeys))
                    : word == "E" ? std::to_string(rng.below(3))
