@@ -47,7 +47,9 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
     for (const Family& family : kFamilies) {
         text.family(family.name, family.kind, family.help);
         text.sample({{"protocol", "resp"}}, resp.*family.value);
-        text.sample({{"protocol", "http"}}, http.*family.value);
+        if (family.value != &Counters::answered_at_once) {  // HTTP always makes a request.
+            text.sample({{"protocol", "http"}}, http.*family.value);
+        }
     }
     // HTTP translates these calls into commands.
     constexpr Family kOfCommands[] = {
