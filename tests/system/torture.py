@@ -31,8 +31,10 @@ from pipelines import Pipeline, judge_pipelines
 from real_nodes import PROGRAM, ROOT, TOOLS, Node, free_ports
 
 # A node survives a failed sync of the clock's ceiling or of its rounds (node/assembly/folders.h), and of
-# their folder, because it writes such a file again whole. The fault `sync` then fails the next sync too.
+# their folder, because it writes such a file again whole. It must log that. The fault `sync` then fails the
+# next sync too.
 WRITTEN_AGAIN = re.compile(r"\.|reactor-\d+|(reactor-\d+/)?(clock\.[ab]|round)\.new")
+NOT_SAVED = re.compile(r"(clock_ceiling|round)_not_saved")
 
 WAN_TOOL = ROOT / "tools" / "faults" / "wan.sh"
 WAN = f"dkv{os.getpid()}n"  # The prefix of the hosts' names.
@@ -104,7 +106,8 @@ class Torture:
         node.have("failsync", 1)
         due = time.monotonic() + 30
         while node.process.poll() is None and time.monotonic() < due:
-            if any(WRITTEN_AGAIN.fullmatch(path) for path in failed()[survived:survived + 1]):
+            if (any(WRITTEN_AGAIN.fullmatch(path) for path in failed()[survived:survived + 1])
+                    and NOT_SAVED.search(node.log.read_text().rpartition("failsync: ")[2])):
                 survived += 1
                 node.have("failsync", 1)
             time.sleep(0.1)

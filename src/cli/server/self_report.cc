@@ -37,6 +37,7 @@ constexpr std::string_view kHarmlessEvents[] = {"accept_failed",
                                                 "not_enrolled",
                                                 "peer_left",
                                                 "plan_refused",
+                                                "round_not_saved",
                                                 "setting_cannot_change_any_more",
                                                 "setting_changed",
                                                 "setting_needs_a_restart"};

@@ -74,7 +74,9 @@ Task<Result<void>> check_rounds(World& world, std::size_t folders) {
 Task<void> write_rounds(World& world, std::uint64_t& next, std::uint64_t count) {
     for (const std::uint64_t end = next + count; next < end; ++next) {
         for (std::size_t reactor = 0; reactor < world.reactor_count(); ++reactor) {
-            if (!co_await world.disk().replace(round_file(reactor), round_text(next))) {
+            const auto saved = co_await world.disk().replace(round_file(reactor), round_text(next));
+            if (!saved) {
+                world.log().warn("round_not_saved", {{"error", saved.error()}});
                 co_return;
             }
         }
