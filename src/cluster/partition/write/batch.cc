@@ -131,7 +131,7 @@ void Writes::run_one(Batch& batch, QueuedWrite& write) {
         if (write.pending_.awaits_true_time) {
             write.interval_.emplace(replicas_.commit_wait());
         }
-        write.pending_.at.index == 0 ? after_entry(write) : await_entry(batch, write);
+        write.pending_.at.index == 0 ? after_entry(write) : watch_entry(batch, write);
     } else {
         write.task_.spawn("wait", wait_outside(write, *std::move(attempt)));
     }
@@ -182,7 +182,7 @@ Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
     waited ? enqueue(write) : answer(write, waited);
 }
 
-void Writes::await_entry(Batch& batch, QueuedWrite& write) {
+void Writes::watch_entry(Batch& batch, QueuedWrite& write) {
     const raft::Position at = write.pending_.at;
     CHECK(at.index > batch.here.group.applied.at.index, "the batch has just appended to it");
     if (batch.last == nullptr || batch.last->writes.back().pending_.at != at) {

@@ -2,7 +2,7 @@
 // reactor are a *batch*. They share the checks of leadership, a reading of the clock, an entry of
 // the log, and the wait for it. But each keeps its own id, stamps and answer, and fails alone.
 //
-//     enqueue() -> run_batch() -> await_entry() -> await_acknowledged() -> its answer
+//     enqueue() -> run_batch() -> watch_entry() -> await_acknowledged() -> its answer
 //        ^            |                            only for standbys and commit-wait
 //        +-- wait_outside()       for a cold key or a lock; or it goes to the driver from there
 //
@@ -152,7 +152,7 @@ private:
     void run_one(Batch& batch, QueuedWrite& write);
     [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
     world::Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
-    void await_entry(Batch& batch, QueuedWrite& write);
+    void watch_entry(Batch& batch, QueuedWrite& write);
     void after_entry(QueuedWrite& write);
     world::Task<void> answer_when_acknowledged(QueuedWrite& write);
     void answer(QueuedWrite& write, const base::Result<void>& outcome);
