@@ -1,29 +1,22 @@
 #include "raft/status.h"
 
+#include <functional>
+
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::raft {
 
 namespace {
 
-template <class Items, class Number>
-void append_list(std::string& out, std::string_view name, const Items& items, Number number) {
-    out += ",\"";
-    out += name;
-    out += "\":[";
-    bool first = true;
-    for (const auto& item : items) {
-        out += first ? "" : ",";
-        out += std::to_string(number(item));
-        first = false;
+// Returns "[1,2,3]".
+template <class Item, class Number = std::identity>
+std::string json_list(const std::vector<Item>& items, Number number = {}) {
+    std::string text;
+    for (const Item& item : items) {
+        text += fmt::format("{}{}", text.empty() ? "" : ",", std::invoke(number, item));
     }
-    out += ']';
-}
-
-void append_number(std::string& out, std::string_view name, std::uint64_t value) {
-    out += ",\"";
-    out += name;
-    out += "\":" + std::to_string(value);
+    return "[" + text + "]";
 }
 
 }  // namespace
@@ -48,23 +41,14 @@ std::string_view role_name(const Status& status) {
 }
 
 std::string to_json(const Status& status) {
-    const auto id_of = [](const Member& member) { return member.id.value; };
-    std::string out = "{\"id\":" + to_string(status.id) + ",\"role\":\"";
-    out += role_name(status);
-    out += '"';
-    append_number(out, "term", status.term);
-    append_number(out, "vote", status.vote.value);
-    append_number(out, "leader", status.leader.value);
-    append_number(out, "commit", status.commit);
-    append_number(out, "first", status.first);
-    append_number(out, "last", status.last);
-    append_list(out, "terms", status.terms, [](std::uint64_t term) { return term; });
-    append_list(out, "voters", status.membership.voters, id_of);
-    if (status.membership.is_joint()) {
-        append_list(out, "outgoing", status.membership.outgoing, id_of);
-    }
-    append_list(out, "learners", status.membership.learners, id_of);
-    return out + '}';
+    const Membership& members = status.membership;
+    return fmt::format(
+        R"({{"id":{},"role":"{}","term":{},"vote":{},"leader":{},"commit":{},"first":{},"last":{},)"
+        R"("terms":{},"voters":{}{},"learners":{}}})",
+        status.id, role_name(status), status.term, status.vote, status.leader, status.commit,
+        status.first, status.last, json_list(status.terms), json_list(members.voters, &Member::id),
+        members.is_joint() ? R"(,"outgoing":)" + json_list(members.outgoing, &Member::id) : "",
+        json_list(members.learners, &Member::id));
 }
 
 }  // namespace distkv::raft
