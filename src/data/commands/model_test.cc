@@ -88,14 +88,13 @@ Action any_action(Rng& rng, std::int64_t now_ms) {
     }
 }
 
-// Returns only the part of the state that load_key() would load for `want`.
-KeyState reduced(const KeyState& state, const storage::Want& want) {
+// Returns only the part of the state that storage::load_core() would load.
+KeyState core_of(const KeyState& state) {
     KeyState part;
     part.summary = state.summary;
     part.whole = false;
-    const bool amounts = want.amounts && !storage::is_in_core(want, state);
     for (const crdt::Effect& cell : state.all()) {
-        if (!crdt::has_element(cell.field.tag) || (amounts && crdt::is_amount(cell.field.tag))) {
+        if (!crdt::has_element(cell.field.tag)) {
             part.put(cell);
         }
     }
@@ -118,7 +117,7 @@ public:
         if (!done) {
             return where + done.error().detail;
         }
-        KeyState part = reduced(state_, {.amounts = writes(action)});
+        KeyState part = core_of(state_);
         const auto again = evaluate(action, part, writer);
         if (!again || again->reply != done->reply || again->effects != done->effects) {
             return where + "it depends on what it does not want";

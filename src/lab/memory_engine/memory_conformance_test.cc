@@ -41,7 +41,6 @@ public:
         }
         co_return std::move(engine);
     }
-    [[nodiscard]] std::string directory(const std::string& name) const override { return name; }
 
 private:
     MemoryEngineOptions options_;
@@ -128,7 +127,7 @@ TEST(MemoryEngineConformance, RandomOperationsMatchTheModel) {
     });
     for (const char* what :
          {"applied", "stalled", "got", "get would block", "cursor would block", "compared", "walks",
-          "flushed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
+          "flushed", "compacted", "batches lost", "nothing lost"}) {
         EXPECT_GT(done[what], base::seeds_here(20)) << what;
     }
 }
@@ -167,7 +166,7 @@ TEST(BufferedEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
     });
     for (const char* what :
          {"stalled", "get would block", "first would block", "cursor would block", "walks",
-          "flushed", "flush failed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
+          "flushed", "flush failed", "compacted", "batches lost", "nothing lost"}) {
         EXPECT_GT(done[what], base::seeds_here(50)) << what;
     }
 }

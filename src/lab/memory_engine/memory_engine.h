@@ -80,7 +80,6 @@ public:
     [[nodiscard]] Sequence durable() const override { return {durable_}; }
     world::Task<base::Result<void>> compact(Range range) override;  // Writes a new image.
     // `directory` is below the world's data directory.
-    world::Task<base::Result<void>> checkpoint(std::string directory) override;
     [[nodiscard]] EngineStats stats() const override;
     world::Task<base::Result<std::uint64_t>> disk_bytes(Range range) override;
 

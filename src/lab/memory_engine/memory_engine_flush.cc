@@ -220,20 +220,4 @@ Task<Result<void>> MemoryEngine::compact(Range) {
     co_return co_await replace_image();
 }
 
-Task<Result<void>> MemoryEngine::checkpoint(std::string directory) {
-    const auto there = co_await world_.disk().list(directory);
-    if (there && !there->empty()) {
-        co_return fail(Errc::kInvalid,
-                       directory + " already exists; a checkpoint needs a new directory");
-    }
-    const std::string aside = directory + "/image-1.new";
-    const auto written = co_await write_image(aside, 1);
-    if (!written) {
-        static_cast<void>(co_await world_.disk().remove(aside));
-        co_return std::unexpected(written.error());
-    }
-    CO_TRY(co_await world_.disk().rename(aside, directory + "/image"));
-    co_return co_await world_.disk().sync_directory(directory);
-}
-
 }  // namespace distkv::memory_engine

@@ -46,7 +46,7 @@ TEST(RocksConformance, RandomOperationsMatchTheModel) {
         return run(Ledger{.seed = seed}, 300, 2, TemporaryDirectory(seed == 1));
     });
     for (const char* what : {"applied", "got", "get would block", "cursor would block", "compared",
-                             "walks", "flushed", "compacted", "checkpoints", "batches lost"}) {
+                             "walks", "flushed", "compacted", "batches lost"}) {
         EXPECT_GT(done[what], 3U) << what;
     }
 }

@@ -298,13 +298,6 @@ public:
             world_, [store = store_, range = std::move(range)] { return store->compact(range); });
     }
 
-    Task<Result<void>> checkpoint(std::string directory) override {
-        co_return co_await world::off_reactor(world_,
-                                              [store = store_, directory = std::move(directory)] {
-                                                  return store->checkpoint(directory);
-                                              });
-    }
-
     // Off the reactor: it may have to read the indexes of files.
     Task<Result<std::uint64_t>> disk_bytes(Range range) override {
         return world::off_reactor(world_, [store = store_, range = std::move(range)] {

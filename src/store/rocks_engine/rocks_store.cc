@@ -1,8 +1,5 @@
 #include "rocks_engine/rocks_store.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
@@ -11,7 +8,6 @@
 #include <rocksdb/convenience.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
-#include <rocksdb/utilities/checkpoint.h>
 
 #include "base/check.h"
 #include "rocks_engine/info_log.h"
@@ -322,31 +318,6 @@ Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {
         return std::unexpected(to_error(status));
     }
     return bytes;
-}
-
-Result<void> Store::checkpoint(const std::string& directory) const {
-    std::error_code error;
-    if (std::filesystem::exists(directory, error)) {
-        return fail(Errc::kInvalid, directory + " is there already: a checkpoint needs a new one");
-    }
-    rocksdb::Checkpoint* made = nullptr;
-    rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
-    const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-    if (status.ok()) {
-        status = checkpoint->CreateCheckpoint(directory);
-    }
-    if (!status.ok()) {
-        return std::unexpected(to_error(status));
-    }
-    // RocksDB syncs the new directory, but not its entry in the parent.
-    const std::string parent = std::filesystem::path(directory).parent_path().string();
-    const int fd = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool synced = fd >= 0 && ::fsync(fd) == 0;
-    if (fd >= 0) {
-        ::close(fd);
-    }
-    return synced ? Result<void>()
-                  : Result<void>(fail(Errc::kUnknown, parent + " could not be synced"));
 }
 
 }  // namespace distkv::rocks_engine

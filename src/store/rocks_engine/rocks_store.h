@@ -92,7 +92,6 @@ public:
     [[nodiscard]] base::Result<void> flush(std::uint64_t applied) const;
     [[nodiscard]] base::Result<void> compact(const storage::Range& range) const;
     [[nodiscard]] base::Result<std::uint64_t> disk_bytes(const storage::Range& range) const;
-    [[nodiscard]] base::Result<void> checkpoint(const std::string& directory) const;
 
 private:
     [[nodiscard]] bool has_room() const;

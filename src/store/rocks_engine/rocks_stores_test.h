@@ -59,7 +59,7 @@ public:
 
     world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
                                                                      std::string name) override {
-        RocksOptions options = small_options(directory(name));
+        RocksOptions options = small_options(root_ + "/" + name);
         if (seed_ % 2 == 1 && ((seed_ / 2) + starts_[name]++) % 2 == 0) {
             options.compaction = Compaction::kTiered;
         }
@@ -76,9 +76,6 @@ public:
         const std::size_t bytes = std::size_t{1} << (8 + seed_ % 8);
         co_return write_buffer::add_write_buffer(world, std::move(rocks),
                                                  {.write_bytes = bytes, .bytes_max = 8 * bytes});
-    }
-    [[nodiscard]] std::string directory(const std::string& name) const override {
-        return root_ + "/" + name;
     }
 
 private:

@@ -141,10 +141,6 @@ public:
     // Rewrites the range to free the space of removed rows.
     virtual world::Task<base::Result<void>> compact(Range range) = 0;
 
-    // Writes a durable copy of the current state to a new directory, on which an engine of the same
-    // kind can be opened. Cheap where files can be shared.
-    virtual world::Task<base::Result<void>> checkpoint(std::string directory) = 0;
-
     [[nodiscard]] virtual EngineStats stats() const = 0;
 
     // Roughly what the range takes on the disk. What is not flushed yet may count for nothing.

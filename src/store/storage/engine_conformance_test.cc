@@ -105,10 +105,8 @@ private:
             hold_or_let_go();
         } else if (drawn < 960) {
             co_await flush();
-        } else if (drawn < 975) {
-            co_await compact();
         } else if (drawn < 985) {
-            co_await checkpoint();
+            co_await compact();
         } else if (drawn < 992) {
             co_await reopen();
         } else {
@@ -226,31 +224,6 @@ private:
             ledger_.problem("compact: " + to_string(done.error()));
         }
         count("compacted");
-    }
-
-    Task<void> checkpoint() {
-        const std::string name =
-            "copy-" + std::to_string(ledger_.life) + "-" + std::to_string(++copies_);
-        const auto made = co_await engine_->checkpoint(stores_.directory(name));
-        if (!made) {
-            if (!ledger_.faults) {
-                ledger_.problem("checkpoint: " + to_string(made.error()));
-            }
-            co_return;
-        }
-        auto copy = co_await stores_.open(world_, name);
-        if (!copy) {
-            if (!ledger_.faults) {
-                ledger_.problem("the copy does not open: " + to_string(copy.error()));
-            }
-            co_return;
-        }
-        co_await compare(**copy, {}, entries_, nullptr, "in a checkpoint");
-        const auto again = co_await engine_->checkpoint(stores_.directory(name));
-        if (again || again.error().code != Errc::kInvalid) {
-            ledger_.problem("a checkpoint over another was not refused");
-        }
-        count("checkpoints");
     }
 
     // ---- reading
@@ -441,7 +414,6 @@ private:
     std::map<std::uint64_t, std::uint64_t> sequences_;  // The batch index of each sequence.
     std::vector<Held> held_;
     std::optional<Walk> walk_;
-    int copies_ = 0;
 };
 
 }  // namespace

@@ -36,8 +36,6 @@ public:
     // Opens the store with that name, or creates it.
     virtual world::Task<base::Result<std::unique_ptr<Engine>>> open(world::World& world,
                                                                     std::string name) = 0;
-    // Returns the directory to give to checkpoint(), so that open() finds it under that name.
-    [[nodiscard]] virtual std::string directory(const std::string& name) const = 0;
 };
 
 using Entries = std::map<base::Bytes, base::Bytes>;

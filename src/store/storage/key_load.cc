@@ -78,44 +78,14 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
 
 }  // namespace
 
-bool is_in_core(const Want& want, const KeyState& core) {
-    // An amount that is not absorbed yet makes its element visible.
-    const auto lives = [&](Tag tag) { return core.summary.of(crdt::type_of(tag)) > 0; };
-    const bool amounts = want.amounts && (lives(Tag::kMapAmount) || lives(Tag::kScoreAmount));
-    return want.elements.empty() && !amounts && !want.whole;
-}
-
-Result<Load> load_key(Engine& engine, const KeyName& name, const Want& want) {
+Result<Load> load_core(Engine& engine, const KeyName& name) {
     Load load{.state = KeyState{}, .missing = {}};
-    load.state->whole = want.whole;
-    // A plain key has no summary, and so no elements either.
-    if (is_in_core(want, {}) && TRY(load_plain(engine, name, load))) {
-        return load;
-    }
-    const Bytes core_end = end_of_core(name);
-    // Engines find one part faster than a whole key (part.h).
-    const Range range = is_in_core(want, {}) && !want.amounts ? Range{key_prefix(name), core_end}
-                                                              : everything_below(key_prefix(name));
-    auto walk = TRY(VersionWalk::over(engine, range, nullptr, nullptr));
-    if (!TRY(add_range(walk, range.from, want.whole ? range.until : core_end, load)) ||
-        want.whole || is_in_core(want, *load.state)) {
-        return load;
-    }
-    for (const Want::Element& element : want.elements) {
-        for (const auto tag : {std::optional(element.tag), crdt::amount_tag(element.tag)}) {
-            const Bytes prefix = tag ? element_prefix(name, *tag, element.element) : Bytes();
-            if (tag && !TRY(add_range(walk, prefix, behind(prefix), load))) {
-                return load;
-            }
-        }
-    }
-    if (want.amounts) {
-        for (const Tag tag : {Tag::kMapAmount, Tag::kScoreAmount}) {
-            const Bytes prefix = tag_prefix(name, tag);
-            if (!TRY(add_range(walk, prefix, behind(prefix), load))) {
-                return load;
-            }
-        }
+    load.state->whole = false;
+    if (!TRY(load_plain(engine, name, load))) {
+        // Engines find one part faster than a whole key (part.h).
+        const Range range{key_prefix(name), end_of_core(name)};
+        auto walk = TRY(VersionWalk::over(engine, range, nullptr, nullptr));
+        static_cast<void>(TRY(add_range(walk, range.from, range.until, load)));
     }
     return load;
 }

@@ -33,6 +33,12 @@ namespace {
 constexpr int kModelTriesMax = 400;
 constexpr GroupId kGroup{7};
 
+// What a step needs of a key, beside its core.
+struct Want {
+    std::vector<std::pair<Tag, Bytes>> elements = {};
+    bool whole = false;
+};
+
 class ModelLife {
 public:
     ModelLife(World& world, conformance::Stores& stores, Ledger& ledger)
@@ -131,19 +137,35 @@ private:
         });
     }
 
-    Task<KeyState> load(KeyName name, Want want, const VersionVector* as_of) {
+    Task<KeyState> load(std::function<Result<Load>()> attempt) {
         KeyState state;
         co_await until_there([&]() -> Result<Range> {
-            std::size_t cells_left = SIZE_MAX;
-            Load loaded =
-                TRY(as_of == nullptr ? load_key(*engine_, name, want)
-                                     : load_key_as_of(*engine_, name, *as_of, cells_left));
+            Load loaded = TRY(attempt());
             if (!loaded.state) {
                 return std::move(loaded.missing);
             }
             state = std::move(*loaded.state);
             return Range{};
         });
+        co_return state;
+    }
+
+    Task<KeyState> load_as_of(KeyName name, VersionVector as_of) {
+        co_return co_await load([&] { return load_key_as_of(*engine_, name, as_of, SIZE_MAX); });
+    }
+
+    Task<KeyState> load(KeyName name, Want want) {
+        KeyState state = co_await load([&] { return load_core(*engine_, name); });
+        if (want.whole) {
+            KeyState whole = co_await load_as_of(name, plan_.seen_after(applied_));
+            whole.summary = state.summary;  // The stored one, not one that is counted anew.
+            co_return whole;
+        }
+        for (const auto& wanted : want.elements) {
+            const KeyState part = co_await load(
+                [&] { return load_element(*engine_, name, wanted.first, wanted.second); });
+            std::ranges::for_each(part.all(), [&](const crdt::Effect& cell) { state.put(cell); });
+        }
         co_return state;
     }
 
@@ -230,11 +252,11 @@ private:
         for (const crdt::Effect& effect : arrival.effects) {
             want.whole |= effect.field.tag == Tag::kHeader && !effect.cell.clears.empty();
             if (crdt::has_element(effect.field.tag)) {
-                want.elements.push_back({crdt::value_tag(effect.field.tag), effect.field.element});
+                want.elements.emplace_back(crdt::value_tag(effect.field.tag), effect.field.element);
             }
         }
         auto cached = find_in_pool(arrival.name, want);
-        KeyState state = cached ? std::move(*cached) : co_await load(arrival.name, want, nullptr);
+        KeyState state = cached ? std::move(*cached) : co_await load(arrival.name, want);
         if (!cached && !want.whole) {
             keep_in_pool(arrival.name, want, state);
         }
@@ -293,19 +315,18 @@ private:
 
     Task<void> check_key(KeyName name) {
         const KeyState& truth = truth_[name];
-        const KeyState whole = co_await load(name, {.whole = true}, nullptr);
+        const KeyState whole = co_await load(name, {.whole = true});
         if (well() && content_of(whole) != content_of(truth)) {
             problem("a key has another content");
         }
         if (well() && whole.summary.live != truth.summary.live) {
             problem("a key's summary has another count");
         }
-        const KeyState core = co_await load(name, {}, nullptr);
+        const KeyState core = co_await load(name, {});
         if (well() && crdt::type_at(core, {}) != crdt::type_at(truth, {})) {
             problem("a key has another type");
         }
-        const KeyState amounts = co_await load(name, {.amounts = true}, nullptr);
-        if (well() && amounts_of(amounts) != amounts_of(truth)) {
+        if (well() && amounts_of(whole) != amounts_of(truth)) {
             problem("a key has other amounts");
         }
         count("keys checked");
@@ -314,9 +335,9 @@ private:
     Task<void> check_pool(KeyName name) {
         Want want;
         if (rng_.chance(500'000)) {
-            want.elements.push_back({Tag::kMapField, Bytes()});
+            want.elements.emplace_back(Tag::kMapField, Bytes());
         }
-        const KeyState loaded = co_await load(name, want, nullptr);
+        const KeyState loaded = co_await load(name, want);
         const auto cached = find_in_pool(name, want);
         if (!well() || !cached) {
             keep_in_pool(name, want, loaded);
@@ -331,7 +352,7 @@ private:
 
     Task<void> check_as_of(KeyName name) {
         const VersionVector at = random_moment();
-        const KeyState past = co_await load(name, {}, &at);
+        const KeyState past = co_await load_as_of(name, at);
         const KeyState truth = plan_.key_after(applied_, name, &at);
         if (well() && content_of(past) != content_of(truth)) {
             problem("a key has another past as of " + to_string(at));

@@ -258,11 +258,6 @@ public:
         co_return co_await below_->compact(std::move(range));
     }
 
-    Task<Result<void>> checkpoint(std::string directory) override {
-        CO_TRY(co_await write_out());
-        co_return co_await below_->checkpoint(std::move(directory));
-    }
-
     [[nodiscard]] storage::EngineStats stats() const override {
         storage::EngineStats stats = below_->stats();
         stats.memory_bytes +=

@@ -41,7 +41,7 @@ Result<storage::Load> Store::load(const model::KeyName& name) {
         storage::BufferPool::Found::kNothing) {
         return load;
     }
-    load = TRY(storage::load_key(*engine_, name, {}));
+    load = TRY(storage::load_core(*engine_, name));
     if (load.state) {
         pool_.keep(core, *load.state);
     }

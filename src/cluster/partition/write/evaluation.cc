@@ -83,7 +83,7 @@ Result<void> Evaluation::core(model::KeyName& name, KeyState& into) {
         return base::fail(Errc::kRetry, "in another partition");
     }
     if (const PartName part = PartName::of(name); !find(part, into)) {
-        TRY(take(TRY(storage::load_key(store_.engine(), name, {})), into));
+        TRY(take(TRY(storage::load_core(store_.engine(), name)), into));
         store_.pool().keep(part, into);
     }
     if (writes_to_) {
