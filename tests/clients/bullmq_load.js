@@ -1,4 +1,4 @@
-// A load of BullMQ for tools/bench/bench_txn.py. It prints one line of JSON.
+// A load of BullMQ for the benchmarks in tools/bench. It prints one line of JSON.
 //
 //     node bullmq_load.js PORT DATABASE SECONDS
 //
@@ -26,8 +26,8 @@ async function main() {
       took.push(performance.now() - now);
     }
   }));
-  console.log(JSON.stringify({took_ms: took, seconds: (performance.now() - began) / 1000}));
-  process.exit();
+  const line = JSON.stringify({took_ms: took, seconds: (performance.now() - began) / 1000});
+  process.stdout.write(`${line}\n`, () => process.exit());  // An earlier exit would cut it at 64 KiB.
 }
 
 main();

@@ -37,6 +37,10 @@ class Servers:
         self.processes = []
         self.endpoints = []
 
+    @property
+    def port(self):
+        return int(self.endpoints[0].rsplit(":", 1)[1])
+
     def spawn(self, *words):
         with open(self.folder / "log", "ab") as log:
             self.processes.append(subprocess.Popen([str(w) for w in words], stdout=log, stderr=log,
@@ -71,9 +75,9 @@ class Servers:
 
 
 class DistKv(Servers):
-    def __init__(self, nodes, more=""):
+    def __init__(self, nodes, more="", program=PROGRAM):
         super().__init__()
-        self.nodes, self.more = [], more
+        self.nodes, self.more, self.program = [], more, program
         for _ in range(nodes):
             self.add()
         self.rest()
@@ -81,7 +85,8 @@ class DistKv(Servers):
     def add(self):
         joins = [f"127.0.0.1:{self.nodes[0].http}"] if self.nodes else []
         number = len(self.nodes) + 1
-        node = Node(number, self.folder, self.folder / f"data{number}", free_ports(3), joins, more=self.more)
+        node = Node(number, self.folder, self.folder / f"data{number}", free_ports(3), joins, more=self.more,
+                    program=self.program)
         node.start()
         node.wait_until_ready()
         self.nodes.append(node)
@@ -93,7 +98,7 @@ class DistKv(Servers):
         return super().load(*words, *(["--cluster"] if len(self.nodes) > 1 else []))
 
     def rest(self):
-        subprocess.run([PROGRAM, "cluster", "rebalance", "--at", f"127.0.0.1:{self.nodes[0].http}"],
+        subprocess.run([self.program, "cluster", "rebalance", "--at", f"127.0.0.1:{self.nodes[0].http}"],
                        check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
@@ -231,7 +236,7 @@ def beside_redis(table):
 def beside_etcd(table):
     bare, ours, theirs = BareLoop(3), DistKv(3), Etcd()
     try:
-        for clients, target in ((1, 2), (64, 3), (256, 2.5)):
+        for clients, target in ((1, 2), (64, 3), (256, 3)):
             table.compare(f"put 1 KiB, 3 nodes, {clients} clients, etcd", target, ours, theirs,
                           "--workload", "set", "--size", 1024, "--clients", clients, bare=bare)
         table.compare("get 1 KiB, 3 nodes, 64 clients, etcd", 6, ours, theirs, "--workload", "get",

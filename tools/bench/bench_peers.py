@@ -4,7 +4,7 @@
     tools/bench/bench_peers.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
 
 DistKV has its default settings. Each peer syncs its log before it answers, as DistKV does. The load
-is redis-benchmark: 50 clients, 100,000 keys, values of 100 bytes. Every figure is the median of N
+is redis-benchmark: 50 clients, a million keys, values of 100 bytes. Every figure is the median of N
 runs that alternate between all servers. The yardstick is the fastest peer; for "cold GET" it is Kvrocks.
 
 micromamba installs the peers from conda-forge into build/peers. Without it, Debian's Redis is the only one.
@@ -21,17 +21,17 @@ from bench_cluster import BareLoop, DistKv, Redis, Servers, Table, median, optio
 from bench_redis import NUMBER, VALUE, Benchmarked
 from real_nodes import ROOT, Redis as Client, free_ports, is_free, wait
 
-KEYS = 100_000  # As many as Benchmarked draws from.
+KEYS = 1_000_000
 KEY = "key:" + NUMBER
 # The ratio that is wanted at each depth of the pipeline.
 WORK = (("SET", ("SET", KEY, VALUE), {1: 0.9, 16: 0.8}),
         ("GET, some keys missing", ("GET", KEY), {1: 1.0, 16: 1.0}),
-        ("SET with EX", ("SET", KEY, VALUE, "EX", 1000), {16: 0.5}),
+        ("SET with EX", ("SET", KEY, VALUE, "EX", 1000), {16: 0.6}),
         ("INCR", ("INCR", KEY), {16: 0.5}),
-        ("HSET", ("HSET", "hash", KEY, VALUE), {16: 0.5}),
-        ("LPUSH", ("LPUSH", "list", VALUE), {16: 0.5}),
+        ("HSET", ("HSET", "hash", KEY, VALUE), {16: 0.55}),
+        ("LPUSH", ("LPUSH", "list", VALUE), {16: 0.7}),
         ("XADD", ("XADD", "stream", "*", "field", VALUE), {16: 0.5}),
-        ("ZADD into one large set", ("ZADD", "zset", NUMBER, KEY), {16: 0.3}))
+        ("ZADD into one large set", ("ZADD", "zset", NUMBER, KEY), {16: 0.5}))
 
 
 class Kvrocks(Servers):
@@ -58,6 +58,14 @@ def version_of(program):
     return re.search(r"\d+\.\d+", said.stdout)[0]
 
 
+def fill(one):
+    """Sets about 86 % of the keys. Kvrocks syncs for each command of a pipeline, so it gets long MSETs."""
+    if isinstance(one.servers, Kvrocks):
+        one.run(2 * KEYS // 100, ("-r", KEYS, "MSET", *(KEY, VALUE) * 100))
+    else:
+        one.run(2 * KEYS, ("-r", KEYS, "-P", 64, "SET", KEY, VALUE))
+
+
 def beside_all(table, peers):
     """Each command has new servers, so that none pays for the compactions of another."""
     for name, words, targets in WORK:
@@ -72,10 +80,10 @@ def beside_all(table, peers):
             for who, make in makers.items():
                 servers[who] = Benchmarked(make())
                 stack.callback(servers[who].servers.end)
-                if words[0] in ("GET", "SET"):  # That sets about 86 % of the keys.
-                    servers[who].run(2 * KEYS, ("-P", 64, "SET", KEY, VALUE))
+                if words[0] in ("GET", "SET"):
+                    fill(servers[who])
             for depth, what in rows.items():
-                turns = [[one.load("-P", depth, *words, "--for", f"{table.options.seconds}s")
+                turns = [[one.load("-r", KEYS, "-P", depth, *words, "--for", f"{table.options.seconds}s")
                           for one in servers.values()] for _ in range(table.options.repeat)]
                 reports = dict(zip(servers, zip(*turns)))
                 rates = {who: round(median(reports[who], "per_second")) for who in peers}
@@ -102,7 +110,7 @@ def cold_reads(table, program):
             Kvrocks(program, "--rocksdb.block_cache_size", 96)]
     try:
         for one in both:
-            rng, client = random.Random(1), Client(int(one.endpoints[0].split(":")[1]))
+            rng, client = random.Random(1), Client(one.port)
             for first in range(0, 1_000_000, 1000):
                 client.ask(["MSET", *(word for number in range(first, first + 1000)
                                       for word in (f"key:{number:012}", rng.randbytes(500).hex()))])

@@ -59,7 +59,7 @@ class Benchmarked:
 
     def __init__(self, servers, *flags):
         self.servers, self.flags = servers, flags
-        self.port = servers.endpoints[0].split(":")[1]
+        self.port = str(servers.port)
 
     def send(self, commands):
         text = "".join(" ".join(map(str, words)) + "\r\n" for words in commands)

@@ -33,7 +33,7 @@ def probe(port, pipe):
 def measure(case, servers, aftermath):
     """Returns how long the request takes, and the longest wait of the other client, in milliseconds."""
     try:
-        port = int(servers.endpoints[0].split(":")[1])
+        port = servers.port
         steps = case(Client(port, patience=60), port)
         next(steps)
         here, there = multiprocessing.Pipe()

@@ -22,6 +22,7 @@ from bench_planet import Dev
 from real_nodes import PATIENCE, ROOT, Redis, allow_many_connections, must, wait
 
 KEYS = 100_000
+BULLMQ = "node", ROOT / "tests/clients/bullmq_load.js"
 REPLY_LINES = 6  # OK, QUEUED twice, and an array of two numbers.
 
 # The keys of a MULTI, made of a random number. Of those that are apart, one pair in 64 is not.
@@ -61,12 +62,17 @@ def multis(clients, keys, ports, seconds):
     return {"took_ms": took_ms, "seconds": time.monotonic() - began}
 
 
-def jobs(database, ports, seconds):
+def install_clients():
+    if not (ROOT / "tests/clients/node_modules").exists():
+        subprocess.run([ROOT / "dev", "test", "--only", "npm"], check=True, stdout=sys.stderr)
+
+
+def application(command, database, ports, seconds):
     client = Redis(ports[0])
     client.ask(["SELECT", str(database)])
     wait("the database is made", lambda: client.ask(["SET", "made", ""]) == "+OK")
     return json.loads(subprocess.run(
-        ["node", ROOT / "tests/clients/bullmq_load.js", *map(str, (ports[0], database, seconds))],
+        [*command, *map(str, (ports[0], database, seconds))],
         stdout=subprocess.PIPE, check=True, timeout=seconds + PATIENCE).stdout)
 
 
@@ -98,16 +104,15 @@ def compare(table, servers, rows):
 def main():
     table = Table(options(__doc__))
     allow_many_connections()
-    if not (ROOT / "tests/clients/node_modules").exists():
-        subprocess.run([ROOT / "dev", "test", "--only", "npm"], check=True, stdout=sys.stderr)
+    install_clients()
     compare(table, DistKv(3), [
         ("MULTI on 2 partitions, on 1: 50 clients", 0.2, (multis, 50, APART), (multis, 50, TOGETHER)),
         ("MULTI on 2 partitions, on 1: 1 client", 1 / 3, (multis, 1, APART), (multis, 1, TOGETHER)),
         ("a hot key, none: 1,000 clients", 0.3, (multis, 1000, HOT), (multis, 1000, APART)),
-        ("BullMQ in database 0, in 1", 0.1, (jobs, 0), (jobs, 1))])
+        ("BullMQ in database 0, in 1", 0.1, (application, BULLMQ, 0), (application, BULLMQ, 1))])
     compare(table, Dev("--wan", "real", acknowledge="semi-sync").at("us-east"), [
         ("semi-sync: MULTI on 2, on 1: 1 client", 1 / 2.2, (multis, 1, APART), (multis, 1, TOGETHER)),
-        ("semi-sync: BullMQ in database 0, in 1", 0.1, (jobs, 0), (jobs, 1))])
+        ("semi-sync: BullMQ in database 0, in 1", 0.1, (application, BULLMQ, 0), (application, BULLMQ, 1))])
     plain, timed = (Dev("--wan", "real", acknowledge="semi-sync").at("us-east") for _ in range(2))
     try:
         timed.ask("keyspace", "set", "default", "commit_wait=true")
