@@ -16,6 +16,9 @@ Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
     WholeKeys source([this](ByteView key) { return &keys_[Bytes(key)]; });
     Workspace workspace(source);
     workspace.begin(now_, {now_, {model::RegionId{1}, 1}}, seen_);
+    if (is_large) {
+        workspace.set_large();
+    }
     Bytes replies;
     wire::RespWriter out(replies);
     for (const Words& command : commands) {

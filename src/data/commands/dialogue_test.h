@@ -17,6 +17,8 @@ class Client {
 public:
     using Words = std::vector<std::string>;
 
+    bool is_large = false;  // Its requests are evaluated as large ones.
+
     // Returns the reply as one line.
     std::string ask(std::string line) { return to_string(value(std::move(line))); }
     std::string ask_in_words(const Words& words) { return to_string(run({words}).front()); }

@@ -63,6 +63,10 @@ auto removal_of(crdt::Tag tag, ByteView element) {
     };
 }
 
+std::unexpected<base::Error> missing_element(Workspace& keys) {
+    return keys.spoil({base::Errc::kCorrupt, "an element of an index is missing"});
+}
+
 Result<bool> unless_missing(Result<bool> changed) {
     return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
 }
@@ -219,7 +223,7 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
         }
         MaybeBytes value = value_in(*TRY(part), item.element);
         if (!value) {
-            return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
+            return missing_element(*keys_);
         }
         TRY(keys_->count_read(value->size()));
         item.value = *std::move(value);
@@ -281,7 +285,7 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
 
 // Writes the cells of one element, then makes the index and the summary agree with them.
 template <class MakeEffects>
-Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make) {
+Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make, bool reorders) {
     Part& part = *TRY(keys_->part(*key_, tag_, element));
     const Counted before = counted(part, element);
     if (!before.sort_key) {
@@ -299,7 +303,7 @@ Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make) 
     }
     key_->core.summary.written.raise(writer.dot);
     key_->written = writer.dot.hlc;
-    const bool is_resized = TRY(recount(part, element, before));
+    const bool is_resized = TRY(recount(part, element, before, reorders));
     if (is_resized && before.sort_key && !key_->is_active) {
         TRY(sweep_element(*keys_, *key_, part));  // An active region may have left cleared cells.
     }
@@ -331,7 +335,8 @@ Collection::Counted Collection::counted(const Part& part, ByteView element) cons
     return now;
 }
 
-Result<bool> Collection::recount(const Part& part, ByteView element, const Counted& before) {
+Result<bool> Collection::recount(const Part& part, ByteView element, const Counted& before,
+                                 bool reorders) {
     const Counted after = counted(part, element);
     const int growth = (after.sort_key ? 1 : 0) - (before.sort_key ? 1 : 0);
     const FieldOrder::Size size_before{.fields = size(), .is_small = is_small()};
@@ -343,7 +348,7 @@ Result<bool> Collection::recount(const Part& part, ByteView element, const Count
     Index index(*keys_, *key_, type_);
     if (type_ == Type::kMap) {
         TRY(FieldOrder(index, !key_->is_active).change(element, size_before, {size(), is_small()}));
-    } else if (after.sort_key != before.sort_key) {
+    } else if (reorders && after.sort_key != before.sort_key) {
         if (after.sort_key) {
             static_cast<void>(TRY(index.insert(*after.sort_key)));
         }
@@ -405,6 +410,22 @@ Result<bool> Collection::remove(ByteView element) {
         return false;
     }
     return unless_missing(change(element, removal_of(tag_, element)));
+}
+
+// Removing costs far more than loading, so it begins only when all of them are in memory.
+Result<void> Collection::remove_ranks(std::uint64_t from, std::span<const Item> items) {
+    CHECK(type_ == Type::kList || type_ == Type::kSortedSet);
+    for (const Item& item : items) {
+        want(item.element);
+    }
+    TRY(keys_->check_unspoiled());
+    TRY(Index(*keys_, *key_, type_).erase_range(from, items.size()));
+    for (const Item& item : items) {
+        if (!TRY(write_cells(item.element, removal_of(tag_, item.element), false))) {
+            return missing_element(*keys_);
+        }
+    }
+    return {};
 }
 
 Result<std::int64_t> Collection::remove_each(std::span<const ByteView> elements, char kind,

@@ -82,6 +82,10 @@ public:
     base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
     base::Result<bool> remove(base::ByteView element);
 
+    // Removes the items of a list or sorted set that have the ranks from that one on. They may come
+    // in any order.
+    base::Result<void> remove_ranks(std::uint64_t from, std::span<const Item> items);
+
     // Returns how many existed. If any did, notifies of the event, and of the key's deletion if
     // they were the last.
     base::Result<std::int64_t> remove_each(std::span<const base::ByteView> elements, char kind,
@@ -108,8 +112,10 @@ public:
         std::uint64_t expires_ms = 0;
     };
     [[nodiscard]] Counted counted(const Part& part, base::ByteView element) const;
-    // Makes both agree with the element's cells. Returns whether the size has changed.
-    base::Result<bool> recount(const Part& part, base::ByteView element, const Counted& before);
+    // Makes both agree with the element's cells. Returns whether the size has changed. Without
+    // `reorders`, the caller has changed the index already.
+    base::Result<bool> recount(const Part& part, base::ByteView element, const Counted& before,
+                               bool reorders = true);
     // Counts an element that shows, unless the index has it.
     base::Result<void> keep(base::ByteView element);
     // Removes a field that has expired.
@@ -120,7 +126,8 @@ private:
     template <class MakeEffects>
     base::Result<bool> change(base::ByteView element, const MakeEffects& make);
     template <class MakeEffects>
-    base::Result<bool> write_cells(base::ByteView element, const MakeEffects& make);
+    base::Result<bool> write_cells(base::ByteView element, const MakeEffects& make,
+                                   bool reorders = true);
     [[nodiscard]] bool has_passed(std::uint64_t expires_ms) const;
 
     Workspace* keys_;

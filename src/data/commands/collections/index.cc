@@ -86,14 +86,14 @@ Result<Index::Node*> Index::read(std::uint64_t number) {
 
 Result<Index::Node> Index::take(std::uint64_t number) {
     Part& part = *TRY(load(number));
-    TRY(note_change({{{part}}}));
+    TRY(note_change({{{&part, 0}}}));
     return std::exchange(*part.node, Node());
 }
 
 Result<void> Index::put_new(std::uint64_t number, Node node) {
     Part& part = *TRY(keys_.part(key_, Tag::kIndex, Node::name_of(type_, number), true));
     part.node = std::make_unique<Node>(std::move(node));
-    return note_change({{{part}}});
+    return note_change({{{&part, 0}}});
 }
 
 Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
@@ -106,7 +106,7 @@ Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
 // The bytes of a node count only when it is written.
 Result<void> Index::note_change(std::span<const Level> way) {
     for (const Level& level : way) {
-        level.part.is_node_changed = true;
+        level.part->is_node_changed = true;
     }
     return keys_.count_written(key_, 0);
 }
@@ -138,17 +138,35 @@ Result<Part*> Index::load_child(Part& parent, std::size_t at) {
     return child;
 }
 
-// Returns the way from the root to the place in a leaf where the sort key is, or would be.
-Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
-    std::vector<Level> way;
-    way.reserve(6);
-    for (Part* part = TRY(load(kRoot, key_.root));;) {
+// Returns the way to the place where the sort key is, or would be.
+Result<Index::Way> Index::descend(ByteView sort_key, Room& room) {
+    Part* part = TRY(load(kRoot, key_.root));
+    for (std::size_t depth = 0;; ++depth) {
         const Node& node = *part->node;
-        way.push_back({*part, node.search(sort_key)});
+        room[depth] = {part, node.search(sort_key)};
         if (node.height() == 0 || node.empty()) {
-            return way;
+            return Way(room).first(depth + 1);
         }
-        part = TRY(load_child(*part, way.back().at));
+        part = TRY(load_child(*part, room[depth].at));
+    }
+}
+
+Result<Index::Way> Index::descend_to_rank(std::uint64_t rank, Room& room) {
+    Part* part = TRY(load(kRoot, key_.root));
+    for (std::size_t depth = 0;; ++depth) {
+        const Node& node = *part->node;
+        std::size_t at = node.height() == 0 ? rank : 0;
+        for (; node.height() > 0 && at < node.size() && node.count(at) <= rank; ++at) {
+            rank -= node.count(at);
+        }
+        if (at >= node.size()) {
+            return broken_index();
+        }
+        room[depth] = {part, at};
+        if (node.height() == 0) {
+            return Way(room).first(depth + 1);
+        }
+        part = TRY(load_child(*part, at));
     }
 }
 
@@ -162,24 +180,25 @@ Result<Index::Node::Entry> Index::add_node(Node node, Node& root) {
 }
 
 Result<bool> Index::insert(ByteView sort_key) {
-    std::vector<Level> way = TRY(descend(sort_key));
+    Room room;
+    const Way way = TRY(descend(sort_key, room));
     if (const auto& [leaf, at] = way.back();
-        at < leaf.node->size() && leaf.node->sort_key(at) == sort_key) {
+        at < leaf->node->size() && leaf->node->sort_key(at) == sort_key) {
         return false;
     }
     // What is added at the end, as to a stream, leaves full nodes behind.
     const bool is_last = std::ranges::all_of(way, [](const Level& level) {
-        return level.at + (level.part.node->height() > 0 ? 1 : 0) == level.part.node->size();
+        return level.at + (level.part->node->height() > 0 ? 1 : 0) == level.part->node->size();
     });
     const bool has_ranges = type_ != crdt::Type::kMap && type_ != crdt::Type::kAddWinsSet;
     const std::size_t few = has_ranges ? kFewSortKeys * (is_last ? 2 : 1) : 0;
-    Node& root = *way.front().part.node;
+    Node& root = *way.front().part->node;
     std::optional<Node::Entry> added = Node::Entry{.sort_key = sort_key};
     Bytes between;  // The separator of the last split.
     TRY(note_change(way));
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
         auto& [part, at] = *level;
-        Node& node = *part.node;
+        Node& node = *part->node;
         if (node.height() > 0) {
             node.set_count(at, node.count(at) + 1 - (added ? added->count : 0));
             ++at;
@@ -206,22 +225,45 @@ Result<bool> Index::insert(ByteView sort_key) {
 }
 
 Result<void> Index::erase(ByteView sort_key) {
-    std::vector<Level> way = TRY(descend(sort_key));
+    Room room;
+    const Way way = TRY(descend(sort_key, room));
     if (const auto& [leaf, at] = way.back();
-        at == leaf.node->size() || leaf.node->sort_key(at) != sort_key) {
+        at == leaf->node->size() || leaf->node->sort_key(at) != sort_key) {
         return broken_index();
     }
+    return erase_from_leaf(way, 1);
+}
+
+Result<void> Index::erase_range(std::uint64_t from, std::uint64_t count) {
+    for (Room room; count > 0;) {
+        TRY(keys_.spend(1));
+        const Way way = TRY(descend_to_rank(from, room));
+        const auto& [leaf, at] = way.back();
+        const std::uint64_t its = std::min<std::uint64_t>(count, leaf->node->size() - at);
+        TRY(erase_from_leaf(way, its));
+        count -= its;
+    }
+    return {};
+}
+
+Result<void> Index::erase_from_leaf(Way way, std::uint64_t count) {
     TRY(note_change(way));
-    for (auto& [part, at] : way) {
-        Node& node = *part.node;
-        node.count(at) == 1 ? node.erase(at) : node.set_count(at, node.count(at) - 1);
+    for (const auto& [part, at] : way) {
+        Node& node = *part->node;
+        if (node.height() > 0 && node.count(at) > count) {
+            node.set_count(at, node.count(at) - count);
+        } else {
+            for (std::size_t end = at + (node.height() > 0 ? 1 : count); end > at;) {
+                node.erase(--end);
+            }
+        }
         if (node.empty()) {
             node = Node();
         }
     }
     // An only child takes the place of the root.
-    for (Node& root = *way.front().part.node; root.height() > 0 && root.size() == 1;) {
-        static_cast<void>(TRY(load_child(way.front().part, 0)));
+    for (Node& root = *way.front().part->node; root.height() > 0 && root.size() == 1;) {
+        static_cast<void>(TRY(load_child(*way.front().part, 0)));
         Node child = TRY(take(root.child(0)));
         child.last_number = root.last_number;
         root = std::move(child);
@@ -236,34 +278,21 @@ Result<std::uint64_t> Index::size() {
 
 Result<std::uint64_t> Index::rank(ByteView sort_key) {
     std::uint64_t lower = 0;
-    for (const auto& [part, at] : TRY(descend(sort_key))) {
-        lower += part.node->count_before(at);
+    Room room;
+    for (const auto& [part, at] : TRY(descend(sort_key, room))) {
+        lower += part->node->count_before(at);
     }
     return lower;
 }
 
 Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
-    Leaf leaf;
-    Part* part = TRY(load(kRoot, key_.root));
-    const Node* node = part->node.get();
-    for (std::size_t at = 0; node->height() > 0;) {
-        if (at == node->size()) {
-            return broken_index();
-        }
-        if (leaf.end + node->count(at) <= rank) {
-            leaf.end += node->count(at++);
-            continue;
-        }
-        leaf.number = node->child(at);
-        part = TRY(load_child(*part, std::exchange(at, 0)));
-        node = part->node.get();
-    }
-    if (rank - leaf.end >= node->size()) {
-        return broken_index();
-    }
-    leaf.sort_key = node->sort_key(rank - leaf.end);
-    leaf.end += node->size();
-    return leaf;
+    Room room;
+    const Way way = TRY(descend_to_rank(rank, room));
+    const auto& [leaf, at] = way.back();
+    const Level* const parent = way.size() > 1 ? &way[way.size() - 2] : nullptr;
+    return Leaf{.number = parent == nullptr ? kRoot : parent->part->node->child(parent->at),
+                .end = rank - at + leaf->node->size(),
+                .sort_key = leaf->node->sort_key(at)};
 }
 
 // Continues past a node that is not in memory, so that all of them are brought in together.

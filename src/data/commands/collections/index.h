@@ -6,6 +6,7 @@
 // number as a varint, then the byte of its type. The root is number 0.
 #pragma once
 
+#include <array>
 #include <span>
 #include <vector>
 
@@ -24,6 +25,8 @@ public:
     // Returns false if it was there already.
     base::Result<bool> insert(base::ByteView sort_key);
     base::Result<void> erase(base::ByteView sort_key);
+    // Erases the sort keys of these ranks, which must exist. It descends once for each leaf.
+    base::Result<void> erase_range(std::uint64_t from, std::uint64_t count);
 
     base::Result<std::uint64_t> size();
     // Returns how many sort keys are lower.
@@ -52,15 +55,21 @@ public:
 
 private:
     struct Level {
-        Part& part;
-        std::size_t at = 0;
+        Part* part;
+        std::size_t at;
     };
+    // A way leads from the root to a place in a leaf. Its levels lie in the caller's Room, which is
+    // left uninitialised. It is enough for any tree, because a height is one byte.
+    using Way = std::span<Level>;
+    using Room = std::array<Level, 256>;
 
     base::Result<void> note_change(std::span<const Level> way);
     base::Result<Part*> load(std::uint64_t number);
     base::Result<Part*> load(std::uint64_t number, KnownNode& known);
     base::Result<void> put_new(std::uint64_t number, Node node);
-    base::Result<std::vector<Level>> descend(base::ByteView sort_key);
+    base::Result<Way> descend(base::ByteView sort_key, Room& room);
+    base::Result<Way> descend_to_rank(std::uint64_t rank, Room& room);
+    base::Result<void> erase_from_leaf(Way way, std::uint64_t count);
     base::Result<Part*> load_child(Part& parent, std::size_t at);
     base::Result<Node::Entry> add_node(Node node, Node& root);
     base::Result<void> collect(Part& part, std::uint64_t from, std::uint64_t count,

@@ -52,6 +52,14 @@ protected:
         model_.erase(gone);
     }
 
+    void erase_range() {
+        const std::size_t from = rng_.below(3) == 0 ? 0 : rng_.below(model_.size());
+        const std::size_t count = 1 + rng_.below(std::min<std::size_t>(model_.size() - from, 400));
+        ASSERT_TRUE(index_.erase_range(from, count).has_value());
+        model_.erase(std::next(model_.begin(), from), std::next(model_.begin(), from + count));
+        ASSERT_TRUE(std::ranges::equal(index_.range(0, index_.size().value()).value(), model_));
+    }
+
     void compare() {
         const Bytes key = GetParam().draw(rng_);
         const auto first = model_.lower_bound(key);
@@ -103,6 +111,18 @@ TEST_P(IndexBesideSet, AgreesWhenItIsFilledFromItsEnd) {
     }
     change_until(GetParam().size + 100);
     change_until(0);
+}
+
+TEST_P(IndexBesideSet, AgreesWhenRangesAreErased) {
+    change_until(GetParam().size);
+    EXPECT_FALSE(index_.erase_range(model_.size(), 1));
+    while (!model_.empty() && !HasFailure()) {
+        erase_range();
+        compare();
+    }
+    for (const auto& [name, part] : key_.parts) {
+        EXPECT_TRUE(part.node->empty()) << "a node is left behind";
+    }
 }
 
 TEST(NodeOfIndex, RefusesBytesThatEndWithinAnEntryOrPadANumber) {

@@ -10,22 +10,6 @@ using base::ByteView;
 using base::Result;
 using wire::RespArguments;
 
-namespace {
-
-// Removing costs far more than loading, so it begins only when all of them are in memory.
-Result<void> remove_items(Workspace& keys, Collection& collection, const std::vector<Item>& items) {
-    for (const Item& item : items) {
-        collection.want(item.element);
-    }
-    TRY(keys.check_unspoiled());
-    for (const Item& item : items) {
-        static_cast<void>(TRY(collection.remove(item.element)));
-    }
-    return {};
-}
-
-}  // namespace
-
 Ranks Ranks::take(End end, std::uint64_t most) {
     const std::uint64_t taken = std::min(most, count);
     count -= taken;
@@ -101,7 +85,7 @@ Result<void> Ordered::remove(Invocation& call, ByteView key, Ranks ranks) const 
         static_cast<void>(TRY(call.keys.act(key, model::Remove{})));
         return {};
     }
-    return remove_items(call.keys, collection, TRY(collection.elements(ranks.from, ranks.count)));
+    return collection.remove_ranks(ranks.from, TRY(collection.elements(ranks.from, ranks.count)));
 }
 
 Result<Popped> Ordered::pop(Invocation& call, RespArguments keys, End end,
@@ -116,7 +100,7 @@ Result<Popped> Ordered::pop(Invocation& call, RespArguments keys, End end,
             continue;
         }
         Popped popped{.key = key, .items = TRY(read_from(end, collection, ranks))};
-        TRY(remove_items(call.keys, collection, popped.items));
+        TRY(collection.remove_ranks(ranks.from, popped.items));
         TRY(notify_of_removal(call, pop_events[std::to_underlying(end)], key));
         return popped;
     }
