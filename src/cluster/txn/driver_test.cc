@@ -2,6 +2,7 @@
 #include "txn/driver.h"
 
 #include "commands/coordination/guard.h"
+#include "commands/scripts.h"
 #include "coordinator/small_cluster_test.h"
 #include "txn/snapshot.h"
 
@@ -202,6 +203,32 @@ TEST_F(Transactions, ALargeRequestShowsWholeAndHoldsUpNoOtherKey) {
     EXPECT_FALSE(large->has_value());
     EXPECT_EQ(say("MGET a k0 k999"), "1 1 1");
     EXPECT_EQ(hear(large), "1" + for_each_number(kLargeFromKeys, " 1"));
+}
+
+// Its first scout takes the keys for missing, and so never finds those that their values name.
+TEST_F(Transactions, ALargeScriptActsOnNothingThatItHasGuessed) {
+    say("MSET {a}sum 0" + for_each_number(1500, " {{a}}k{0} {{a}}v{0} {{a}}v{0} 2"));
+    const base::ByteView key = "{a}sum";
+    const lua::Script script{.sha = "guesses",
+                             .code = R"(
+        for n = 0, 1499 do
+            local name = redis.call('GETDEL', '{a}k' .. n)
+            redis.call('INCRBY', KEYS[1], name and redis.call('GETDEL', name) or 1)
+        end)",
+                             .keys = {&key, 1}};
+    const std::uint64_t before = driver_of("a").counts().large;
+    ASSERT_TRUE(await(send(kOutsider, {commands::call_of(script, 0, wire::RespVersion::k2)}, {})));
+    EXPECT_EQ(driver_of("a").counts().large, before + 1);
+    EXPECT_EQ(say("MGET {a}sum {a}k0 {a}v1499"), "3000 - -");
+}
+
+TEST_F(Transactions, ALargeTrimRemovesItsRangesAndNoMore) {
+    say("RPUSH a" + for_each_number(6000, " {}"));
+    const std::uint64_t before = driver_of("a").counts().large;
+    EXPECT_EQ(say("LTRIM a 3000 3001"), "+OK\r\n");
+    EXPECT_EQ(driver_of("a").counts().large, before + 1);
+    restart(home_of("a"));
+    EXPECT_EQ(say("LRANGE a 0 -1"), "*2\r\n$4\r\n3000\r\n$4\r\n3001\r\n");
 }
 
 TEST_F(Transactions, ASnapshotShowsOneMomentAndKeepsItsWritesToItself) {
