@@ -6,6 +6,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "crdt/position.h"
 #include "storage/folded_rows.h"
 #include "storage/version_key.h"
 
@@ -210,13 +211,15 @@ Result<ChangeSet> decode_change_set(ByteView bytes, model::SpaceId space) {
 namespace {
 
 // Most cells need not be decoded to be checked: a bare removal, or a value that may be any bytes.
-bool is_plainly_valid(crdt::Tag tag, ByteView cell) {
+bool is_plainly_valid(const crdt::Field& field, ByteView cell) {
     using enum crdt::Tag;
+    const crdt::Tag tag = field.tag;
     if (cell == ByteView("\1\0", 2)) {
         return !crdt::is_amount(tag);
     }
     return (tag == kRegister || tag == kIndex || tag == kMapField || tag == kMember ||
-            tag == kScore || tag == kStreamPart) &&
+            tag == kScore || tag == kStreamPart ||
+            (tag == kListItem && crdt::decode_position(field.element))) &&
            crdt::plain_value(cell);
 }
 
@@ -256,7 +259,7 @@ Result<void> add_set(model::SpaceId space, ByteView set, Batch& batch) {
 Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
     for (RowReader rows(change.cells); rows.has_more();) {
         const ByteView cell = TRY(rows.next_cell());
-        if (!is_plainly_valid(rows.name().field.tag, cell)) {
+        if (!is_plainly_valid(rows.name().field, cell)) {
             crdt::Cell unused;
             TRY(read_checked(rows.name(), cell, unused));
         }
