@@ -9,6 +9,8 @@
 
 namespace distkv::cli {
 
+enum class Tone : std::uint8_t { kPlain, kBold, kFaint, kGood, kWarn, kBad };
+
 struct Output {
     std::ostream& out;           // Results.
     std::ostream& err;           // Progress and complaints.
@@ -17,6 +19,9 @@ struct Output {
     std::istream* in = nullptr;  // What the file "-" reads; null: nothing.
     bool json = false;           // Programs read the results, so errors go there too.
     bool in_terminal = false;    // A person is there, who can answer a question.
+
+    // Returns the text in that tone, if `out` has colours.
+    [[nodiscard]] std::string paint(std::string_view text, Tone tone) const;
 };
 
 // What the shell sees.
@@ -26,10 +31,6 @@ enum class Exit : std::uint8_t {
                     // an answer that could not be written.
     kBadUsage = 2,  // The command line, or a file it names, is wrong.
 };
-
-enum class Tone : std::uint8_t { kPlain, kBold, kFaint, kGood, kWarn, kBad };
-
-std::string painted(std::string_view text, Tone tone, bool colours);
 
 // "distkv: <what was wrong; what is expected>", on one line: control bytes, which a name or a
 // file may hold, do not reach the terminal. With --json {"error":"..."}, where results go.

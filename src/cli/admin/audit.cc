@@ -70,14 +70,14 @@ void print_trace(const audit::Trace& trace, const Output& output) {
     if (table.empty()) {
         output.out << "There is no write in that time; --since looks further back than an hour.\n";
     } else {
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
     output.out << "\n";
     print_notes(trace.notes, output);
     if (const auto& cone = trace.cone) {
         output.out << "\n"
-                   << painted(shown(cone->verdict), Tone::kBold, output.out_colours) << ": "
-                   << shown(cone->why) << "\n";
+                   << output.paint(shown(cone->verdict), Tone::kBold) << ": " << shown(cone->why)
+                   << "\n";
     }
 }
 
@@ -145,15 +145,14 @@ Result<audit::Anchor> read_anchor(const std::string& file) {
 
 void print_verified(const audit::Verified& verified, const Output& output) {
     for (const auto& [kind, text] : verified.findings) {
-        output.out << painted(shown(kind), Tone::kBad, output.out_colours) << ": " << shown(text)
-                   << "\n";
+        output.out << output.paint(shown(kind), Tone::kBad) << ": " << shown(text) << "\n";
     }
     print_notes(verified.notes, output);
     output.out << fmt::format("Checked {} in {} of partitions. The anchor reaches to {}.\n",
                               counted(verified.changes, "change"),
                               counted(verified.copies, "replica"), verified.anchored_until);
     if (verified.verdict == audit::Verdict::kIntact) {
-        output.out << painted("intact", Tone::kGood, output.out_colours) << "\n";
+        output.out << output.paint("intact", Tone::kGood) << "\n";
     }
 }
 

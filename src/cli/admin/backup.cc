@@ -207,7 +207,7 @@ Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOption
     if (output.json) {
         co_return report(Json::Object{{"backups", items}}, "", output);
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     co_return Result<void>();
 }
 

@@ -90,7 +90,7 @@ void print_nodes(const ClusterInfo& status, const Output& output) {
                    shown(node.rack), node.directory_voter ? "votes" : "",
                    node.clock_is_off ? Cell("off", Tone::kBad) : Cell("")});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 void print_keyspace_health(const ClusterInfo& status, const Output& output) {
@@ -112,12 +112,11 @@ void print_keyspace_health(const ClusterInfo& status, const Output& output) {
                    shown(each.history), shown(each.changing), bad(each.short_of_replicas),
                    bad(each.lost_majority), backup_age_text(each.backup_age_s)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 void print_status(const ClusterInfo& status, const Output& output) {
-    output.out << painted(shown(status.verdict), status.healthy ? Tone::kGood : Tone::kBad,
-                          output.out_colours)
+    output.out << output.paint(shown(status.verdict), status.healthy ? Tone::kGood : Tone::kBad)
                << fmt::format("\n\nCluster {}, feature level {}\n", shown(status.cluster.name),
                               status.cluster.feature_level);
     output.out << fmt::format("Users: {}. Clients {}.\n", status.cluster.users,
@@ -148,7 +147,7 @@ void print_audit(const admin::AuditList& list, const Output& output) {
                    shown(each.user), shown(each.from), shown(each.count),
                    shown(each.what + ' ' + each.object)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 Task<Result<void>> cluster_audit(const AdminClient& client, const Output& output) {
@@ -352,7 +351,7 @@ void print_moves(const admin::RebalancePlan& plan, const Output& output) {
         table.row({shown(partitions.size()), kind[0], kind[1], kind[2], kind[3],
                    first + (partitions.size() > kShown ? " ..." : "")});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 // The cluster balances itself: this only shows it, and waits.

@@ -186,7 +186,7 @@ void print_recovery(const RecoveryPlan& plan, const Output& output) {
             {shown(each.node), shown(each.region), shown(each.http),
              each.survives ? Cell("survives", Tone::kGood) : Cell("removed for good", Tone::kBad)});
     }
-    nodes.print(output.out, output.out_colours);
+    nodes.print(output);
     output.out << "\n";
     Table keyspaces({{"keyspace"},
                      {"partitions that stay", Align::kRight},
@@ -196,7 +196,7 @@ void print_recovery(const RecoveryPlan& plan, const Output& output) {
         keyspaces.row(
             {shown(each.name), shown(each.stay), shown(each.fail_over), shown(each.lost)});
     }
-    keyspaces.print(output.out, output.out_colours);
+    keyspaces.print(output);
     output.out << R"(
 Writes and changes of the cluster that no survivor has received are lost, even acknowledged ones.
 Lost partitions have no region with a majority and a complete copy; they cannot be written.

@@ -43,7 +43,7 @@ std::string conflict_text(const admin::ConflictSide& side) {
 
 void print_conflict_gaps(const admin::ConflictGaps& list, const Output& output) {
     const auto warn = [&output](bool applies, const std::string& text) {
-        output.out << (applies ? painted(text, Tone::kWarn, output.out_colours) + "\n" : "");
+        output.out << (applies ? output.paint(text, Tone::kWarn) + "\n" : "");
     };
     warn(list.next.has_value(), "There are more: --from " + shown(list.next));
     warn(list.dropped_until.has_value(),
@@ -60,7 +60,7 @@ void print_conflicts(const ConflictList& list, const Output& output) {
     if (table.empty()) {
         output.out << "No value has lost a conflict.\n";
     } else {
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
     print_conflict_gaps(list.gaps, output);
 }
@@ -83,7 +83,7 @@ void print_conflict_report(const admin::ConflictReport& all, const Output& outpu
     if (table.empty()) {
         output.out << "No key has diverged.\n";
     } else {
-        table.print(output.out, output.out_colours);
+        table.print(output);
         output.out << "\nTo bring a loser back: distkv conflicts list KEY, then restore ID\n";
     }
     print_conflict_gaps(all.gaps, output);

@@ -231,7 +231,7 @@ void print_items(const Json::Array& items, const Output& output) {
         }
         table.row(std::move(cells));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 void print_answer(const CallVerb& verb, const Json& answer, const Output& output) {

@@ -181,7 +181,7 @@ Task<Result<void>> make_bundle(const AdminClient& client, const BundleOptions& o
     const std::string tar = tar_of(bundle.files, now.time_since_epoch() / std::chrono::seconds(1));
     CO_TRY(write_private(options.file, tar));
     if (!output.json && !missing.empty()) {
-        output.out << painted(missing, Tone::kWarn, output.out_colours);
+        output.out << output.paint(missing, Tone::kWarn);
     }
     co_return report(
         wire::Json::Object{{"file", options.file}, {"missing", admin::to_json(bundle.missing)}},

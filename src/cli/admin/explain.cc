@@ -76,7 +76,7 @@ void print_waterfall(const Waterfall& all, const Output& output) {
                millis_or_blank(all.light_us),
                fmt::format("{} in '{}', request {}", shown(all.command), shown(all.keyspace),
                            shown(all.id.substr(0, 8)))});
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 // ---- distkv explain
@@ -178,7 +178,7 @@ Task<Result<void>> compare_levels(const AdminClient& client, const std::string& 
     if (output.json) {
         co_return report(answers, "", output);
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     co_return Result<void>();
 }
 
@@ -242,7 +242,7 @@ void print_requests(const admin::RequestList& list, const Output& output) {
     if (table.empty()) {
         output.out << "No node keeps such a request.\n";
     } else {
-        table.print(output.out, output.out_colours);
+        table.print(output);
         output.out << "\ndistkv requests ID shows the waterfall of one.\n";
     }
     if (!list.unanswered.empty()) {

@@ -79,7 +79,7 @@ void print_plan(const FailoverPlan& plan, const Output& output) {
         output.out << "No keyspace has its home in " << region << ".\n";
     }
     for (const KeyspaceFailover& each : plan.keyspaces) {
-        output.out << painted(shown(each.keyspace), Tone::kBold, output.out_colours)
+        output.out << output.paint(shown(each.keyspace), Tone::kBold)
                    << "\n  With `failover run` it " << what_run_does(each) << ".\n";
         if (each.way != FailoverWay::kForced && each.way != FailoverWay::kLossless && each.rto_ms) {
             print_if_region_dies(region, each, output);
@@ -150,7 +150,7 @@ void print_failovers(const FailoverReport& all, const Output& output) {
                  : fmt::format("{}, {} of {}", shown(each.state), each.settled, each.partitions),
              lost_cell(each)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     for (const FailoverInfo& each : all.failovers) {
         if (each.obstacle) {
             output.out << "Keyspace " << what_stops(each) << ".\n";

@@ -30,7 +30,7 @@ void print_spots(const char* what, const std::vector<HotSpot>& spots, const Outp
                    shown(spot.leader), shown(spot.via)});
     }
     if (!table.empty()) {
-        table.print(output.out, output.out_colours);
+        table.print(output);
         output.out << "\n";
     }
 }
@@ -52,8 +52,8 @@ void print_hot(const HotList& list, const Output& output) {
     print_spots("key", list.keys, output);
     output.out << relief_for(list) << "\n";
     if (!list.unanswered.empty()) {
-        output.out << painted("These nodes did not answer: " + shown(list.unanswered), Tone::kWarn,
-                              output.out_colours)
+        output.out << output.paint("These nodes did not answer: " + shown(list.unanswered),
+                                   Tone::kWarn)
                    << "\n";
     }
 }

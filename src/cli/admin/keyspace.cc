@@ -104,7 +104,7 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                    each.safety ? rpo_cell(each.safety->rpo) : "", shown(each.policy.text("access")),
                    backup_age_text(each.backup_age_s)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 // Prints every field, so that a new setting needs nothing here.

@@ -58,7 +58,7 @@ void print_orphans(const admin::OrphanList& list, const Output& output) {
                    one.part ? shown(one.transaction) + " " + shown(one.part) : "-"});
     }
     if (!table.empty()) {
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
     output.out << fmt::format("{} open, {} resolved, {} shown.\n", list.open, list.resolved,
                               list.orphans.size());

@@ -63,7 +63,7 @@ void print_links(const admin::RegionList& list, const Output& output) {
     }
     if (!table.empty()) {
         output.out << "\n";
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
 }
 
@@ -88,7 +88,7 @@ void print_lag(const admin::LagList& lag, const Output& output) {
     }
     if (!table.empty()) {
         output.out << "\n";
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
 }
 
@@ -132,7 +132,7 @@ void print_regions(const RegionStatus& status, const Output& output) {
         }
         table.row(std::move(cells));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     print_links(status.list, output);
     print_lag(status.lag, output);
     print_active_notes(status.lag, output);

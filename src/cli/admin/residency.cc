@@ -41,7 +41,7 @@ void print_ledgers(const admin::Residency& all, const Output& output) {
     for (const Table* const table : {&nodes, &ledger}) {
         if (!table->empty()) {
             output.out << "\n";
-            table->print(output.out, output.out_colours);
+            table->print(output);
         }
     }
 }
@@ -65,7 +65,7 @@ void print_residency(const admin::Residency& all, const Output& output) {
     }
     if (!pins.empty()) {
         output.out << "\n";
-        pins.print(output.out, output.out_colours);
+        pins.print(output);
     }
     print_ledgers(all, output);
 }

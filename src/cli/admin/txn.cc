@@ -53,7 +53,7 @@ void print_what_is_missing(const TransactionList& list, const Output& output) {
         output.out << "More is under way; raise --limit, or choose a --keyspace.\n";
     }
     if (!list.unanswered.empty()) {
-        output.out << painted(who_is_silent(list), Tone::kWarn, output.out_colours) << "\n";
+        output.out << output.paint(who_is_silent(list), Tone::kWarn) << "\n";
     }
 }
 
@@ -78,7 +78,7 @@ void print_transactions(const TransactionList& list, const Output& output) {
                    shown(waits_for)});
     }
     if (!table.empty()) {
-        table.print(output.out, output.out_colours);
+        table.print(output);
     } else if (!list.truncated) {
         output.out << "No transaction is under way.\n";
     }

@@ -59,7 +59,7 @@ void print_views(const admin::ViewList& list, const Output& output) {
         output.out << "There are none.\n";
         return;
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << troubles;
 }
 

@@ -159,14 +159,14 @@ void print_matrix(const Matrix& matrix, const Output& output) {
         }
         table.row(std::move(cells));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 void print_advice(const Advice& advice, const Output& output) {
     const std::string verdict =
         advice.level ? fmt::format("Level {}, mode {}.", shown(advice.level), shown(advice.mode))
                      : "Needs analysis.";
-    output.out << painted(verdict, Tone::kBold, output.out_colours) << "\n"
+    output.out << output.paint(verdict, Tone::kBold) << "\n"
                << (advice.command ? "  " + shown(advice.command) + "\n\n" : "\n");
     Table table({{"what"}, {"formula"}, {"estimate", Align::kRight}, {"measured", Align::kRight}});
     for (const Figure& each : advice.figures) {
@@ -174,7 +174,7 @@ void print_advice(const Advice& advice, const Output& output) {
                    each.measured ? figure_text(*each.measured, each.unit) : "-"});
     }
     if (!table.empty()) {
-        table.print(output.out, output.out_colours);
+        table.print(output);
     } else if (advice.matrix) {
         print_matrix(*advice.matrix, output);
     }
@@ -335,9 +335,7 @@ struct LintReport {
 
 void print_lint(const LintReport& found, const Output& output) {
     for (const Finding& each : found.findings) {
-        output.out << painted(shown(each.keyspace) + ": " + each.pattern, Tone::kWarn,
-                              output.out_colours)
-                   << "\n";
+        output.out << output.paint(shown(each.keyspace) + ": " + each.pattern, Tone::kWarn) << "\n";
         for (const std::string& line : each.evidence) {
             output.out << printable(line) << "\n";
         }

@@ -85,8 +85,9 @@ void print_text(const Session& session, const KvHistory::Verdict& verdict, const
     }
     const bool fine = verdict.violations.empty();
     output.out << "verdict     "
-               << painted(fine ? "no violation" : counted(verdict.violations.size(), "violation"),
-                          fine ? Tone::kGood : Tone::kBad, output.out_colours)
+               << output.paint(
+                      fine ? "no violation" : counted(verdict.violations.size(), "violation"),
+                      fine ? Tone::kGood : Tone::kBad)
                << '\n';
 }
 

@@ -86,14 +86,14 @@ void print_rows(const std::vector<Row>& rows, const Output& output) {
         cells.emplace_back(short_text(row.kind.worst));
         table.row(std::move(cells));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 // What did not go as it should, a line each.
 void print_troubles(const LoadReport& report, const Output& output) {
     const Tally& tally = report.outcome.tally;
     const auto line = [&output](const std::string& text, Tone tone) {
-        output.out << painted(text, tone, output.out_colours) << '\n';
+        output.out << output.paint(text, tone) << '\n';
     };
     for (const auto& [word, count] : tally.errors_by_word()) {
         line(counted(count, "error") + ": " + printable(word), Tone::kBad);
@@ -178,7 +178,7 @@ void print_load(const LoadReport& report, const Output& output) {
     }
     const BenchLoad& options = report.options;
     const Outcome& outcome = report.outcome;
-    output.out << painted("workload " + options.workload, Tone::kBold, output.out_colours) << ": "
+    output.out << output.paint("workload " + options.workload, Tone::kBold) << ": "
                << grouped(options.keys) << " keys, " << distribution_of(options) << "; "
                << counted(options.clients, "client");
     if (options.pipeline > 1) {

@@ -57,7 +57,7 @@ void print_dev_regions(const DevPlan& plan, const std::vector<const Settings*>& 
         }
         table.row(std::move(cells));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 std::string redis_cli(const Settings& node) {

@@ -62,7 +62,7 @@ void print_dial(const std::vector<DialRow>& rows, const Output& output) {
                    row.age_ms ? fmt::format("{} ms", *row.age_ms) : "unknown", shown(row.behind)});
     }
     if (!output.json) {
-        table.print(output.out, output.out_colours);
+        table.print(output);
         output.out << '\n';
     }
 }

@@ -126,9 +126,8 @@ private:
 
     void print(const std::string& text) const {
         const std::string moment = time::to_string(world_.wall_now());
-        output_.out << painted(moment.substr(moment.find('T') + 1, 8), Tone::kFaint,
-                               output_.out_colours)
-                    << "  " << printable(text) << "." << std::endl;
+        output_.out << output_.paint(moment.substr(moment.find('T') + 1, 8), Tone::kFaint) << "  "
+                    << printable(text) << "." << std::endl;
     }
 
     world::World& world_;

@@ -89,7 +89,7 @@ void print_groups(const Inspection& found, const Output& output) {
                    std::to_string(group.hard_state().vote),
                    {missing.empty() ? "-" : missing, missing.empty() ? Tone::kFaint : Tone::kBad}});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
@@ -108,15 +108,15 @@ void print_verdict(const Inspection& found, const Output& output) {
                       "them\n";
     }
     for (const auto& damage : found.damage) {
-        output.out << painted("damaged: ", Tone::kBad, output.out_colours)
-                   << printable(to_string(damage)) << '\n';
+        output.out << output.paint("damaged: ", Tone::kBad) << printable(to_string(damage)) << '\n';
     }
     const bool damaged = is_damaged(found);
-    output.out << painted(damaged ? "the log has lost records that it had acknowledged; a replica "
-                                    "gets them back from its peers"
-                          : found.damage.empty() ? "the log is intact"
-                                                 : "nothing that is still needed is damaged",
-                          damaged ? Tone::kBad : Tone::kGood, output.out_colours)
+    output.out << output.paint(damaged
+                                   ? "the log has lost records that it had acknowledged; a replica "
+                                     "gets them back from its peers"
+                               : found.damage.empty() ? "the log is intact"
+                                                      : "nothing that is still needed is damaged",
+                               damaged ? Tone::kBad : Tone::kGood)
                << '\n';
 }
 

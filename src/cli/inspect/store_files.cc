@@ -78,7 +78,7 @@ void print_census(const storage::Inspection& inspection, const Output& output) {
     }
     if (!table.empty()) {
         output.out << '\n';
-        table.print(output.out, output.out_colours);
+        table.print(output);
     }
     for (const auto& [group, collected] : inspection.collected()) {
         output.out << "group " << group << " keeps the past from " << to_string(collected) << '\n';
@@ -121,13 +121,13 @@ Exit run_store_verify(const StoreQuestion& question, const Output& output) {
                    << '\n';
     } else {
         for (const std::string& each : wrong) {
-            output.out << painted("damaged: ", Tone::kBad, output.out_colours) << printable(each)
-                       << '\n';
+            output.out << output.paint("damaged: ", Tone::kBad) << printable(each) << '\n';
         }
-        output.out << painted(wrong.empty()
-                                  ? "the store is intact"
-                                  : "the store is damaged; a replica is rebuilt from its peers",
-                              wrong.empty() ? Tone::kGood : Tone::kBad, output.out_colours)
+        output.out << output.paint(
+                          wrong.empty()
+                              ? "the store is intact"
+                              : "the store is damaged; a replica is rebuilt from its peers",
+                          wrong.empty() ? Tone::kGood : Tone::kBad)
                    << '\n';
     }
     return wrong.empty() ? Exit::kFine : Exit::kRefused;

@@ -54,7 +54,7 @@ void print_table(const geo::ServiceTreeReport& report, const Output& output) {
                    short_text(row.timeout) + (row.timeout_given ? "" : "*"),
                    {std::string(geo::name_of(row.compliance)), tone_of(row.compliance)}});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << "floor: the round trip of light; required = floor + processing + "
                   "calls;\ntimeout: of the caller, * suggested because none was given\n";
 }
@@ -99,14 +99,13 @@ Exit run_budget(const PhysicsBudget& options, const Output& output) {
     for (const geo::ServiceRow& row : report->rows) {
         if (!row.why.empty()) {
             output.out << '\n'
-                       << painted(printable(row.name), tone_of(row.compliance), output.out_colours)
-                       << ": " << printable(row.why) << '\n';
+                       << output.paint(printable(row.name), tone_of(row.compliance)) << ": "
+                       << printable(row.why) << '\n';
         }
     }
     output.out << '\n'
-               << painted("verdict  ", Tone::kBold, output.out_colours)
-               << painted(geo::name_of(report->compliance), tone_of(report->compliance),
-                          output.out_colours)
+               << output.paint("verdict  ", Tone::kBold)
+               << output.paint(geo::name_of(report->compliance), tone_of(report->compliance))
                << '\n';
     return fine ? Exit::kFine : Exit::kRefused;
 }

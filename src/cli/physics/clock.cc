@@ -46,18 +46,16 @@ void print_sources(const ClockAnswer& answer, const Output& output) {
                    {source.trusted ? "yes" : "no", source.trusted ? Tone::kGood : Tone::kFaint},
                    printable(source.why)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
 void print_reading(const ClockAnswer& answer, const MachineClock& machine, const Output& output) {
-    const auto bold = [&](const char* text) {
-        return painted(text, Tone::kBold, output.out_colours);
-    };
+    const auto bold = [&](const char* text) { return output.paint(text, Tone::kBold); };
     output.out << bold("wall clock  ") << time::to_string(machine.wall) << '\n';
     if (!answer.epsilon) {
         // The error repeats the table.
-        output.out << bold("interval    ") << painted("none", Tone::kBad, output.out_colours)
+        output.out << bold("interval    ") << output.paint("none", Tone::kBad)
                    << ": nothing above can be trusted\n\n"
                    << kAdvice;
         return;
@@ -65,8 +63,7 @@ void print_reading(const ClockAnswer& answer, const MachineClock& machine, const
     const auto interval = time::Interval::around(machine.wall, *answer.epsilon);
     output.out << bold("earliest    ") << time::to_string(interval.earliest) << '\n'
                << bold("latest      ") << time::to_string(interval.latest) << '\n'
-               << bold("epsilon     ")
-               << painted(time::to_text(*answer.epsilon), Tone::kGood, output.out_colours)
+               << bold("epsilon     ") << output.paint(time::to_text(*answer.epsilon), Tone::kGood)
                << ", by " << time::name_of(answer.verdict.epsilon->source) << '\n';
 }
 

@@ -60,16 +60,15 @@ void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& ver
         table.row({name, named->place, time::to_string(named->event.when.earliest),
                    time::to_string(named->event.when.latest)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << "\ndistance  " << kilometres(verdict.distance_metres) << "\nlight     "
                << short_text(verdict.light) << " in fibre\napart     "
                << time::to_text(verdict.apart_min) << " to " << time::to_text(verdict.apart_max)
                << "\n\n"
                << verdict.arithmetic << '\n'
-               << painted("verdict   ", Tone::kBold, output.out_colours)
-               << painted(geo::name_of(verdict.cone), tone_of_cone(verdict.cone),
-                          output.out_colours)
-               << ": " << meaning(verdict) << '\n';
+               << output.paint("verdict   ", Tone::kBold)
+               << output.paint(geo::name_of(verdict.cone), tone_of_cone(verdict.cone)) << ": "
+               << meaning(verdict) << '\n';
 }
 
 void print_cone_json(const geo::ConeVerdict& verdict, const Output& output) {

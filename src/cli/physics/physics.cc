@@ -130,7 +130,7 @@ void print_places(const std::vector<Region>& regions, const Output& output) {
     for (const Region& region : regions) {
         table.row({region.name, region.city, geo::to_string(region.at)});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
@@ -149,7 +149,7 @@ void print_distances(const std::vector<Pair>& pairs, const Output& output) {
                    connected ? Cell(short_text(pair.timeouts.rtt_p50)) : Cell("none", Tone::kBad),
                    connected ? short_text(pair.timeouts.rtt_p99) : "-"});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
@@ -178,7 +178,7 @@ void print_timeouts(const std::vector<Pair>& pairs, const geo::RouteGraph& graph
     if (const auto all = graph.timeouts(); all && pairs.size() > 1) {
         table.row(timeout_cells("all together", *all));
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
@@ -194,8 +194,8 @@ std::string diameter_text(const std::optional<geo::Path>& path,
 
 void print_cut(const geo::CutReport& cut, const Output& output) {
     output.out << '\n'
-               << painted("If the link " + cut.link.a + " - " + cut.link.b + " is cut:",
-                          Tone::kBold, output.out_colours)
+               << output.paint("If the link " + cut.link.a + " - " + cut.link.b + " is cut:",
+                               Tone::kBold)
                << '\n';
     Table table(
         {{"between"}, {"round trip", Align::kRight}, {"then", Align::kRight}, {"by way of"}});
@@ -205,7 +205,7 @@ void print_cut(const geo::CutReport& cut, const Output& output) {
                                  : Cell("none", Tone::kBad),
                    changed.after ? way(*changed.after) : "cut off"});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << "diameter before  " << diameter_text(cut.diameter_before, cut.timeouts_before)
                << "\ndiameter after   " << diameter_text(cut.diameter_after, cut.timeouts_after)
                << '\n';
@@ -322,7 +322,7 @@ Exit run_physics(const Physics& options, const Output& output) {
     print_places(found->regions, output);
     print_distances(pairs, output);
     print_timeouts(pairs, found->graph, output);
-    output.out << painted("diameter  ", Tone::kBold, output.out_colours)
+    output.out << output.paint("diameter  ", Tone::kBold)
                << diameter_text(found->graph.diameter(), found->graph.timeouts()) << '\n'
                << "Light in fibre covers 200,000 km a second; cables are taken to be "
                << fixed_decimals(options.route_factor, 1)

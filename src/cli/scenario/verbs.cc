@@ -37,8 +37,8 @@ void print_scenario_line(const ScenarioLine& line, const Output& output) {
         fmt::format("{:3}:{:02}.{}", ms / 60'000, ms / 1000 % 60, ms / 100 % 10);
     const std::string text = printable(line.text);
     const bool is_act = line.kind == ScenarioLine::Kind::kAct;
-    output.out << (is_act ? "\n" : "") << painted(time, Tone::kFaint, output.out_colours) << "  "
-               << painted(is_act ? text : fmt::format("{:8}", mark), tone, output.out_colours)
+    output.out << (is_act ? "\n" : "") << output.paint(time, Tone::kFaint) << "  "
+               << output.paint(is_act ? text : fmt::format("{:8}", mark), tone)
                << (is_act ? "" : text) << std::endl;
 }
 
@@ -122,7 +122,7 @@ void print_scenario_list(const ScenarioList& list, const Output& output) {
     for (const ScenarioSummary& scenario : list.scenarios) {
         table.row({scenario.name, scenario.summary});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 Task<Result<void>> stop_scenario(const AdminClient& client, const Output& output) {

@@ -338,7 +338,7 @@ void ShellSession::print(const RespValue& reply, std::optional<Answered> answere
                                         ? " from " + certificate_text(*answered->certificate)
                                     : link_ ? " through " + place()
                                             : "";
-            output_.out << painted("-- " + short_text(answered->after) + who, Tone::kFaint, true)
+            output_.out << output_.paint("-- " + short_text(answered->after) + who, Tone::kFaint)
                         << '\n';
         }
     }

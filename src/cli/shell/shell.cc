@@ -148,7 +148,7 @@ Task<void> talk_with_person(ShellSession& session, const Output& output) {
             co_return;
         }
         if (!goes_on) {
-            output.out << painted("(error) " + printable(goes_on.error().detail), Tone::kBad, true)
+            output.out << output.paint("(error) " + printable(goes_on.error().detail), Tone::kBad)
                        << '\n'
                        << std::flush;
         }

@@ -96,7 +96,7 @@ private:
     void tell(const std::string& sentence, Tone tone = Tone::kPlain) const {
         const double seconds = time::to_millis(planet_->stage().now().time_since_epoch()) / 1000;
         output_.out << std::setw(7) << fixed_decimals(seconds, 1) << "s  "
-                    << painted(sentence, tone, output_.out_colours) << '\n';
+                    << output_.paint(sentence, tone) << '\n';
     }
 
     const Output& output_;
@@ -119,7 +119,7 @@ void print_checks(const std::map<std::string, std::uint64_t>& counts, const Outp
     table.row({grouped(counts.at("orphans listed")), "writes that the old home listed as orphans"});
     table.row({grouped(counts.at("faster than light")),
                "answers that Tokyo's clock made faster than light"});
-    table.print(output.out, output.out_colours);
+    table.print(output);
 }
 
 }  // namespace
@@ -145,9 +145,9 @@ Exit run_sim_demo(const SimDemo& options, const Output& output) {
     const bool kept = report.violations.empty();
     output.out << '\n'
                << grouped(report.events) << " events in " << short_text(stopwatch.elapsed()) << ": "
-               << painted(kept ? "no promise was broken"
-                               : counted(report.violations.size(), "violation"),
-                          kept ? Tone::kGood : Tone::kBad, output.out_colours)
+               << output.paint(kept ? "no promise was broken"
+                                    : counted(report.violations.size(), "violation"),
+                               kept ? Tone::kGood : Tone::kBad)
                << ".\n";
     for (const std::string& violation : report.violations) {
         output.out << "  " << violation << '\n';

@@ -52,7 +52,7 @@ void print_faults(const SwarmSummary& summary, const Output& output) {
                    {grouped(count), count == 0 ? Tone::kFaint : Tone::kPlain},
                    std::string(sim::kFaultMeanings[i])});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
@@ -68,14 +68,14 @@ void print_marks(const SwarmSummary& summary, const Output& output) {
                    {count == 0 ? "never" : grouped(count), count == 0 ? Tone::kWarn : Tone::kPlain},
                    std::string(world::kMarkMeanings[i])});
     }
-    table.print(output.out, output.out_colours);
+    table.print(output);
     output.out << '\n';
 }
 
 void print_figures(const SwarmSummary& summary, const Output& output) {
     const sim::SwarmReport& swarm = summary.swarm;
     const auto line = [&](const char* name, const std::string& text) {
-        output.out << painted(name, Tone::kBold, output.out_colours) << text << '\n';
+        output.out << output.paint(name, Tone::kBold) << text << '\n';
     };
     const sim::Operations& operations = swarm.operations();
     line("operations          ", grouped(operations.definite) + " definite, " +
@@ -102,8 +102,8 @@ void print_violations(const SwarmSummary& summary, const Output& output) {
             continue;
         }
         output.out << '\n'
-                   << painted("seed " + std::to_string(seed.seed), Tone::kBad, output.out_colours)
-                   << ", " << counted(seed.violations.size(), "violation") << ":\n";
+                   << output.paint("seed " + std::to_string(seed.seed), Tone::kBad) << ", "
+                   << counted(seed.violations.size(), "violation") << ":\n";
         for (std::size_t i = 0; i < std::min(seed.violations.size(), kViolationsShown); ++i) {
             output.out << "  " << printable(seed.violations[i]) << '\n';
         }
@@ -195,8 +195,8 @@ std::vector<std::string> shortcomings(const SwarmSummary& summary) {
 
 Exit print_summary(const SwarmSummary& summary, const Output& output) {
     const SwarmOptions& options = summary.options;
-    output.out << painted(summary.scenario.name, Tone::kBold, output.out_colours) << ": "
-               << summary.scenario.size << ", "
+    output.out << output.paint(summary.scenario.name, Tone::kBold) << ": " << summary.scenario.size
+               << ", "
                << (options.seeds == 1
                        ? "seed " + std::to_string(options.seed)
                        : counted(options.seeds, "seed") + " from " + std::to_string(options.seed))
@@ -210,18 +210,17 @@ Exit print_summary(const SwarmSummary& summary, const Output& output) {
     print_violations(summary, output);
     for (const std::string& shortcoming : shortcomings(summary)) {
         if (options.strict) {
-            output.out << painted("not shown: ", Tone::kBad, output.out_colours) << shortcoming
-                       << '\n';
+            output.out << output.paint("not shown: ", Tone::kBad) << shortcoming << '\n';
         }
     }
     const std::uint64_t violations = summary.swarm.violations();
     const Exit code = verdict(summary);
     output.out << '\n'
-               << painted("verdict             ", Tone::kBold, output.out_colours)
-               << painted(violations > 0        ? counted(violations, "violation")
-                          : code == Exit::kFine ? "no violation"
-                                                : "no violation, but too little was shown",
-                          code == Exit::kFine ? Tone::kGood : Tone::kBad, output.out_colours)
+               << output.paint("verdict             ", Tone::kBold)
+               << output.paint(violations > 0        ? counted(violations, "violation")
+                               : code == Exit::kFine ? "no violation"
+                                                     : "no violation, but too little was shown",
+                               code == Exit::kFine ? Tone::kGood : Tone::kBad)
                << std::endl;
     return code;
 }

@@ -89,12 +89,20 @@ std::string printable(std::string_view text) {
     return clean;
 }
 
+std::string joined(std::span<const std::string> words, std::string_view between) {
+    std::string text;
+    for (const std::string& word : words) {
+        text.append(&word == words.data() ? "" : between).append(word);
+    }
+    return text;
+}
+
 void Table::row(std::vector<Cell> cells) {
     CHECK(cells.size() == columns_.size());
     rows_.push_back(std::move(cells));
 }
 
-void Table::print(std::ostream& out, bool colours) const {
+void Table::print(const Output& output) const {
     std::vector<std::size_t> widths;
     std::size_t total = 0;
     for (std::size_t i = 0; i < columns_.size(); ++i) {
@@ -108,7 +116,7 @@ void Table::print(std::ostream& out, bool colours) const {
     const auto line_of = [&](const std::vector<Cell>& cells) {
         std::string line;
         for (std::size_t i = 0; i < cells.size(); ++i) {
-            const std::string shown = painted(cells[i].text, cells[i].tone, colours);
+            const std::string shown = output.paint(cells[i].text, cells[i].tone);
             line += i == 0 ? "" : kGap;
             line += padded(cells[i].text, shown, widths[i], columns_[i].align);
         }
@@ -118,11 +126,24 @@ void Table::print(std::ostream& out, bool colours) const {
     for (const Column& column : columns_) {
         titles.emplace_back(column.title, Tone::kBold);
     }
-    print_line(out, line_of(titles));
-    out << painted(std::string(total, '-'), Tone::kFaint, colours) << '\n';
+    print_line(output.out, line_of(titles));
+    output.out << output.paint(std::string(total, '-'), Tone::kFaint) << '\n';
     for (const std::vector<Cell>& cells : rows_) {
-        print_line(out, line_of(cells));
+        print_line(output.out, line_of(cells));
     }
+}
+
+void Table::print_or(std::string_view sentence, const Output& output) const {
+    if (empty()) {
+        output.out << sentence;
+    } else {
+        print(output);
+    }
+}
+
+void Table::print_after_blank_line(const Output& output) const {
+    output.out << (empty() ? "" : "\n");
+    print_or("", output);
 }
 
 }  // namespace distkv::cli

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <iosfwd>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +17,8 @@ std::size_t display_width(std::string_view utf8);
 
 // Returns the text without control bytes, which an untrusted name must not carry into a terminal.
 std::string printable(std::string_view text);
+
+std::string joined(std::span<const std::string> words, std::string_view between);
 
 enum class Align : std::uint8_t { kLeft, kRight };
 
@@ -42,7 +44,10 @@ public:
     void row(std::vector<Cell> cells);
     [[nodiscard]] bool empty() const { return rows_.empty(); }
 
-    void print(std::ostream& out, bool colours) const;
+    void print(const Output& output) const;
+    // Without rows, the first prints the sentence instead, and the second prints nothing.
+    void print_or(std::string_view sentence, const Output& output) const;
+    void print_after_blank_line(const Output& output) const;
 
 private:
     std::vector<Column> columns_;

@@ -26,7 +26,7 @@ TEST(Table, ColumnsAlign) {
     table.row({"東京", "10,895 km", ""});
     table.row({"São Paulo", "7 km", "near"});
     std::ostringstream out;
-    table.print(out, false);
+    table.print({.out = out, .err = out});
     EXPECT_EQ(out.str(),
               "place            far  note\n"
               "--------------------------\n"
@@ -39,7 +39,7 @@ TEST(Table, ColoursDoNotMoveColumns) {
     table.row({{"x", Tone::kBad}, {"y", Tone::kGood}});
     table.row({"long", "z"});
     std::ostringstream out;
-    table.print(out, true);
+    table.print({.out = out, .err = out, .out_colours = true});
     EXPECT_NE(out.str().find("\x1b[31mx\x1b[0m     \x1b[32my\x1b[0m\n"), std::string::npos)
         << out.str();
 }
