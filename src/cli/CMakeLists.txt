@@ -1,8 +1,7 @@
 # The verbs only parse, call and print. The optimised files run inside a node that serves.
 distkv_module(cli TEST_DEPS metrics
   UNOPTIMISED . OPTIMISED dev/faults.cc server/clock_bound.cc
-  EXCEPTIONS command_line.cc completion.cc login.cc options.cc admin/verbs.cc bench/load_options.cc
-    physics/budget_file.cc scenario/file.cc scenario/verbs.cc server/verbs.cc shell/shell.cc sim/verbs.cc
+  EXCEPTIONS command_line.cc completion.cc options.cc physics/budget_file.cc scenario/file.cc
   LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads edit)
 
 # Tests that start processes start the program that users run.

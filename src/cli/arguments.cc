@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 
+#include "base/digits.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "os/endpoint.h"
@@ -18,10 +20,6 @@ using base::fail;
 
 constexpr std::size_t kQuotedMax = 60;
 constexpr std::size_t kSpanBytesMax = 40;
-
-bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
 
 }  // namespace
 
@@ -63,11 +61,9 @@ base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range)
 }
 
 base::Result<double> parse_decimal(std::string_view text, DecimalRange range) {
-    double number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    const bool whole = error == std::errc() && end == text.data() + text.size();
+    const double number = base::to_number<double>(text).value_or(NAN);
     // Written so that a NaN is refused too.
-    if (!whole || !(number >= range.min && number <= range.max)) {
+    if (!(number >= range.min && number <= range.max)) {
         return fail(Errc::kInvalid, in_quotes(text) + " is not a number from " +
                                         fixed_decimals(range.min, 0) + " to " +
                                         fixed_decimals(range.max, 0) + "; use one like 2.5");
@@ -88,10 +84,10 @@ base::Result<time::Duration> parse_span(std::string_view text, SpanRange range) 
     for (std::string_view rest = text; !rest.empty();) {
         // A part ends where, after its unit, the next number begins.
         std::size_t end = 0;
-        while (end < rest.size() && (is_digit(rest[end]) || rest[end] == '.')) {
+        while (end < rest.size() && (base::is_digit(rest[end]) || rest[end] == '.')) {
             ++end;
         }
-        while (end < rest.size() && !is_digit(rest[end])) {
+        while (end < rest.size() && !base::is_digit(rest[end])) {
             ++end;
         }
         const auto part = time::parse_duration(rest.substr(0, end));

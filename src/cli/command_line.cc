@@ -27,6 +27,7 @@
 #include "cli/server/verbs.h"
 #include "cli/shell/shell.h"
 #include "cli/sim/raft_replay.h"
+#include "cli/sim/swarm.h"
 #include "cli/sim/verbs.h"
 
 namespace distkv::cli {
@@ -35,15 +36,150 @@ namespace {
 constexpr std::size_t kWordsMax = 200;
 constexpr std::size_t kWordBytesMax = 4096;
 
-Exit print_help(const CLI::App& app, const Output& output) {
-    output.out << app.help();
-    return Exit::kFine;
+void add_budget_verb(Verb physics) {
+    auto& into = physics.keep<PhysicsBudget>();
+    physics
+        .add("budget", "Check the timeouts of a tree of services", help::kBudget,
+             help::kBudgetExamples)
+        .option({"file", "FILE"}, into.file, "A tree of services, in TOML")
+        .required()
+        .json()
+        .runs(run_budget, into);
 }
 
-const CLI::App* find_verb(const CLI::App& parent, const std::string& name) {
-    const auto named =
-        parent.get_subcommands([&name](const CLI::App* each) { return each->get_name() == name; });
-    return named.empty() ? nullptr : named.front();
+void add_cone_verb(Verb physics) {
+    auto& into = physics.keep<PhysicsCone>();
+    physics
+        .add("cone", "Check whether one event can have caused another", help::kCone,
+             help::kConeExamples)
+        .option({"a", "PLACE@TIME"}, into.a, "An event")
+        .required()
+        .option({"b", "PLACE@TIME"}, into.b, "Another")
+        .required()
+        .json()
+        .runs(run_cone, into);
+}
+
+void add_physics_verbs(Verb program) {
+    auto& into = program.keep<Physics>();
+    Verb verb = program.add("physics", "Show latencies between places, and suggest timeouts",
+                            help::kPhysics, help::kPhysicsExamples);
+    verb.option({"places", "PLACE"}, into.places, "Two places or more: names, or lat,lon")
+        .parsed({"--route-factor", "X"}, into.route_factor,
+                "How much longer cables are than the straight line (default 2.5)",
+                [](const std::string& text) { return parse_decimal(text, {1, kRouteFactorMax}); })
+        .option({"--cut", "A-B"}, into.cuts,
+                "Show what changes if this link is cut, like us-east-eu-west; may be repeated")
+        .one_at_a_time()
+        .json()
+        .runs([&into, program](const Output& output) {
+            return into.places.empty() ? program.print_help(output) : run_physics(into, output);
+        });
+    add_budget_verb(verb);
+    add_cone_verb(verb);
+}
+
+void add_clock_verb(Verb program) {
+    auto& into = program.keep<ClockQuestion>();
+    program
+        .add("clock", "Show this machine's time, and its error bound", help::kClock,
+             help::kClockExamples)
+        .option({"--declared", "TIME"}, into.declared,
+                "An error bound that you guarantee for the clock",
+                {time::Duration(1), kClockLimitMax})
+        .option({"--limit", "TIME"}, into.limit,
+                "The largest uncertainty to accept (default 250ms)",
+                {time::Duration(1), kClockLimitMax})
+        .json()
+        .runs(run_clock, into);
+}
+
+void add_log_verbs(Verb program) {
+    auto& into = program.keep<LogQuestion>();
+    Verb log =
+        program.add("log", "Inspect the log of a stopped node", help::kLog, help::kLogExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
+                         std::string_view examples, auto run) {
+        return log.add(name, one_line, text, examples)
+            .option({"directory", "DIR"}, into.directory, "The data directory of a node")
+            .required()
+            .json("Print lines of JSON")
+            .runs(run, into);
+    };
+    add("verify", "Check the log, and show what is missing", help::kLogVerify,
+        help::kLogVerifyExamples, run_log_verify);
+    add("dump", "Print every record, in order, without user data", help::kLogDump,
+        help::kLogDumpExamples, run_log_dump)
+        .option({"--group", "N"}, into.group, "Only the records of this group");
+}
+
+void add_store_verbs(Verb program) {
+    auto& into = program.keep<StoreQuestion>();
+    Verb store = program.add("store", "Inspect the store of a stopped node", help::kStore,
+                             help::kStoreExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
+                         auto run) {
+        store.add(name, one_line, text, "Try:\n  distkv store " + name + " /var/lib/distkv/store")
+            .option({"directory", "DIR"}, into.directory, "The directory of the store")
+            .required()
+            .json()
+            .runs(run, into);
+    };
+    add("verify", "Verify all checksums, and name damaged files", help::kStoreVerify,
+        run_store_verify);
+    add("stats", "Show files, levels and sizes", help::kStoreStats, run_store_stats);
+}
+
+void add_raft_verbs(Verb program) {
+    auto& into = program.keep<RaftReplay>();
+    Verb raft =
+        program.add("raft", "Experiment with one Raft group", help::kRaft, help::kRaftExamples);
+    raft.add("replay", "Run a script against a Raft group", help::kReplay, help::kReplayExamples)
+        .option({"file", "FILE"}, into.file,
+                "Lines of the language below; - reads them as you type")
+        .required()
+        .flag(
+            "--trace", into.trace,
+            "Print what happened (messages, elections, entries) instead of the state of each core")
+        .runs(run_raft_replay, into);
+}
+
+void add_bench_verbs(Verb program) {
+    Verb bench =
+        program.add("bench", "Measure servers under a load", help::kBench, help::kBenchExamples);
+    const auto add_load = [&](const std::string& name, std::string_view one_line,
+                              BenchLoad::Server server, std::string_view text,
+                              std::string_view examples) {
+        auto& load = program.keep(default_load(server));
+        add_load_options(bench.add(name, one_line, text, examples).runs(run_bench_load, load),
+                         load);
+    };
+    add_load("kv", "Put a load on servers that speak Redis' protocol", BenchLoad::Server::kRedis,
+             help::kBenchKv, help::kBenchKvExamples);
+    add_load("etcd", "Put the same load on etcd", BenchLoad::Server::kEtcd, help::kBenchEtcd,
+             help::kBenchEtcdExamples);
+}
+
+void add_check_verbs(Verb program) {
+    auto& into = program.keep<CheckKv>();
+    Verb check = program.add("check", "Check the consistency of a running service", help::kCheck,
+                             help::kCheckKvExamples);
+    check
+        .add("kv", "Check registers, counters, multi-key writes and expiry over RESP",
+             help::kCheckKv, help::kCheckKvExamples)
+        .runs(run_check_kv, into)
+        .parsed({"--endpoints", "HOST:PORT,..."}, into.endpoints,
+                "The nodes (default " + into.endpoints.front() + ")", parse_endpoints)
+        .option({"--clients", "N"}, into.clients,
+                "Clients, each at one node until that does not answer (default 20)",
+                {1, kCheckClientsMax})
+        .option({"--for", "TIME"}, into.length, "How long they work (default 20s)",
+                {std::chrono::seconds(1), kSimulatedMax})
+        .option({"--skew", "TIME"}, into.skew,
+                "How far the nodes' clocks may differ; keys may expire that much early or late "
+                "(default 800ms)",
+                {time::Duration{}, kSimulatedMax})
+        .json();
 }
 
 class CommandLine {
@@ -51,13 +187,12 @@ public:
     // Declaring all verbs takes longer than most of them run. So it stops once `verb` is declared.
     explicit CommandLine(const std::string& verb = {}, CommandWords command = {})
         : app_(std::string(help::kProgram), "distkv") {
-        shell_.command = std::move(command);
         app_.require_subcommand(0, 1);  // Else `bench clock` would run `clock`.
         app_.footer(std::string(help::kProgramExamples));
         app_.set_version_flag("--version", "distkv " + std::string(base::kVersion),
                               "Print the version");
-        server_verbs_.add_to(app_, actions_);
-        add_shell_verb(app_, actions_, shell_);
+        add_server_verbs(program_);
+        add_shell_verb(program_, std::move(command));
         for (const auto add :
              {add_planet_verbs,      add_demo_verbs,     add_cluster_verbs,     add_keyspace_verbs,
               add_region_verbs,      add_failover_verbs, add_orphans_verbs,     add_conflicts_verbs,
@@ -71,16 +206,11 @@ public:
             }
             add(admin_verbs_);
         }
-        sim_verbs_.add_to(app_, actions_);
-        add_scenario_verbs(app_, actions_, scenario_);
-        add_physics();
-        add_clock();
-        add_log();
-        add_store();
-        add_raft();
-        add_bench();
-        add_check();
-        add_completions_verb(app_, actions_);
+        for (const auto add : {add_sim_verbs, add_scenario_verbs, add_physics_verbs, add_clock_verb,
+                               add_log_verbs, add_store_verbs, add_raft_verbs, add_bench_verbs,
+                               add_check_verbs, add_completions_verb}) {
+            add(program_);
+        }
     }
 
     Exit run(std::vector<std::string> words, const Output& output);
@@ -88,17 +218,7 @@ public:
     [[nodiscard]] const CLI::App& program() const { return app_; }
 
 private:
-    void add_physics();
-    void add_physics_budget(CLI::App& physics);
-    void add_physics_cone(CLI::App& physics);
-    void add_clock();
-    void add_log();
-    void add_store();
-    void add_raft();
-    void add_bench();
-    void add_check();
-
-    Exit dispatch(const Output& output);
+    base::Result<Exit> dispatch(const Output& output);
     [[nodiscard]] const CLI::App& deepest() const;
     [[nodiscard]] std::string path_of(const CLI::App& app) const;
     [[nodiscard]] std::string in_our_words(const std::string& what) const;
@@ -107,163 +227,10 @@ private:
     [[nodiscard]] std::string unexpected(const CLI::App& app, const std::string& word) const;
 
     CLI::App app_;
-    BenchLoad bench_kv_ = default_load(BenchLoad::Server::kRedis);
-    BenchLoad bench_etcd_ = default_load(BenchLoad::Server::kEtcd);
-    CheckKv check_;
-    Physics physics_;
-    PhysicsBudget budget_;
-    PhysicsCone cone_;
-    ClockQuestion clock_;
-    LogQuestion log_;
-    StoreQuestion store_;
-    RaftReplay replay_;
-    ShellOptions shell_;
-    ScenarioOptions scenario_;
-    ServerVerbs server_verbs_;
-    SimVerbs sim_verbs_;
-    // What to do when this verb is the last one on the line.
     Actions actions_;
-    AdminVerbs admin_verbs_{app_, actions_};
+    Verb program_{app_, actions_};
+    AdminVerbs admin_verbs_{program_};
 };
-
-void CommandLine::add_physics() {
-    CLI::App& app = add_verb(app_, "physics", "Show latencies between places, and suggest timeouts",
-                             help::kPhysics, help::kPhysicsExamples);
-    app.add_option("places", physics_.places, "Two places or more: names, or lat,lon")
-        ->type_name("PLACE");
-    add_parsed(app, {.name = "--route-factor", .type = "X"}, physics_.route_factor,
-               [](const std::string& text) { return parse_decimal(text, {1, kRouteFactorMax}); })
-        ->description("How much longer cables are than the straight line (default 2.5)");
-    app.add_option("--cut", physics_.cuts,
-                   "Show what changes if this link is cut, like us-east-eu-west; may be repeated")
-        ->type_name("A-B")
-        ->allow_extra_args(false);
-    add_flag(app, "--json", physics_.json, "Print one line of JSON");
-    actions_[&app] = [this](const Output& output) {
-        return physics_.places.empty() ? print_help(app_, output) : run_physics(physics_, output);
-    };
-    add_physics_budget(app);
-    add_physics_cone(app);
-}
-
-void CommandLine::add_physics_budget(CLI::App& physics) {
-    CLI::App& app = add_verb(physics, "budget", "Check the timeouts of a tree of services",
-                             help::kBudget, help::kBudgetExamples);
-    app.add_option("file", budget_.file, "A tree of services, in TOML")
-        ->type_name("FILE")
-        ->required();
-    add_flag(app, "--json", budget_.json, "Print one line of JSON");
-    actions_[&app] = [this](const Output& output) { return run_budget(budget_, output); };
-}
-
-void CommandLine::add_physics_cone(CLI::App& physics) {
-    CLI::App& app = add_verb(physics, "cone", "Check whether one event can have caused another",
-                             help::kCone, help::kConeExamples);
-    app.add_option("a", cone_.a, "An event")->type_name("PLACE@TIME")->required();
-    app.add_option("b", cone_.b, "Another")->type_name("PLACE@TIME")->required();
-    add_flag(app, "--json", cone_.json, "Print one line of JSON");
-    actions_[&app] = [this](const Output& output) { return run_cone(cone_, output); };
-}
-
-void CommandLine::add_clock() {
-    CLI::App& app = add_verb(app_, "clock", "Show this machine's time, and its error bound",
-                             help::kClock, help::kClockExamples);
-    add_span(app, "--declared", clock_.declared, {time::Duration(1), kClockLimitMax})
-        ->description("An error bound that you guarantee for the clock");
-    add_span(app, "--limit", clock_.limit, {time::Duration(1), kClockLimitMax})
-        ->description("The largest uncertainty to accept (default 250ms)");
-    add_flag(app, "--json", clock_.json, "Print one line of JSON");
-    actions_[&app] = [this](const Output& output) { return run_clock(clock_, output); };
-}
-
-void CommandLine::add_log() {
-    CLI::App& log =
-        add_verb(app_, "log", "Inspect the log of a stopped node", help::kLog, help::kLogExamples);
-    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
-                         std::string_view examples, auto run) -> CLI::App& {
-        CLI::App& app = add_verb(log, name, one_line, text, examples);
-        app.add_option("directory", log_.directory, "The data directory of a node")
-            ->type_name("DIR")
-            ->required();
-        add_flag(app, "--json", log_.json, "Print lines of JSON");
-        actions_[&app] = [this, run](const Output& output) { return run(log_, output); };
-        return app;
-    };
-    add("verify", "Check the log, and show what is missing", help::kLogVerify,
-        help::kLogVerifyExamples, run_log_verify);
-    add_whole(add("dump", "Print every record, in order, without user data", help::kLogDump,
-                  help::kLogDumpExamples, run_log_dump),
-              "--group", log_.group, {})
-        ->description("Only the records of this group");
-}
-
-void CommandLine::add_store() {
-    CLI::App& store = add_verb(app_, "store", "Inspect the store of a stopped node", help::kStore,
-                               help::kStoreExamples);
-    const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
-                         auto run) {
-        CLI::App& app = add_verb(store, name, one_line, text,
-                                 "Try:\n  distkv store " + name + " /var/lib/distkv/store");
-        app.add_option("directory", store_.directory, "The directory of the store")
-            ->type_name("DIR")
-            ->required();
-        add_flag(app, "--json", store_.json, "Print one line of JSON");
-        actions_[&app] = [this, run](const Output& output) { return run(store_, output); };
-    };
-    add("verify", "Verify all checksums, and name damaged files", help::kStoreVerify,
-        run_store_verify);
-    add("stats", "Show files, levels and sizes", help::kStoreStats, run_store_stats);
-}
-
-void CommandLine::add_raft() {
-    CLI::App& raft =
-        add_verb(app_, "raft", "Experiment with one Raft group", help::kRaft, help::kRaftExamples);
-    CLI::App& app = add_verb(raft, "replay", "Run a script against a Raft group", help::kReplay,
-                             help::kReplayExamples);
-    app.add_option("file", replay_.file, "Lines of the language below; - reads them as you type")
-        ->type_name("FILE")
-        ->required();
-    add_flag(
-        app, "--trace", replay_.trace,
-        "Print what happened (messages, elections, entries) instead of the state of each core");
-    actions_[&app] = [this](const Output& output) { return run_raft_replay(replay_, output); };
-}
-
-void CommandLine::add_bench() {
-    CLI::App& bench =
-        add_verb(app_, "bench", "Measure servers under a load", help::kBench, help::kBenchExamples);
-    const auto add_load = [&](const std::string& name, std::string_view one_line, BenchLoad& load,
-                              std::string_view text, std::string_view examples) {
-        CLI::App& app = add_verb(bench, name, one_line, text, examples);
-        add_load_options(app, load);
-        actions_[&app] = [&load](const Output& output) { return run_bench_load(load, output); };
-    };
-    add_load("kv", "Put a load on servers that speak Redis' protocol", bench_kv_, help::kBenchKv,
-             help::kBenchKvExamples);
-    add_load("etcd", "Put the same load on etcd", bench_etcd_, help::kBenchEtcd,
-             help::kBenchEtcdExamples);
-}
-
-void CommandLine::add_check() {
-    CLI::App& check = add_verb(app_, "check", "Check the consistency of a running service",
-                               help::kCheck, help::kCheckKvExamples);
-    CLI::App& app =
-        add_verb(check, "kv", "Check registers, counters, multi-key writes and expiry over RESP",
-                 help::kCheckKv, help::kCheckKvExamples);
-    actions_[&app] = [this](const Output& output) { return run_check_kv(check_, output); };
-    add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, check_.endpoints,
-               parse_endpoints)
-        ->description("The nodes (default " + check_.endpoints.front() + ")");
-    add_whole(app, "--clients", check_.clients, {1, kCheckClientsMax})
-        ->description("Clients, each at one node until that does not answer (default 20)");
-    add_span(app, "--for", check_.length, {std::chrono::seconds(1), kSimulatedMax})
-        ->description("How long they work (default 20s)");
-    add_span(app, "--skew", check_.skew, {time::Duration{}, kSimulatedMax})
-        ->description(
-            "How far the nodes' clocks may differ; keys may expire that much early or late "
-            "(default 800ms)");
-    add_flag(app, "--json", check_.json, "Print one line of JSON");
-}
 
 const CLI::App& CommandLine::deepest() const {
     const CLI::App* app = &app_;
@@ -353,8 +320,7 @@ Exit CommandLine::run(std::vector<std::string> words, const Output& output) {
     try {
         app_.parse(std::move(words));
     } catch (const CLI::CallForHelp&) {
-        output.out << app_.help();
-        return Exit::kFine;
+        return program_.print_help(output);
     } catch (const CLI::CallForVersion& version) {
         output.out << version.what() << '\n';
         return Exit::kFine;
@@ -365,14 +331,18 @@ Exit CommandLine::run(std::vector<std::string> words, const Output& output) {
     } catch (const CLI::Error& error) {
         return complain(output, Exit::kBadUsage, in_our_words(error.what()));
     }
-    return dispatch(output);
+    const base::Result<Exit> exit = dispatch(output);
+    return exit ? *exit : complain(output, Exit::kBadUsage, exit.error().detail);
 }
 
-Exit CommandLine::dispatch(const Output& output) {
-    const CLI::App& verb = deepest();
-    const auto action = actions_.find(&verb);
+base::Result<Exit> CommandLine::dispatch(const Output& output) {
+    const CLI::App* const verb = &deepest();
+    if (actions_.checks.contains(verb)) {
+        TRY(actions_.checks.at(verb)());
+    }
     // Without a verb, or with one that only has subverbs, print the help.
-    return action == actions_.end() ? print_help(app_, output) : action->second(output);
+    return actions_.actions.contains(verb) ? actions_.actions.at(verb)(output)
+                                           : program_.print_help(output);
 }
 
 // Fails if the answer could not be written whole: half an answer must not look like success.

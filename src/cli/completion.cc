@@ -39,12 +39,6 @@ complete -c distkv -f -a '(__distkv_complete)'
 )sh"},
 };
 
-const CLI::App* subverb(const CLI::App& verb, const std::string& name) {
-    const auto found =
-        verb.get_subcommands([&name](const CLI::App* each) { return each->get_name() == name; });
-    return found.empty() ? nullptr : found.front();
-}
-
 bool takes_value(const CLI::App& verb, const std::string& word) {
     const CLI::Option* const option =
         word.starts_with('-') ? verb.get_option_no_throw(word) : nullptr;
@@ -53,24 +47,25 @@ bool takes_value(const CLI::App& verb, const std::string& word) {
 
 }  // namespace
 
-void add_completions_verb(CLI::App& program, Actions& actions) {
-    CLI::App& completions =
-        add_verb(program, "completions", "Print the script that completes verbs in a shell",
-                 "The Debian package installs these scripts. Otherwise load one when the shell "
-                 "starts.",
-                 R"(Try:
+void add_completions_verb(Verb program) {
+    Verb completions =
+        program.add("completions", "Print the script that completes verbs in a shell",
+                    "The Debian package installs these scripts. Otherwise load one when the shell "
+                    "starts.",
+                    R"(Try:
   source <(distkv completions bash)
   source <(distkv completions zsh)          after compinit
   distkv completions fish | source)");
     for (const ShellScript& script : kShellScripts) {
-        const CLI::App& verb = add_verb(
-            completions, std::string(script.shell), fmt::format("For {}", script.shell),
-            "Prints the script. It asks the installed program for verbs and options at each Tab.",
-            fmt::format("Try:\n  distkv completions {}", script.shell));
-        actions[&verb] = [&script](const Output& output) {
-            output.out << script.text;
-            return Exit::kFine;
-        };
+        completions
+            .add(std::string(script.shell), fmt::format("For {}", script.shell),
+                 "Prints the script. It asks the installed program for verbs and options at each "
+                 "Tab.",
+                 fmt::format("Try:\n  distkv completions {}", script.shell))
+            .runs([&script](const Output& output) {
+                output.out << script.text;
+                return Exit::kFine;
+            });
     }
 }
 
@@ -85,7 +80,7 @@ std::string complete(const CLI::App& program, std::span<const std::string> words
     const CLI::App* verb = &program;
     bool is_value = false;
     for (const std::string& word : words.first(words.size() - 1)) {
-        if (const CLI::App* const next = is_value ? nullptr : subverb(*verb, word)) {
+        if (const CLI::App* const next = is_value ? nullptr : find_verb(*verb, word)) {
             verb = next;
         }
         is_value = !is_value && takes_value(*verb, word);

@@ -10,7 +10,7 @@
 namespace distkv::cli {
 
 // Adds `distkv completions SHELL`, which prints the script for that shell.
-void add_completions_verb(CLI::App& program, Actions& actions);
+void add_completions_verb(Verb program);
 
 // `words` follow the program's name, and the last one is still being typed. Returns a line for each
 // verb or option that it may become: the name, a tab and what it does. Returns nothing where a

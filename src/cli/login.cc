@@ -9,8 +9,6 @@
 #include <fstream>
 #include <ostream>
 
-#include <CLI/CLI.hpp>
-
 #include "admin/http_call.h"
 #include "base/format.h"
 #include "cli/text/table.h"
@@ -138,10 +136,10 @@ Result<ServerUrl> parse_server_url(std::string_view text) {
     return url;
 }
 
-void add_login_options(CLI::App& app, LoginOptions& into) {
-    const auto add = [&app](const char* name, const char* type, std::string& value,
-                            const char* help) {
-        app.add_option(name, value, help)->type_name(type)->group("Login");
+void add_login_options(Verb verb, LoginOptions& into) {
+    const auto add = [&verb](const char* name, const char* type, std::string& value,
+                             const char* help) {
+        verb.option({name, type}, value, help).under("Login");
     };
     add("--user", "NAME", into.user, "The user (DISTKV_USER; default `default`)");
     add("--password-file", "FILE", into.password_file,

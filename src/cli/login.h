@@ -38,7 +38,7 @@ struct LoginOptions {
     std::string password_file;
     std::optional<os::TlsOptions> other_tls = {};  // For a server that is no node of DistKV.
 };
-void add_login_options(CLI::App& app, LoginOptions& into);
+void add_login_options(Verb verb, LoginOptions& into);
 
 struct Login {
     std::optional<os::TlsOptions> tls = {};  // For os::NodeOptions::client_tls.

@@ -1,11 +1,15 @@
-// Options of the kinds that most verbs have. For .cc files that include the parser of the command
-// line: it is slow to compile, so headers only name it.
+// Declares the verbs of the command line, and their options. The parser is slow to compile, so this
+// header only names it.
 #pragma once
 
+#include <any>
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "cli/arguments.h"
@@ -18,42 +22,92 @@ class Option;
 
 namespace distkv::cli {
 
-// Maps each verb to what is done when it is the last one on the line.
-using Actions = std::map<const CLI::App*, std::function<Exit(const Output&)>>;
+// What is done when a verb is the last one on the line: first its check, then its action. An error
+// of either is a mistake in the command line, or in a file that it names.
+using Check = std::function<base::Result<void>()>;
+using Action = std::function<base::Result<Exit>(const Output&)>;
 
-// The texts are shown below the options in the verb's help.
-CLI::App& add_verb(CLI::App& parent, const std::string& name, std::string_view one_line,
-                   std::string_view text, std::string_view examples);
+struct Actions {
+    std::map<const CLI::App*, Check> checks;
+    std::map<const CLI::App*, Action> actions;
+    std::deque<std::any> options;  // The parser fills them, and the actions read them.
+};
 
-// `take` stores the option's value, or says what is expected.
 struct OptionName {
-    std::string name;
+    std::string name;  // Without "--" it is a positional argument.
     std::string type;  // The value's name in the help: "N".
 };
-CLI::Option* add_option(CLI::App& app, const OptionName& name,
-                        std::function<base::Result<void>(const std::string&)> take);
 
-template <class T, class Parse>
-CLI::Option* add_parsed(CLI::App& app, const OptionName& name, T& into, Parse parse) {
-    return add_option(app, name, [&into, parse](const std::string& text) -> base::Result<void> {
-        into = TRY(parse(text));
-        return {};
-    });
-}
+// Refers to a verb, or to the program, which is the verb above all others.
+class Verb {
+public:
+    Verb(CLI::App& app, Actions& actions) : app_(app), actions_(actions) {}
 
-template <class T>
-CLI::Option* add_whole(CLI::App& app, const std::string& name, T& into, WholeRange range) {
-    return add_parsed(app, {.name = name, .type = "N"}, into,
-                      [range](const std::string& text) { return parse_whole(text, range); });
-}
+    // Adds a verb below this one. The texts are shown below the options in its help.
+    Verb add(const std::string& name, std::string_view one_line, std::string_view text,
+             std::string_view examples);
 
-template <class T>
-CLI::Option* add_span(CLI::App& app, const std::string& name, T& into, SpanRange range) {
-    return add_parsed(app, {.name = name, .type = "TIME"}, into,
-                      [range](const std::string& text) { return parse_span(text, range); });
-}
+    // Replaces these texts. Each line of `examples` follows "distkv FAMILY VERB".
+    Verb& help(std::string_view text, std::initializer_list<std::string_view> examples);
 
-// `--json=3` is a mistake.
-void add_flag(CLI::App& app, const std::string& name, bool& into, const std::string& what);
+    // For the program, this prints the help of the last verb on the line.
+    [[nodiscard]] Exit print_help(const Output& output) const;
+
+    // Returns a place for options, which lasts as long as the command line.
+    template <class Options>
+    Options& keep(Options defaults = {}) {
+        return actions_.options.emplace_back().emplace<Options>(std::move(defaults));
+    }
+
+    Verb& check(Check check);
+    Verb& runs(Action action);
+    Verb& runs(auto run, const auto& options) {
+        return runs([run, &options](const Output& output) { return run(options, output); });
+    }
+
+    Verb& option(const OptionName& name, std::string& into, const std::string& help);
+    Verb& option(const OptionName& name, std::optional<std::string>& into, const std::string& help);
+    Verb& option(const OptionName& name, std::vector<std::string>& into, const std::string& help);
+    template <class T>
+        requires std::is_assignable_v<T&, std::uint64_t>
+    Verb& option(const OptionName& name, T& into, const std::string& help, WholeRange range = {}) {
+        return parsed(name, into, help, [range](auto& text) { return parse_whole(text, range); });
+    }
+    template <class T>
+        requires std::is_assignable_v<T&, time::Duration>
+    Verb& option(const OptionName& name, T& into, const std::string& help, SpanRange range) {
+        return parsed(name, into, help, [range](auto& text) { return parse_span(text, range); });
+    }
+    Verb& parsed(const OptionName& name, auto& into, const std::string& help, auto parse) {
+        return taken(name, help, [&into, parse](const std::string& text) -> base::Result<void> {
+            into = TRY(parse(text));
+            return {};
+        });
+    }
+    // `take` stores the option's value, or says what is expected.
+    Verb& taken(const OptionName& name, const std::string& help,
+                std::function<base::Result<void>(const std::string&)> take);
+
+    // `--json=3` is a mistake.
+    Verb& flag(const std::string& name, bool& into, const std::string& help);
+    // Verbs read this flag from Output::json.
+    Verb& json(const std::string& help = "Print one line of JSON");
+
+    // These concern the last option.
+    Verb& required();
+    Verb& one_at_a_time();  // Each value of a list follows the option's name.
+    Verb& under(const std::string& heading);
+
+    // Removes --at and the login.
+    Verb& calls_no_node();
+
+private:
+    CLI::App& app_;
+    Actions& actions_;
+    CLI::Option* last_ = nullptr;
+};
+
+// Returns null if `parent` has no such verb.
+const CLI::App* find_verb(const CLI::App& parent, const std::string& name);
 
 }  // namespace distkv::cli

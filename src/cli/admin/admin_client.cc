@@ -77,20 +77,17 @@ std::string AdminClient::url() const {
     return at_ == address_of(at_) ? at_ : "https://" + address_of(at_);
 }
 
-Exit converse(const std::string& at, const LoginOptions& options, const Output& output,
-              const Conversation& talk) {
-    const Result<ServerUrl> url = http_url(at);
-    Result<Login> login = url ? settle_login(*url, options, output) : std::unexpected(url.error());
-    const auto node = login ? node_for(*login, options) : std::unexpected(login.error());
-    if (!node) {
-        return complain(output, Exit::kBadUsage, node.error().detail);
-    }
+Result<Exit> converse(const std::string& at, const LoginOptions& options, const Output& output,
+                      const Conversation& talk) {
+    const ServerUrl url = TRY(http_url(at));
+    Login login = TRY(settle_login(url, options, output));
+    const auto node = TRY(node_for(login, options));
     Result<void> outcome;
-    (*node)->start([&](world::World& world) -> Task<void> {
-        const AdminClient client(world, url->address, *login, output);
+    node->start([&](world::World& world) -> Task<void> {
+        const AdminClient client(world, url.address, login, output);
         outcome = co_await talk(client, output);
     });
-    (*node)->join();
+    node->join();
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
 }
 

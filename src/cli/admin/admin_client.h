@@ -47,7 +47,7 @@ using Conversation =
     std::function<world::Task<base::Result<void>>(const AdminClient&, const Output&)>;
 
 // Runs `talk` until it ends. `at` is the value of --at, or empty.
-Exit converse(const std::string& at, const LoginOptions& options, const Output& output,
-              const Conversation& talk);
+base::Result<Exit> converse(const std::string& at, const LoginOptions& options,
+                            const Output& output, const Conversation& talk);
 
 }  // namespace distkv::cli

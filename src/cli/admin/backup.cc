@@ -289,7 +289,7 @@ Verb with_place(Verb verb, BackupOptions& options, const char* name = "place",
         .option({"--keyspace", "NAME"}, options.keyspace, of_keyspace)
         .option({"--key-file", "FILE"}, options.key_file,
                 "The key that encrypts it, from `openssl rand -hex 32`")
-        .check([&options](const std::string&) { return check_backup_options(options); });
+        .check([&options] { return check_backup_options(options); });
 }
 
 }  // namespace

@@ -150,10 +150,6 @@ void print_audit(const admin::AuditList& list, const Output& output) {
     table.print(output);
 }
 
-Task<Result<void>> cluster_audit(const AdminClient& client, const Output& output) {
-    co_return show(CO_TRY(co_await client.ask(admin::kListAudit)), print_audit, output);
-}
-
 const NodeInfo* find_node(const ClusterInfo& status, base::NodeId node) {
     const auto found = std::ranges::find(status.nodes, node, &NodeInfo::node);
     return found == status.nodes.end() ? nullptr : &*found;
@@ -212,10 +208,6 @@ Task<Result<void>> wait_until_none(const AdminClient& client, const Output& outp
 
 Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
-}
-
-Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
-    co_return show(CO_TRY(co_await client.ask(admin::kClusterStatus)), print_status, output);
 }
 
 // Only the settings go to the standard output, so that it can be the file.
@@ -411,10 +403,14 @@ void add_cluster_verbs(AdminVerbs& verbs) {
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
   distkv cluster recover                    the majority is lost: what can be saved?
   distkv cluster remove 2 --dead            node 2 is lost for good)");
-    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status)
+    verbs
+        .add("status", "Show health, nodes, keyspaces and changes in progress",
+             showing(admin::kClusterStatus, print_status))
         .help("The first line is a verdict: healthy, or what is wrong and what to do.",
               {"", "--at https://db.example.com:8009 --ca ca.pem"});
-    verbs.add("audit", "Show the latest logins, refusals and acts at one node", cluster_audit)
+    verbs
+        .add("audit", "Show the latest logins, refusals and acts at one node",
+             showing(admin::kListAudit, print_audit))
         .help("Each node has an audit log of its own: who, from where, and what.",
               {"--at 10.0.0.2:8009"});
     verbs.add("add", "Print the settings of a new node, with a token to join", options, cluster_add)

@@ -57,11 +57,7 @@ void print_conflicts(const ConflictList& list, const Output& output) {
         table.row({shown(one.id), conflict_text(one.key), conflict_text(one.element),
                    shown(one.rule), conflict_text(one.loser), conflict_text(one.winner)});
     }
-    if (table.empty()) {
-        output.out << "No value has lost a conflict.\n";
-    } else {
-        table.print(output);
-    }
+    table.print_or("No value has lost a conflict.\n", output);
     print_conflict_gaps(list.gaps, output);
 }
 
@@ -97,12 +93,6 @@ void print_conflict(const ConflictInfo& one, const Output& output) {
                                   conflict_text(side.value), shown(side.type), side.bytes,
                                   shown(side.region), shown(side.vector));
     }
-}
-
-Task<Result<void>> show_conflict_report(const AdminClient& client, const ConflictOptions& options,
-                                        const Output& output) {
-    co_return show(CO_TRY(co_await client.ask(admin::kReportConflicts, options.asked)),
-                   print_conflict_report, output);
 }
 
 Task<Result<void>> compare_vectors(const AdminClient& /*client*/, const ConflictOptions& options,
@@ -177,8 +167,8 @@ void add_conflicts_verbs(AdminVerbs& verbs) {
             .required()
             .option({"--keyspace", "NAME"}, asked.keyspace, which);
     };
-    of_many(verbs.add("report", "Tell what diverged, how it was merged, and what lost", options,
-                      show_conflict_report))
+    of_many(verbs.add("report", "Tell what diverged, how it was merged, and what lost",
+                      showing(admin::kReportConflicts, print_conflict_report, &asked)))
         .help("Run it after regions were cut off from each other.", {"--since -1h"});
     of_many(verbs.add("list", "List the losers and their winners", options, show_conflicts))
         .option({"--limit", "N"}, options.limit, "At most this many (default 10,000)")

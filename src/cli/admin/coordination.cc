@@ -354,7 +354,7 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
                     "Only while that token holds that lock");
     }
     added.option({"--keyspace", "NAME"}, options.keyspace, "The keyspace (default: default)")
-        .check([verb, &options](const std::string&) -> Result<void> {
+        .check([verb, &options]() -> Result<void> {
             static_cast<void>(TRY(call_question(call_for(verb, options), options)));
             return {};
         })

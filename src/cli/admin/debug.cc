@@ -204,7 +204,7 @@ void add_debug_verbs(AdminVerbs& verbs) {
             "answers. It has no keys, values or secrets.",
             {"", "--out slow-failover.tar"})
         .option({"--out", "FILE"}, options.file, "A new file (default distkv-debug.tar)")
-        .check([&options](const std::string& /*at*/) {
+        .check([&options] {
             std::error_code ignored;
             return std::filesystem::exists(options.file, ignored)
                        ? base::fail(base::Errc::kInvalid,

@@ -280,7 +280,7 @@ void add_explain_verbs(AdminVerbs& verbs) {
                 "The bound of the level bounded (default 1s)")
         .option({"--write-level", "LEVEL"}, explain.write_level, "quorum or strong, for a write")
         .flag("--all-levels", explain.all_levels, "Compare a read at all levels")
-        .check([&explain](const std::string& /*at*/) { return check_explain(explain); });
+        .check([&explain] { return check_explain(explain); });
 
     auto& requests = verbs.no_family<RequestsOptions>(
         "Each node keeps its latest slow, sampled and explained requests in memory, without their "

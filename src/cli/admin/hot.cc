@@ -58,12 +58,6 @@ void print_hot(const HotList& list, const Output& output) {
     }
 }
 
-world::Task<base::Result<void>> show_hot(const AdminClient& client, const admin::ListHot& request,
-                                         const Output& output) {
-    const HotList list = CO_TRY(co_await client.ask(admin::kListHot, request));
-    co_return show(list, print_hot, output);
-}
-
 }  // namespace
 
 void add_hot_verb(AdminVerbs& verbs) {
@@ -73,7 +67,9 @@ void add_hot_verb(AdminVerbs& verbs) {
         R"(Try:
   distkv hot
   distkv hot --keyspace shop --limit 3)");
-    verbs.add("hot", "Show the busiest partitions and keys", options, show_hot)
+    verbs
+        .add("hot", "Show the busiest partitions and keys",
+             showing(admin::kListHot, print_hot, &options))
         .option({"--keyspace", "NAME"}, options.keyspace, "Only those of this keyspace")
         .option({"--limit", "N"}, options.limit, "At most this many of each (default 10)");
 }

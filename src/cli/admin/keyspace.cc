@@ -127,11 +127,6 @@ void print_keyspace(const admin::KeyspaceDetails& details, const Output& output)
     }
 }
 
-Task<Result<void>> keyspace_list(const AdminClient& client, const Output& output) {
-    const admin::KeyspaceList list = CO_TRY(co_await client.ask(admin::kListKeyspaces));
-    co_return show(list, print_keyspaces, output);
-}
-
 Task<Result<void>> keyspace_describe(const AdminClient& client, const KeyspaceOptions& options,
                                      const Output& output) {
     const admin::KeyspaceDetails details =
@@ -305,13 +300,15 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
     const auto named = [&options](Verb verb, bool is_new = false) {
         return verb.option({"name", "NAME"}, options.name, "The keyspace")
             .required()
-            .check([&options, is_new](const std::string&) -> Result<void> {
+            .check([&options, is_new]() -> Result<void> {
                 TRY(settings_in(options, is_new));
                 return {};
             });
     };
     const OptionName settings{"settings", "SETTING=VALUE"};
-    verbs.add("list", "List keyspaces, with their settings and protection", keyspace_list)
+    verbs
+        .add("list", "List keyspaces, with their settings and protection",
+             showing(admin::kListKeyspaces, print_keyspaces))
         .help("RPO is what the keyspace would lose if its home region died now.", {""});
     named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe))
         .help("Also shows its protection, and how many replicas a read and a write need.",

@@ -256,7 +256,7 @@ void add_migrate_verbs(AdminVerbs& verbs) {
         .flag("--follow", in.follows, "Follow the source's writes until `distkv import finish`")
         .option({"--source-password-file", "FILE"}, in.password_file, "Has the source's password")
         .option({"--source-ca", "FILE"}, in.ca, "The source's authority (default: the system's)")
-        .check([&in, &verbs](const std::string&) { return check_import(in, verbs.login()); });
+        .check([&in, &verbs] { return check_import(in, verbs.login()); });
 
     auto& out = verbs.no_family<ExportOptions>(
         "It writes commands that give an empty database of Redis 7 or Valkey all keys. With "

@@ -57,9 +57,7 @@ void print_orphans(const admin::OrphanList& list, const Output& output) {
                    Cell(shown(one.state), one.state == "open" ? Tone::kWarn : Tone::kPlain),
                    one.part ? shown(one.transaction) + " " + shown(one.part) : "-"});
     }
-    if (!table.empty()) {
-        table.print(output);
-    }
+    table.print_or("", output);
     output.out << fmt::format("{} open, {} resolved, {} shown.\n", list.open, list.resolved,
                               list.orphans.size());
 }
@@ -146,7 +144,7 @@ void add_orphans_verbs(AdminVerbs& verbs) {
         .option(
             {"--rule", "RULE"}, resolve.rule,
             "newest, first-write, sum, minimum, union, saga or discard (default: the keyspace's)")
-        .check([&resolve](const std::string&) {
+        .check([&resolve] {
             return resolve.id.has_value() != resolve.keyspace.has_value()
                        ? Result<void>()
                        : base::fail(Errc::kInvalid,

@@ -61,10 +61,7 @@ void print_links(const admin::RegionList& list, const Output& output) {
                    text(trip.p99_ms, "ms"), text(trip.floor_ms, "ms"),
                    text(trip.route_factor, "")});
     }
-    if (!table.empty()) {
-        output.out << "\n";
-        table.print(output);
-    }
+    table.print_after_blank_line(output);
 }
 
 void print_lag(const admin::LagList& lag, const Output& output) {
@@ -86,10 +83,7 @@ void print_lag(const admin::LagList& lag, const Output& output) {
                        region.behind ? shown(region.behind) : "?"});
         }
     }
-    if (!table.empty()) {
-        output.out << "\n";
-        table.print(output);
-    }
+    table.print_after_blank_line(output);
 }
 
 void print_active_notes(const admin::LagList& lag, const Output& output) {
@@ -269,7 +263,7 @@ void add_region_verbs(AdminVerbs& verbs) {
           options.add.name)
         .option({"--place", "PLACE"}, options.add.place,
                 "Latitude and longitude, like 50.11,8.68; not needed for known places")
-        .check(check_is_no_place)
+        .check([&verbs] { return check_is_no_place(verbs.at()); })
         .help(
             "A node's region is added when it joins. Use this for a region whose name is no known "
             "place, so that distances to it are known.",

@@ -38,12 +38,8 @@ void print_ledgers(const admin::Residency& all, const Output& output) {
                  grouped(line.refused)});
         }
     }
-    for (const Table* const table : {&nodes, &ledger}) {
-        if (!table->empty()) {
-            output.out << "\n";
-            table->print(output);
-        }
-    }
+    nodes.print_after_blank_line(output);
+    ledger.print_after_blank_line(output);
 }
 
 void print_residency(const admin::Residency& all, const Output& output) {
@@ -63,18 +59,8 @@ void print_residency(const admin::Residency& all, const Output& output) {
         pins.row({pin.allow.empty() ? "any" : shown(pin.allow), shown(pin.since),
                   shown(pin.holds_since)});
     }
-    if (!pins.empty()) {
-        output.out << "\n";
-        pins.print(output);
-    }
+    pins.print_after_blank_line(output);
     print_ledgers(all, output);
-}
-
-world::Task<base::Result<void>> show_residency(const AdminClient& client,
-                                               const admin::KeyspaceRequest& request,
-                                               const Output& output) {
-    const admin::Residency all = CO_TRY(co_await client.ask(admin::kGetResidency, request));
-    co_return show(all, print_residency, output);
 }
 
 }  // namespace
@@ -86,8 +72,8 @@ void add_residency_verb(AdminVerbs& verbs) {
         R"(Try:
   distkv residency patients)");
     verbs
-        .add("residency", "Show where a pinned keyspace is, and has been sent", options,
-             show_residency)
+        .add("residency", "Show where a pinned keyspace is, and has been sent",
+             showing(admin::kGetResidency, print_residency, &options))
         .option({"name", "KEYSPACE"}, options.name, "The keyspace")
         .required();
 }

@@ -104,12 +104,6 @@ void print_transaction(const TransactionList& list, const Output& output) {
     print_what_is_missing(list, output);
 }
 
-Task<Result<void>> txn_list(const AdminClient& client, const admin::ListTransactions& request,
-                            const Output& output) {
-    const TransactionList list = CO_TRY(co_await client.ask(admin::kListTransactions, request));
-    co_return show(list, print_transactions, output);
-}
-
 Task<Result<void>> txn_show(const AdminClient& client, const admin::ListTransactions& request,
                             const Output& output) {
     const TransactionList list = CO_TRY(co_await client.ask(admin::kListTransactions, request));
@@ -132,7 +126,9 @@ void add_txn_verbs(AdminVerbs& verbs) {
         R"(Try:
   distkv txn list
   distkv txn show 1-1-7365182054400000000)");
-    verbs.add("list", "List the transactions under way", options, txn_list)
+    verbs
+        .add("list", "List the transactions under way",
+             showing(admin::kListTransactions, print_transactions, &options))
         .option({"--keyspace", "NAME"}, options.keyspace, "Only those of this keyspace")
         .option({"--limit", "N"}, options.limit, "At most this many (default 100)")
         .help("Those with most waiters come first, then the oldest.",

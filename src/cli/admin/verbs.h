@@ -2,8 +2,6 @@
 // help and options, and prints the answers. Every such verb takes --at, --json and a login.
 #pragma once
 
-#include <any>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,38 +14,9 @@
 
 namespace distkv::cli {
 
-// Adds options to a verb. A name without "--" is a positional argument.
-class Verb {
-public:
-    using Check = std::function<base::Result<void>(const std::string& at)>;
-    Verb(CLI::App& app, Check& check) : app_(app), check_(check) {}
-
-    Verb& option(const OptionName& name, std::string& into, const char* help);
-    Verb& option(const OptionName& name, std::optional<std::string>& into, const char* help);
-    Verb& option(const OptionName& name, std::vector<std::string>& into, const char* help);
-    Verb& option(const OptionName& name, std::uint64_t& into, const char* help,
-                 WholeRange range = {});
-    Verb& required();  // The last option.
-    Verb& flag(const char* name, bool& into, const char* help);
-
-    // Removes --at and the login.
-    Verb& calls_no_node();
-
-    // What --help says below the options. Each line of `examples` follows "distkv FAMILY VERB".
-    Verb& help(std::string_view text, std::initializer_list<std::string_view> examples);
-
-    // Runs before the node is asked. Its error is a mistake in the command line.
-    Verb& check(Check check);
-
-private:
-    CLI::App& app_;
-    Check& check_;
-    CLI::Option* last_ = nullptr;
-};
-
 class AdminVerbs {
 public:
-    AdminVerbs(CLI::App& program, Actions& actions) : program_(program), actions_(actions) {}
+    explicit AdminVerbs(Verb program) : program_(program) {}
 
     // The verbs that are added next belong to this family. Returns the place for their options.
     template <class Options>
@@ -58,7 +27,7 @@ public:
     }
     template <class Options>
     Options& more_options() {
-        return options_.emplace_back().emplace<Options>();
+        return program_.keep<Options>();
     }
 
     // The same for a verb that follows `distkv` directly.
@@ -78,22 +47,19 @@ public:
     }
     Verb add(const char* name, const char* one_line, Conversation talk);
 
+    [[nodiscard]] const std::string& at() const { return at_; }
     LoginOptions& login() { return login_; }  // A Check may change it.
 
 private:
     void begin_family(const char* name, const char* one_line, std::string_view text,
                       std::string examples);
 
-    CLI::App& program_;
-    Actions& actions_;
-    CLI::App* family_ = nullptr;
+    Verb program_;
+    std::optional<Verb> family_;
     std::string_view text_;
     std::string examples_;
-    std::deque<std::any> options_;
-    std::deque<Verb::Check> checks_;
     std::string at_;
     LoginOptions login_;
-    bool json_ = false;  // Verbs read Output::json.
 };
 
 void add_cluster_verbs(AdminVerbs& verbs);
@@ -140,6 +106,17 @@ base::Result<void> show(const Answer& answer, void (*print)(const Answer&, const
     }
     print(answer, output);
     return {};
+}
+
+// The whole of a verb that asks one question, and shows the answer.
+template <class Request, class Answer>
+Conversation showing(admin::Operation<Request, Answer> operation,
+                     void (*print)(const Answer&, const Output&),
+                     const Request* request = nullptr) {
+    return [=](const AdminClient& client, const Output& output) -> world::Task<base::Result<void>> {
+        const Request asked = request == nullptr ? Request() : *request;
+        co_return show(CO_TRY(co_await client.ask(operation, asked)), print, output);
+    };
 }
 
 // Any field as text that is safe for a terminal: "7", "us-east, eu-west", and "" for null.

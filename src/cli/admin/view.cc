@@ -55,11 +55,7 @@ void print_views(const admin::ViewList& list, const Output& output) {
                 fmt::format("\nThe rebuild of {}: {}\n", shown(view.name), shown(rebuild->trouble));
         }
     }
-    if (table.empty()) {
-        output.out << "There are none.\n";
-        return;
-    }
-    table.print(output);
+    table.print_or("There are none.\n", output);
     output.out << troubles;
 }
 

@@ -8,6 +8,7 @@
 #include "base/suggestion.h"
 #include "cli/admin/outlook.h"
 #include "cli/arguments.h"
+#include "cli/text/table.h"
 #include "time/saturate.h"
 
 namespace distkv::cli::advise {
@@ -93,12 +94,8 @@ Plan with_home(Plan plan, const std::string& home, const Choice& choice, const W
     std::ranges::sort(keyspace.regions, {}, [&](const std::string& region) {
         return std::tuple(region != home, *round_trip_ms(plan.planet, home, region), region);
     });
-    std::string regions;
-    for (const std::string& region : keyspace.regions) {
-        regions += (regions.empty() ? "" : ",") + region;
-    }
-    plan.command = fmt::format("distkv keyspace create {} regions={} mode={}", wishes.name, regions,
-                               choice.mode);
+    plan.command = fmt::format("distkv keyspace create {} regions={} mode={}", wishes.name,
+                               joined(keyspace.regions, ","), choice.mode);
     const auto set = [&](std::string_view name, const std::string& value, bool is_needed) {
         keyspace.policy.values[name] = wire::Json(value);
         plan.command += is_needed ? fmt::format(" {}={}", name, value) : "";

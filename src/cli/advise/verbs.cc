@@ -379,7 +379,7 @@ Verb add_topic(AdminVerbs& verbs, AdviseOptions& options, Topic topic, const cha
             return give_advice(client, options, topic, output);
         });
     verb.option({"data", "DATA"}, options.name, "A kind of data, or a name for your own")
-        .check([&options](const std::string& at) { return check_advise(options, at); });
+        .check([&options, &verbs] { return check_advise(options, verbs.at()); });
     for (const Property& each : properties()) {
         verb.option({each.option, "WORD"}, options.stated[each.option], each.question);
     }
@@ -398,7 +398,7 @@ Verb add_topic(AdminVerbs& verbs, AdviseOptions& options, Topic topic, const cha
         if (each.topic == topic || each.topic == Topic::kClassify ||
             (each.topic == Topic::kStorage && topic == Topic::kCost)) {
             verb.option({each.name, "X"}, text,
-                        fmt::format("{} (default {})", each.help, Inputs().*each.member).c_str());
+                        fmt::format("{} (default {})", each.help, Inputs().*each.member));
         }
     }
     return verb;
@@ -425,7 +425,7 @@ void add_verbs(AdminVerbs& verbs) {
              "scores --freshness any --conflicts merge --loss seconds --cut-off serve"});
     add_topic(verbs, options, Topic::kPacelc, "pacelc", "Show latency and availability")
         .flag("--probe", options.probes,
-              fmt::format("Time some reads and writes of the key {}", kProbeKey).c_str())
+              fmt::format("Time some reads and writes of the key {}", kProbeKey))
         .help(
             "PACELC: in a Partition, a request stays Available or Consistent; Else it has low "
             "Latency or is Consistent. Regions are taken to fail independently.\n\n" +

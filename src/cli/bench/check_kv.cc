@@ -107,7 +107,7 @@ Exit run_check_kv(const CheckKv& options, const Output& output) {
                         "no node answered at " + options.endpoints.front() + "; check --endpoints");
     }
     const auto verdict = session.users->history().check(options.skew.count());
-    if (options.json) {
+    if (output.json) {
         print_verdict_json(session, verdict, output.out);
     } else {
         print_text(session, verdict, output);

@@ -15,7 +15,6 @@ struct CheckKv {
     std::uint64_t clients = 20;
     time::Duration length = std::chrono::seconds(20);
     time::Duration skew = std::chrono::milliseconds(800);
-    bool json = false;
 };
 
 inline constexpr std::uint64_t kCheckClientsMax = 1000;

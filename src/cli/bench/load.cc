@@ -133,23 +133,17 @@ Task<Result<LoadReport>> measure(World& world, const BenchLoad& options, Login& 
 
 }  // namespace
 
-Exit run_bench_load(const BenchLoad& options, const Output& output) {
-    if (const Result<void> valid = validate_load(options); !valid) {
-        return complain(output, Exit::kBadUsage, valid.error().detail);
-    }
-    Result<Login> login = options.server == BenchLoad::Server::kEtcd
-                              ? Login{}
-                              : settle_login(options.url, options.login, output);
+Result<Exit> run_bench_load(const BenchLoad& options, const Output& output) {
+    TRY(validate_load(options));
+    const bool is_etcd = options.server == BenchLoad::Server::kEtcd;
+    Login login = is_etcd ? Login{} : TRY(settle_login(options.url, options.login, output));
     // A user at a terminal may end it early, and still sees the results so far.
-    auto node = login ? calling_node(*login, output.err_terminal) : std::unexpected(login.error());
-    if (!node) {
-        return complain(output, Exit::kBadUsage, node.error().detail);
-    }
+    const auto node = TRY(calling_node(login, output.err_terminal));
     Result<LoadReport> report = fail(Errc::kRetry, "stopped before it began");
-    (*node)->start([&](World& world) -> Task<void> {
-        report = co_await measure(world, options, *login, output);
+    node->start([&](World& world) -> Task<void> {
+        report = co_await measure(world, options, login, output);
     });
-    (*node)->join();
+    node->join();
     if (!report) {
         return complain(output, Exit::kRefused, report.error().detail);
     }

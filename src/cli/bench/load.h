@@ -36,13 +36,12 @@ struct BenchLoad {
     bool cluster = false;
     bool any_replica = false;
     bool strict = false;
-    bool json = false;
 };
 
 // The defaults of each verb, and its options.
 BenchLoad default_load(BenchLoad::Server server);
-void add_load_options(CLI::App& app, BenchLoad& into);
+void add_load_options(Verb verb, BenchLoad& into);
 
-Exit run_bench_load(const BenchLoad& options, const Output& output);
+base::Result<Exit> run_bench_load(const BenchLoad& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include <CLI/CLI.hpp>
-
 #include "base/format.h"
 #include "cli/bench/load.h"
 #include "cli/options.h"
@@ -55,28 +53,27 @@ Result<void> take_servers(const std::string& text, BenchLoad& into) {
     return {};
 }
 
-void add_workload(CLI::App& app, BenchLoad& into) {
-    add_option(app, {.name = "--workload", .type = "NAME"},
+void add_workload(Verb verb, BenchLoad& into) {
+    verb.taken({"--workload", "NAME"},
+               "a, b, c, d, f, get, set, or shares like read=80,update=20 (default " +
+                   into.workload + ")",
                [&into](const std::string& text) -> Result<void> {
                    into.recipe = TRY(load::parse_recipe(text));
                    into.workload = text;
                    return {};
                })
-        ->description("a, b, c, d, f, get, set, or shares like read=80,update=20 (default " +
-                      into.workload + ")");
-    add_parsed(app, {.name = "--distribution", .type = "NAME"}, into.distribution,
-               load::parse_distribution)
-        ->description(
-            "Which keys: uniform, zipfian, latest, sequential (default: the workload's own)");
-    add_whole(app, "--keys", into.keys, {1, load::kKeysMax})->description("Keys (default 100000)");
+        .parsed({"--distribution", "NAME"}, into.distribution,
+                "Which keys: uniform, zipfian, latest, sequential (default: the workload's own)",
+                load::parse_distribution)
+        .option({"--keys", "N"}, into.keys, "Keys (default 100000)", {1, load::kKeysMax});
     const std::uint64_t bytes_max =
         into.server == BenchLoad::Server::kEtcd ? load::kEtcdValueBytesMax : kValueBytesMax;
-    add_parsed(app, {.name = "--size", .type = "N"}, into.size,
-               [bytes_max](const std::string& text) { return parse_size(text, bytes_max); })
-        ->description("Bytes of a value, or a range like 10-1000 (default 100)");
-    add_flag(app, "--load", into.load, "First write every key once");
-    add_whole(app, "--seed", into.seed, {})
-        ->description("Selects the keys, the values and their order (default 1)");
+    verb.parsed({"--size", "N"}, into.size,
+                "Bytes of a value, or a range like 10-1000 (default 100)",
+                [bytes_max](const std::string& text) { return parse_size(text, bytes_max); })
+        .flag("--load", into.load, "First write every key once")
+        .option({"--seed", "N"}, into.seed,
+                "Selects the keys, the values and their order (default 1)");
 }
 
 }  // namespace
@@ -90,37 +87,36 @@ BenchLoad default_load(BenchLoad::Server server) {
     return load;
 }
 
-void add_load_options(CLI::App& app, BenchLoad& into) {
+void add_load_options(Verb verb, BenchLoad& into) {
     if (into.server == BenchLoad::Server::kRedis) {
-        add_option(app, {.name = "--endpoints", .type = "URL,..."},
-                   [&into](const std::string& text) { return take_servers(text, into); })
-            ->description("The servers: HOST:PORT, redis:// or rediss:// (default " +
-                          into.endpoints.front() + ")");
-        add_login_options(app, into.login);
+        verb.taken({"--endpoints", "URL,..."},
+                   "The servers: HOST:PORT, redis:// or rediss:// (default " +
+                       into.endpoints.front() + ")",
+                   [&into](const std::string& text) { return take_servers(text, into); });
+        add_login_options(verb, into.login);
     } else {
-        add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, into.endpoints,
-                   parse_endpoints)
-            ->description("The servers (default " + into.endpoints.front() + ")");
+        verb.parsed({"--endpoints", "HOST:PORT,..."}, into.endpoints,
+                    "The servers (default " + into.endpoints.front() + ")", parse_endpoints);
     }
-    add_workload(app, into);
-    add_whole(app, "--clients", into.clients, {1, kClientsMax})
-        ->description("Clients (default 50)");
+    add_workload(verb, into);
+    verb.option({"--clients", "N"}, into.clients, "Clients (default 50)", {1, kClientsMax});
     if (into.server == BenchLoad::Server::kRedis) {
-        add_whole(app, "--pipeline", into.pipeline, {1, kPipelineMax})
-            ->description("Requests that a client sends before it waits for answers (default 1)");
-        add_flag(app, "--cluster", into.cluster,
-                 "Ask the leader of each key, as CLUSTER SLOTS and MOVED name it");
-        add_flag(app, "--any-replica", into.any_replica,
-                 "Let any replica answer reads, perhaps stale (READONLY)");
+        verb.option({"--pipeline", "N"}, into.pipeline,
+                    "Requests that a client sends before it waits for answers (default 1)",
+                    {1, kPipelineMax})
+            .flag("--cluster", into.cluster,
+                  "Ask the leader of each key, as CLUSTER SLOTS and MOVED name it")
+            .flag("--any-replica", into.any_replica,
+                  "Let any replica answer reads, perhaps stale (READONLY)");
     }
-    add_whole(app, "--rate", into.rate, {1, kRateMax})
-        ->description(
-            "Operations a second, whether or not the servers keep up (default: each "
-            "client asks again when it is answered)");
-    add_span(app, "--for", into.length, {std::chrono::seconds(1), std::chrono::hours(24)})
-        ->description("How long to measure (default 10s)");
-    add_flag(app, "--strict", into.strict, "End at the first error, with exit code 1");
-    add_flag(app, "--json", into.json, "Print one line of JSON");
+    verb.option({"--rate", "N"}, into.rate,
+                "Operations a second, whether or not the servers keep up (default: each "
+                "client asks again when it is answered)",
+                {1, kRateMax})
+        .option({"--for", "TIME"}, into.length, "How long to measure (default 10s)",
+                {std::chrono::seconds(1), std::chrono::hours(24)})
+        .flag("--strict", into.strict, "End at the first error, with exit code 1")
+        .json();
 }
 
 }  // namespace distkv::cli

@@ -141,10 +141,7 @@ void print_load_json(const LoadReport& report, const Output& output) {
     for (const Row& row : rows_of(options, outcome)) {
         operations.emplace_back(std::string(row.name), row_json(row));
     }
-    Json::Object errors;
-    for (const auto& [word, count] : tally.errors_by_word()) {
-        errors.emplace_back(word, count);
-    }
+    const Json::Object errors(tally.errors_by_word().begin(), tally.errors_by_word().end());
     Json::Object object{{"server", options.server == BenchLoad::Server::kEtcd ? "etcd" : "redis"},
                         {"endpoints", std::move(endpoints)},
                         {"workload", options.workload},
@@ -157,7 +154,7 @@ void print_load_json(const LoadReport& report, const Output& output) {
                         {"seconds", time::to_seconds(outcome.took)},
                         {"per_second", rate_of(outcome)},
                         {"operations", std::move(operations)},
-                        {"errors", std::move(errors)},
+                        {"errors", errors},
                         {"unknown", tally.unknown()},
                         {"unsent", tally.unsent()},
                         {"not_found", tally.nothing()},
@@ -172,7 +169,7 @@ void print_load_json(const LoadReport& report, const Output& output) {
 }  // namespace
 
 void print_load(const LoadReport& report, const Output& output) {
-    if (report.options.json) {
+    if (output.json) {
         print_load_json(report, output);
         return;
     }

@@ -161,9 +161,7 @@ private:
     }
 
     Task<void> read_at(CommandWords words, DialRow& row) {
-        for (const std::string& word : words) {
-            row.asked += (row.asked.empty() ? "" : " ") + word;
-        }
+        row.asked = joined(words, " ");
         words.insert(words.begin(), "WITH");
         words.insert(words.end(), {"CERTIFICATE", "GET", kDialKey});
         Result<RespLink> link = co_await RespLink::open(world_, far_address_, login_, output_);

@@ -77,26 +77,20 @@ Result<void> run(const Dev& options, const Output& output) {
                    [&scenarios](world::World& world) { return scenarios.routes(world); });
     DevProxy proxy(plan, together);
     const std::vector<os::Fd> beacons = announce_dev(plan);
-    Result<void> outcome = nodes.start();
-    if (outcome) {
-        outcome = proxy.start();
-    }
-    if (outcome) {
-        outcome = wait_until_ready(plan, together, is_new);
-    }
-    if (outcome && plan.is_planet()) {
-        outcome = scenarios.start(plan, nodes, together);
-    }
-    if (outcome) {
+    // The nodes are joined below, also if one of these steps fails.
+    Result<void> outcome = [&]() -> Result<void> {
+        TRY(nodes.start());
+        TRY(proxy.start());
+        TRY(wait_until_ready(plan, together, is_new));
+        if (plan.is_planet()) {
+            TRY(scenarios.start(plan, nodes, together));
+        }
         proxy.set_ready();
-        outcome = ready.write(plan);
-    }
-    if (outcome) {
+        TRY(ready.write(plan));
         welcome(plan, data.path(), since.elapsed(), is_new, output);
-    }
-    if (outcome && plan.is_planet()) {
-        outcome = tell_news(plan, nodes.faults(), together, output);
-    }
+        return plan.is_planet() ? tell_news(plan, nodes.faults(), together, output)
+                                : Result<void>();
+    }();
     if (together.is_stopped()) {
         outcome = {};  // The stop was requested, or a node has a better error.
     } else if (!outcome) {
@@ -114,15 +108,10 @@ Result<void> run(const Dev& options, const Output& output) {
 
 }  // namespace
 
-Exit run_dev(const Dev& asked, const Output& output) {
-    const auto options = settle(asked);
-    if (!options) {
-        return complain(output, Exit::kBadUsage, options.error().detail);
-    }
-    if (const auto checked = check_ports(*options); !checked) {
-        return complain(output, Exit::kBadUsage, checked.error().detail);
-    }
-    const Result<void> outcome = run(*options, output);
+Result<Exit> run_dev(const Dev& asked, const Output& output) {
+    const Dev options = TRY(settle(asked));
+    TRY(check_ports(options));
+    const Result<void> outcome = run(options, output);
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
 }
 

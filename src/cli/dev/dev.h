@@ -21,6 +21,6 @@ struct Dev {
     std::string ready_file;  // Empty: none.
     bool verbose = false;
 };
-Exit run_dev(const Dev& options, const Output& output);
+base::Result<Exit> run_dev(const Dev& options, const Output& output);
 
 }  // namespace distkv::cli

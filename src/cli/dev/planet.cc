@@ -18,11 +18,7 @@ struct PlanetOptions {
 };
 
 std::string regions_of(const Fault& fault) {
-    std::string regions;
-    for (const std::string& region : fault.regions) {
-        regions += (regions.empty() ? "" : " and ") + printable(region);
-    }
-    return regions;
+    return printable(joined(fault.regions, " and "));
 }
 
 void print_fault_list(const FaultList& list, const Output& output) {
@@ -30,11 +26,6 @@ void print_fault_list(const FaultList& list, const Output& output) {
     for (const Fault& fault : list.faults) {
         output.out << fault_text(fault) << ".\n";
     }
-}
-
-Task<Result<void>> planet_status(const AdminClient& client, const Output& output) {
-    const FaultList list = CO_TRY(co_await client.ask(kListFaults));
-    co_return show(list, print_fault_list, output);
 }
 
 Task<Result<void>> inject(const AdminClient& client, Fault fault, const Output& output) {
@@ -116,7 +107,7 @@ void add_planet_verbs(AdminVerbs& verbs) {
     add("heal", "End all faults, or those of a region or link")
         .option(other, options.other, "Only the link to this one")
         .help("It also revives dead regions.", {"", "us-east eu-west"});
-    verbs.add("status", "List the active faults", planet_status)
+    verbs.add("status", "List the active faults", showing(kListFaults, print_fault_list))
         .help("Shows what `planet cut`, `slow`, `skew` and `kill` have done, until it is healed.",
               {""});
 }

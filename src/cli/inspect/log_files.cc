@@ -173,43 +173,37 @@ Json record_json(const wal::Scanner::Found& found) {
 
 }  // namespace
 
-Exit run_log_verify(const LogQuestion& question, const Output& output) {
-    const auto found = look(question, output, [](const auto& /*record*/) {});
-    if (!found) {
-        return complain(output, Exit::kBadUsage, found.error().detail);
-    }
-    if (question.json) {
-        output.out << inspection_json(*found).line() << '\n';
+Result<Exit> run_log_verify(const LogQuestion& question, const Output& output) {
+    const Inspection found = TRY(look(question, output, [](const auto& /*record*/) {}));
+    if (output.json) {
+        output.out << inspection_json(found).line() << '\n';
     } else {
-        print_groups(*found, output);
-        print_verdict(*found, output);
+        print_groups(found, output);
+        print_verdict(found, output);
     }
-    return is_damaged(*found) ? Exit::kRefused : Exit::kFine;
+    return is_damaged(found) ? Exit::kRefused : Exit::kFine;
 }
 
 // A line a record, in the order of the log; bodies are the users' data, and stay out.
-Exit run_log_dump(const LogQuestion& question, const Output& output) {
-    const auto found = look(question, output, [&](const wal::Scanner::Found& each) {
+Result<Exit> run_log_dump(const LogQuestion& question, const Output& output) {
+    const Inspection found = TRY(look(question, output, [&](const wal::Scanner::Found& each) {
         if (question.group && *question.group != each.record.group.value) {
             return;
         }
-        if (question.json) {
+        if (output.json) {
             output.out << record_json(each).line() << '\n';
             return;
         }
         output.out << to_string(each.at) << ": group " << to_string(each.record.group) << ' '
                    << name_of(each.record.kind) << ' ' << each.record.index << " term "
                    << each.record.term << ", " << each.record.body.size() << " bytes\n";
-    });
-    if (!found) {
-        return complain(output, Exit::kBadUsage, found.error().detail);
-    }
-    if (question.json) {
-        output.out << inspection_json(*found).line() << '\n';
+    }));
+    if (output.json) {
+        output.out << inspection_json(found).line() << '\n';
     } else {
-        print_verdict(*found, output);
+        print_verdict(found, output);
     }
-    return is_damaged(*found) ? Exit::kRefused : Exit::kFine;
+    return is_damaged(found) ? Exit::kRefused : Exit::kFine;
 }
 
 }  // namespace distkv::cli

@@ -13,11 +13,10 @@ namespace distkv::cli {
 struct LogQuestion {
     std::string directory;               // A node's data directory, or the log's own.
     std::optional<std::uint64_t> group;  // For dump: only this group.
-    bool json = false;
 };
 
 // Exit code 1 when the log is damaged, 2 when there is no log.
-Exit run_log_verify(const LogQuestion& question, const Output& output);
-Exit run_log_dump(const LogQuestion& question, const Output& output);
+base::Result<Exit> run_log_verify(const LogQuestion& question, const Output& output);
+base::Result<Exit> run_log_dump(const LogQuestion& question, const Output& output);
 
 }  // namespace distkv::cli

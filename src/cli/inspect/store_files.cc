@@ -14,22 +14,17 @@ using wire::Json;
 namespace {
 
 // Looks for any file that only a store has, so it recognizes a damaged store too.
-bool is_store(const std::string& directory) {
+base::Result<void> check_is_store(const std::string& directory) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
          entry.increment(error)) {
         const std::string name = entry->path().filename().string();
         if (name == "CURRENT" || name.starts_with("MANIFEST-") || name.ends_with(".sst")) {
-            return true;
+            return {};
         }
     }
-    return false;
-}
-
-Exit no_store(const StoreQuestion& question, const Output& output) {
-    return complain(
-        output, Exit::kBadUsage,
-        "there is no store in " + question.directory + "; use a directory with a file CURRENT");
+    return base::fail(base::Errc::kInvalid, "there is no store in " + directory +
+                                                "; use a directory with a file CURRENT");
 }
 
 base::Result<storage::Inspection> inspect(const std::string& directory) {
@@ -76,10 +71,7 @@ void print_census(const storage::Inspection& inspection, const Output& output) {
                    std::to_string(census.versions), std::to_string(census.gone),
                    std::to_string(census.bytes)});
     }
-    if (!table.empty()) {
-        output.out << '\n';
-        table.print(output);
-    }
+    table.print_after_blank_line(output);
     for (const auto& [group, collected] : inspection.collected()) {
         output.out << "group " << group << " keeps the past from " << to_string(collected) << '\n';
     }
@@ -106,15 +98,13 @@ Json census_json(const storage::Inspection& inspection) {
 
 }  // namespace
 
-Exit run_store_verify(const StoreQuestion& question, const Output& output) {
-    if (!is_store(question.directory)) {
-        return no_store(question, output);
-    }
+base::Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output) {
+    TRY(check_is_store(question.directory));
     std::vector<std::string> wrong = rocks_engine::verify(question.directory);
     if (wrong.empty()) {
         wrong = wrong_rows(question.directory);
     }
-    if (question.json) {
+    if (output.json) {
         output.out << Json(Json::Object{{"whole", wrong.empty()},
                                         {"damage", Json::Array(wrong.begin(), wrong.end())}})
                           .line()
@@ -133,10 +123,8 @@ Exit run_store_verify(const StoreQuestion& question, const Output& output) {
     return wrong.empty() ? Exit::kFine : Exit::kRefused;
 }
 
-Exit run_store_stats(const StoreQuestion& question, const Output& output) {
-    if (!is_store(question.directory)) {
-        return no_store(question, output);
-    }
+base::Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output) {
+    TRY(check_is_store(question.directory));
     const auto text = rocks_engine::describe(question.directory);
     if (!text) {
         return complain(output, Exit::kRefused, text.error().detail);
@@ -145,7 +133,7 @@ Exit run_store_stats(const StoreQuestion& question, const Output& output) {
     if (!inspection) {
         return complain(output, Exit::kRefused, inspection.error().detail);
     }
-    if (question.json) {
+    if (output.json) {
         output.out << Json(Json::Object{{"stats", *text},
                                         {"keyspaces", census_json(*inspection)},
                                         {"unreadable_rows", inspection->problems_found()}})

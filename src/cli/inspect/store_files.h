@@ -10,11 +10,10 @@ namespace distkv::cli {
 
 struct StoreQuestion {
     std::string directory;  // The store's own directory.
-    bool json = false;
 };
 
 // Exit code 1 when something is damaged, 2 when there is no store.
-Exit run_store_verify(const StoreQuestion& question, const Output& output);
-Exit run_store_stats(const StoreQuestion& question, const Output& output);
+base::Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output);
+base::Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output);
 
 }  // namespace distkv::cli

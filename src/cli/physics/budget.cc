@@ -15,12 +15,6 @@ namespace {
 
 using base::Result;
 
-Result<geo::ServiceTreeReport> check(const std::string& path) {
-    const std::string text = TRY(read_config_file(path));
-    const BudgetFile file = TRY(parse_budget(text, path));
-    return TRY(geo::check_services(file.root, file.options));
-}
-
 Tone tone_of(geo::Compliance compliance) {
     switch (compliance) {
         case geo::Compliance::kCompliant:
@@ -85,18 +79,16 @@ void print_budget_json(const geo::ServiceTreeReport& report, const Output& outpu
 
 }  // namespace
 
-Exit run_budget(const PhysicsBudget& options, const Output& output) {
-    const Result<geo::ServiceTreeReport> report = check(options.file);
-    if (!report) {
-        return complain(output, Exit::kBadUsage, report.error().detail);
-    }
-    const bool fine = report->compliance == geo::Compliance::kCompliant;
-    if (options.json) {
-        print_budget_json(*report, output);
+Result<Exit> run_budget(const PhysicsBudget& options, const Output& output) {
+    const BudgetFile file = TRY(parse_budget(TRY(read_config_file(options.file)), options.file));
+    const geo::ServiceTreeReport report = TRY(geo::check_services(file.root, file.options));
+    const bool fine = report.compliance == geo::Compliance::kCompliant;
+    if (output.json) {
+        print_budget_json(report, output);
         return fine ? Exit::kFine : Exit::kRefused;
     }
-    print_table(*report, output);
-    for (const geo::ServiceRow& row : report->rows) {
+    print_table(report, output);
+    for (const geo::ServiceRow& row : report.rows) {
         if (!row.why.empty()) {
             output.out << '\n'
                        << output.paint(printable(row.name), tone_of(row.compliance)) << ": "
@@ -105,8 +97,7 @@ Exit run_budget(const PhysicsBudget& options, const Output& output) {
     }
     output.out << '\n'
                << output.paint("verdict  ", Tone::kBold)
-               << output.paint(geo::name_of(report->compliance), tone_of(report->compliance))
-               << '\n';
+               << output.paint(geo::name_of(report.compliance), tone_of(report.compliance)) << '\n';
     return fine ? Exit::kFine : Exit::kRefused;
 }
 

@@ -9,9 +9,8 @@ namespace distkv::cli {
 
 struct PhysicsBudget {
     std::string file;
-    bool json = false;
 };
 
-Exit run_budget(const PhysicsBudget& options, const Output& output);
+base::Result<Exit> run_budget(const PhysicsBudget& options, const Output& output);
 
 }  // namespace distkv::cli

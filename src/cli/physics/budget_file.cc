@@ -12,6 +12,7 @@
 #include "base/format.h"
 #include "base/suggestion.h"
 #include "cli/arguments.h"
+#include "cli/text/table.h"
 #include "geo/geography.h"
 
 namespace distkv::cli {
@@ -41,13 +42,9 @@ Result<void> check_keys(const toml::table& table, std::span<const std::string> k
     for (const auto& [key, value] : table) {
         const std::string_view name = key.str();
         if (std::ranges::find(known, name) == known.end()) {
-            std::string list;
-            for (const std::string& each : known) {
-                list += (list.empty() ? "" : ", ") + each;
-            }
             const std::string near = base::suggestion(name, known);
             return fail(Errc::kInvalid, where + "unknown name " + in_quotes(name) + "; " +
-                                            (near.empty() ? "use " + list : near));
+                                            (near.empty() ? "use " + joined(known, ", ") : near));
         }
     }
     return {};

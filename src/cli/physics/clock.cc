@@ -93,7 +93,7 @@ Json json_of(const ClockAnswer& answer, const MachineClock& machine) {
 
 Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output) {
     const ClockAnswer answer = judge(question, machine);
-    if (question.json) {
+    if (output.json) {
         output.out << json_of(answer, machine).line() << '\n';
     } else {
         print_sources(answer, output);

@@ -11,7 +11,6 @@ namespace distkv::cli {
 struct ClockQuestion {
     std::optional<time::Duration> declared;
     time::Duration limit = time::EpsilonOptions{}.limit;
-    bool json = false;
 };
 
 // What this machine shows at one moment.

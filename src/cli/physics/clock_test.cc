@@ -20,10 +20,10 @@ MachineClock nobody_vouches() {
     return {.readings = {}, .mono = time::MonoTime(1h), .wall = time::WallTime(1'800'000'000s)};
 }
 
-Ran show(const ClockQuestion& question, const MachineClock& machine) {
+Ran show(const ClockQuestion& question, const MachineClock& machine, bool json = false) {
     std::ostringstream out;
     std::ostringstream err;
-    const Exit code = show_clock(question, machine, {.out = out, .err = err});
+    const Exit code = show_clock(question, machine, {.out = out, .err = err, .json = json});
     return {code, out.str(), err.str()};
 }
 
@@ -49,11 +49,11 @@ TEST(Clock, ABoundOverTheLimitIsNone) {
 }
 
 TEST(Clock, JsonSaysTheSame) {
-    const Ran none = show({.json = true}, nobody_vouches());
+    const Ran none = show({}, nobody_vouches(), true);
     EXPECT_EQ(none.code, Exit::kRefused);
     EXPECT_FALSE(json::parse(none.out).at("trusted").as_bool());
     EXPECT_FALSE(json::parse(none.out).at("why").as_string().empty());
-    const Ran some = show({.declared = 50ms, .json = true}, nobody_vouches());
+    const Ran some = show({.declared = 50ms}, nobody_vouches(), true);
     EXPECT_EQ(some.code, Exit::kFine);
     const json::value value = json::parse(some.out);
     EXPECT_EQ(value.at("epsilon_ms").to_number<double>(), 50);

@@ -101,17 +101,14 @@ base::Result<time::Interval> parse_moment(std::string_view text) {
     return time::Interval::around(wall, epsilon);
 }
 
-Exit run_cone(const PhysicsCone& options, const Output& output) {
-    const Result<NamedEvent> a = parse_event(options.a);
-    const Result<NamedEvent> b = parse_event(options.b);
-    if (!a || !b) {
-        return complain(output, Exit::kBadUsage, (a ? b : a).error().detail);
-    }
-    const geo::ConeVerdict verdict = geo::light_cone(a->event, b->event);
-    if (options.json) {
+Result<Exit> run_cone(const PhysicsCone& options, const Output& output) {
+    const NamedEvent a = TRY(parse_event(options.a));
+    const NamedEvent b = TRY(parse_event(options.b));
+    const geo::ConeVerdict verdict = geo::light_cone(a.event, b.event);
+    if (output.json) {
         print_cone_json(verdict, output);
     } else {
-        print(*a, *b, verdict, output);
+        print(a, b, verdict, output);
     }
     return Exit::kFine;
 }

@@ -118,11 +118,7 @@ std::vector<Pair> pairs_of(const std::vector<Region>& regions, const geo::RouteG
 }
 
 std::string way(const geo::Path& path) {
-    std::string text;
-    for (const std::string& region : path.regions) {
-        text += (text.empty() ? "" : " - ") + region;
-    }
-    return text;
+    return joined(path.regions, " - ");
 }
 
 void print_places(const std::vector<Region>& regions, const Output& output) {
@@ -309,25 +305,22 @@ void print_json(const Answer& answer, const std::vector<Pair>& pairs, const Outp
 
 }  // namespace
 
-Exit run_physics(const Physics& options, const Output& output) {
-    const Result<Answer> found = answer(options);
-    if (!found) {
-        return complain(output, Exit::kBadUsage, found.error().detail);
-    }
-    const std::vector<Pair> pairs = pairs_of(found->regions, found->graph);
-    if (options.json) {
-        print_json(*found, pairs, output);
+Result<Exit> run_physics(const Physics& options, const Output& output) {
+    const Answer found = TRY(answer(options));
+    const std::vector<Pair> pairs = pairs_of(found.regions, found.graph);
+    if (output.json) {
+        print_json(found, pairs, output);
         return Exit::kFine;
     }
-    print_places(found->regions, output);
+    print_places(found.regions, output);
     print_distances(pairs, output);
-    print_timeouts(pairs, found->graph, output);
+    print_timeouts(pairs, found.graph, output);
     output.out << output.paint("diameter  ", Tone::kBold)
-               << diameter_text(found->graph.diameter(), found->graph.timeouts()) << '\n'
+               << diameter_text(found.graph.diameter(), found.graph.timeouts()) << '\n'
                << "Light in fibre covers 200,000 km a second; cables are taken to be "
                << fixed_decimals(options.route_factor, 1)
                << " times as long\nas the straight line (--route-factor).\n";
-    for (const geo::CutReport& cut : found->cuts) {
+    for (const geo::CutReport& cut : found.cuts) {
         print_cut(cut, output);
     }
     return Exit::kFine;

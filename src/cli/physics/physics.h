@@ -14,12 +14,11 @@ struct Physics {
     std::vector<std::string> places;  // Names of the gazetteer, or "lat,lon".
     double route_factor = time::kRouteFactor;
     std::vector<std::string> cuts;  // "us-east-eu-west": two of the places, and a dash between.
-    bool json = false;
 };
 
 inline constexpr std::size_t kPlacesMax = 64;
 inline constexpr double kRouteFactorMax = 100;
 
-Exit run_physics(const Physics& options, const Output& output);
+base::Result<Exit> run_physics(const Physics& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -2,8 +2,6 @@
 
 #include <ostream>
 
-#include <CLI/CLI.hpp>
-
 #include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
@@ -80,7 +78,7 @@ Task<Result<void>> follow_scenario(const AdminClient& client, const StartScenari
     }
 }
 
-Exit run_scenario(const ScenarioOptions& options, const Output& output) {
+Result<Exit> run_scenario(const ScenarioOptions& options, const Output& output) {
     const char* const mistake =
         options.dev && options.seed           ? "only the simulator replays a seed; leave out --dev"
         : !options.dev && !options.at.empty() ? "--at names a planet of `distkv dev`; add --dev"
@@ -90,26 +88,20 @@ Exit run_scenario(const ScenarioOptions& options, const Output& output) {
     }
     StartScenario wanted{options.name};
     if (options.name.ends_with(".toml")) {
-        const Result<std::string> text = read_config_file(options.name);
-        if (!text) {
-            return complain(output, Exit::kBadUsage, text.error().detail);
-        }
-        wanted.file = *text;
+        wanted.file = TRY(read_config_file(options.name));
     }
-    const auto scenario = scenario_for(wanted, options.dev ? Plays::kOnDev : Plays::kInSimulator);
-    if (!scenario) {
-        return complain(output, Exit::kBadUsage, scenario.error().detail);
-    }
-    ScenarioRun run{.name = scenario->name};
+    const auto scenario =
+        TRY(scenario_for(wanted, options.dev ? Plays::kOnDev : Plays::kInSimulator));
+    ScenarioRun run{.name = scenario.name};
     if (options.dev) {
-        const Exit followed = converse(options.at, options.login, output,
-                                       [&](const AdminClient& client, const Output& to) {
-                                           return follow_scenario(client, wanted, run, to);
-                                       });
+        const Exit followed = TRY(converse(options.at, options.login, output,
+                                           [&](const AdminClient& client, const Output& to) {
+                                               return follow_scenario(client, wanted, run, to);
+                                           }));
         return followed == Exit::kFine ? print_scenario_verdict(run, {}, output) : followed;
     }
     const std::uint64_t seed = options.seed.value_or(1);
-    const bool has_passed = play::simulate(*scenario, seed, [&](ScenarioLine line) {
+    const bool has_passed = play::simulate(scenario, seed, [&](ScenarioLine line) {
         print_scenario_line(line, output);
         run.lines.push_back(std::move(line));
     });
@@ -140,46 +132,44 @@ ScenarioList list_scenarios() {
     return list;
 }
 
-void add_scenario_verbs(CLI::App& program, Actions& actions, ScenarioOptions& into) {
-    CLI::App& family = add_verb(
-        program, "scenario", "Play a story of load and faults, and judge it",
+void add_scenario_verbs(Verb program) {
+    auto& into = program.keep<ScenarioOptions>();
+    Verb family = program.add(
+        "scenario", "Play a story of load and faults, and judge it",
         "A scenario is told as a time line, and judged by what its clients saw. It plays in the "
         "simulator, or on the planet of `distkv dev`.",
         "Try:\n  distkv scenario list\n  distkv scenario run prime-day");
-    CLI::App& list = add_verb(family, "list", "List the scenarios",
-                              "Lists the built-in ones. `scenario run` also takes a file.",
-                              "Try:\n  distkv scenario list");
-    actions[&list] = [](const Output& output) {
+    Verb list = family.add("list", "List the scenarios",
+                           "Lists the built-in ones. `scenario run` also takes a file.",
+                           "Try:\n  distkv scenario list");
+    list.runs([](const Output& output) {
         static_cast<void>(show(list_scenarios(), print_scenario_list, output));
         return Exit::kFine;
-    };
-    CLI::App& run = add_verb(
-        family, "run", "Play a scenario",
+    });
+    Verb run = family.add(
+        "run", "Play a scenario",
         "The exit code is 1 unless the scenario ends and all its checks pass. With --dev it heals "
         "the planet's faults and drops its keyspaces scenario-* first, and goes on if you "
         "interrupt this program. docs/guide/scenarios.md describes the file.",
         "Try:\n  distkv scenario run prime-day\n  distkv scenario run split-brain --seed 7\n"
         "  distkv scenario run prime-day --dev\n  distkv scenario run mine.toml --json");
-    run.add_option("name", into.name, "A scenario, or a file that ends in .toml")
-        ->type_name("NAME")
-        ->required();
-    add_whole(run, "--seed", into.seed, {})->description("The seed of the simulator (default 1)");
-    add_flag(run, "--dev", into.dev, "Play on a running `distkv dev`, in real time");
-    actions[&run] = [&into](const Output& output) { return run_scenario(into, output); };
-    CLI::App& stop = add_verb(family, "stop", "Stop the scenario on `distkv dev`",
-                              "It also heals all faults. The scenario's keyspaces stay.",
-                              "Try:\n  distkv scenario stop");
-    actions[&stop] = [&into](const Output& output) {
+    run.option({"name", "NAME"}, into.name, "A scenario, or a file that ends in .toml").required();
+    run.option({"--seed", "N"}, into.seed, "The seed of the simulator (default 1)");
+    run.flag("--dev", into.dev, "Play on a running `distkv dev`, in real time");
+    run.runs(run_scenario, into);
+    Verb stop = family.add("stop", "Stop the scenario on `distkv dev`",
+                           "It also heals all faults. The scenario's keyspaces stay.",
+                           "Try:\n  distkv scenario stop");
+    stop.runs([&into](const Output& output) {
         return converse(into.at, into.login, output, stop_scenario);
-    };
-    for (CLI::App* const verb : {&run, &stop}) {
-        verb->add_option("--at", into.at,
-                         "The planet: HOST:PORT (DISTKV_AT; default localhost:8009)")
-            ->type_name("URL");
-        add_login_options(*verb, into.login);
+    });
+    for (Verb verb : {run, stop}) {
+        verb.option({"--at", "URL"}, into.at,
+                    "The planet: HOST:PORT (DISTKV_AT; default localhost:8009)");
+        add_login_options(verb, into.login);
     }
-    for (CLI::App* const verb : {&list, &run, &stop}) {
-        add_flag(*verb, "--json", into.json, "Print one line of JSON");
+    for (Verb verb : {list, run, stop}) {
+        verb.json();
     }
 }
 

@@ -14,10 +14,9 @@ struct ScenarioOptions {
     std::string name;
     std::optional<std::uint64_t> seed;
     bool dev = false;
-    bool json = false;
     std::string at;
     LoginOptions login;
 };
-void add_scenario_verbs(CLI::App& program, Actions& actions, ScenarioOptions& into);
+void add_scenario_verbs(Verb program);
 
 }  // namespace distkv::cli

@@ -67,17 +67,11 @@ Result<CertificateFiles> certify(const Cert& options, bool is_for_user) {
 
 }  // namespace
 
-Exit run_cert_create(const Cert& options, const Output& output) {
-    if (const auto made = make_private_folder(options.out); !made) {
-        return complain(output, Exit::kBadUsage, made.error().detail);
-    }
+Result<Exit> run_cert_create(const Cert& options, const Output& output) {
+    TRY(make_private_folder(options.out));
     const CertificateFiles files = files_of(options, kAuthority);
-    const auto written = write_new(
-        files,
-        os::make_authority({.name = "DistKV nodes", .days = static_cast<unsigned>(options.days)}));
-    if (!written) {
-        return complain(output, Exit::kBadUsage, written.error().detail);
-    }
+    TRY(write_new(files, os::make_authority({.name = "DistKV nodes",
+                                             .days = static_cast<unsigned>(options.days)})));
     output.out << files.certificate << "   for every node: it verifies other nodes with this\n"
                << files.key << "   signs certificates: keep it off the nodes\n\n"
                << "Next, for each node: distkv cert node --out " << options.out
@@ -85,27 +79,21 @@ Exit run_cert_create(const Cert& options, const Output& output) {
     return Exit::kFine;
 }
 
-Exit run_cert_node(const Cert& options, const Output& output) {
-    const Result<CertificateFiles> files = certify(options, false);
-    if (!files) {
-        return complain(output, Exit::kBadUsage, files.error().detail);
-    }
+Result<Exit> run_cert_node(const Cert& options, const Output& output) {
+    const CertificateFiles files = TRY(certify(options, false));
     output.out << "In the settings of that node, with these files beside it:\n\n"
                << "[tls]\nca = \"" << files_of(options, kAuthority).certificate
-               << "\"\ncertificate = \"" << files->certificate << "\"\nkey = \"" << files->key
+               << "\"\ncertificate = \"" << files.certificate << "\"\nkey = \"" << files.key
                << "\"\n";
     return Exit::kFine;
 }
 
-Exit run_cert_client(const Cert& options, const Output& output) {
-    const Result<CertificateFiles> files = certify(options, true);
-    if (!files) {
-        return complain(output, Exit::kBadUsage, files.error().detail);
-    }
+Result<Exit> run_cert_client(const Cert& options, const Output& output) {
+    const CertificateFiles files = TRY(certify(options, true));
     output.out << "A client with these files is the user " << options.name
                << ", at nodes that set client_tls.verify:\n\n  redis-cli --tls --cacert "
-               << files_of(options, kAuthority).certificate << " --cert " << files->certificate
-               << " --key " << files->key << "\n";
+               << files_of(options, kAuthority).certificate << " --cert " << files.certificate
+               << " --key " << files.key << "\n";
     return Exit::kFine;
 }
 

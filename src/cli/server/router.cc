@@ -98,21 +98,17 @@ Task<Result<void>> route_until_stopped(world::World& world, node::RegionProxy& p
     co_return Result<void>();
 }
 
-Exit run_router(const Router& options, const Output& output) {
+Result<Exit> run_router(const Router& options, const Output& output) {
     const auto endpoint = endpoint_of_router(options);
     if (!endpoint) {
         return complain(output, Exit::kBadUsage, "--listen: " + endpoint.error().detail);
     }
     std::vector<node::ProxiedNode> nodes;
     for (const std::string& text : options.nodes) {
-        const auto node = parse_routed_node(text, options);
-        if (!node) {
-            return complain(output, Exit::kBadUsage, node.error().detail);
-        }
-        nodes.push_back(*node);
+        nodes.push_back(TRY(parse_routed_node(text, options)));
     }
     std::optional<world::Signal> hung_up;
-    const auto process = os::Node::make(
+    const auto process = TRY(os::Node::make(
         {.node = {1},
          .client_tls = os::TlsOptions{.ca_file = or_variable(options.ca, "DISTKV_CA"),
                                       .certificate_file = options.listen_cert,
@@ -122,23 +118,20 @@ Exit run_router(const Router& options, const Output& output) {
              if (hung_up) {
                  hung_up->wake_all();
              }
-         }});
-    if (!process) {
-        return complain(output, Exit::kBadUsage, process.error().detail);
-    }
+         }}));
     Result<void> outcome;
-    (*process)->start([&](world::World& world) -> Task<void> {
+    process->start([&](world::World& world) -> Task<void> {
         node::RegionProxy proxy(
             world,
             {.endpoint = *endpoint, .connections_max = options.connections, .silence_max = 2min},
             nodes, options.networks);
         world::Scope watching(world.scheduler());
         watching.spawn("watch", proxy.watch());
-        watching.spawn("reload", reload_router_certificates(world, **process,
+        watching.spawn("reload", reload_router_certificates(world, *process,
                                                             hung_up.emplace(world.scheduler())));
         outcome = co_await route_until_stopped(world, proxy);
     });
-    (*process)->join();
+    process->join();
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
 }
 

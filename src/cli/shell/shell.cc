@@ -3,8 +3,6 @@
 #include <istream>
 #include <ostream>
 
-#include <CLI/CLI.hpp>
-
 #include "admin/api/cluster.h"
 #include "base/format.h"
 #include "cli/admin/admin_client.h"
@@ -200,46 +198,42 @@ Task<Result<void>> serve_shell(world::World& world, const ShellOptions& options,
     co_return Result<void>();
 }
 
-Exit run_shell(const ShellOptions& options, const Output& output) {
-    const Result<ShellTarget> target = target_of(options);
-    const Result<Login> login =
-        target ? settle_login(target->url, options.login, output) : std::unexpected(target.error());
+Result<Exit> run_shell(const ShellOptions& options, const Output& output) {
+    const ShellTarget target = TRY(target_of(options));
+    const Login login = TRY(settle_login(target.url, options.login, output));
     if (is_interactive(options, output)) {
         hold_terminal_signals();
     }
-    const auto node = login ? calling_node(*login) : std::unexpected(login.error());
-    if (!node) {
-        return complain(output, Exit::kBadUsage, node.error().detail);
-    }
+    const auto node = TRY(calling_node(login));
     Result<void> outcome;
     // The reactor has only this task, which may therefore block while it waits for a line.
-    (*node)->start([&](world::World& world) -> Task<void> {
+    node->start([&](world::World& world) -> Task<void> {
         allow_terminal_signals();
-        outcome = co_await serve_shell(world, options, *target, *login, output);
+        outcome = co_await serve_shell(world, options, target, login, output);
     });
-    (*node)->join();
+    node->join();
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
 }
 
 }  // namespace
 
-void add_shell_verb(CLI::App& program, Actions& actions, ShellOptions& into) {
-    CLI::App& app = add_verb(program, "cli", "Send commands to a cluster: a shell, or one command",
-                             kShellText, kShellExamples);
-    app.add_option("command", "A command and its arguments, like: get greeting")->type_name("...");
-    app.add_option("--at", into.at,
-                   "A node: HOST:PORT, redis://, rediss://, or its http(s):// (DISTKV_AT)")
-        ->type_name("URL");
-    app.add_option("--region", into.region, "Be a client in this region, and prefer its nodes")
-        ->type_name("REGION");
-    add_parsed(app, {.name = "--level", .type = "LEVEL"}, into.level, parse_level_words)
-        ->description(
-            "A consistency level, such as causal or 'bounded 500ms' (default: the keyspace's)");
-    app.add_option("--keyspace", into.keyspace, "The keyspace (default `default`)")
-        ->type_name("NAME");
-    add_flag(app, "--json", into.json, "Print one line of JSON for each reply");
-    add_login_options(app, into.login);
-    actions[&app] = [&into](const Output& output) { return run_shell(into, output); };
+void add_shell_verb(Verb program, CommandWords command) {
+    auto& into = program.keep<ShellOptions>({.command = std::move(command)});
+    Verb verb = program.add("cli", "Send commands to a cluster: a shell, or one command",
+                            kShellText, kShellExamples);
+    verb.option({"command", "..."}, program.keep<std::string>(),
+                "A command and its arguments, like: get greeting")
+        .option({"--at", "URL"}, into.at,
+                "A node: HOST:PORT, redis://, rediss://, or its http(s):// (DISTKV_AT)")
+        .option({"--region", "REGION"}, into.region,
+                "Be a client in this region, and prefer its nodes")
+        .parsed({"--level", "LEVEL"}, into.level,
+                "A consistency level, such as causal or 'bounded 500ms' (default: the keyspace's)",
+                parse_level_words)
+        .option({"--keyspace", "NAME"}, into.keyspace, "The keyspace (default `default`)")
+        .json("Print one line of JSON for each reply");
+    add_login_options(verb, into.login);
+    verb.runs(run_shell, into);
 }
 
 CommandWords take_shell_command(std::vector<std::string>& words) {

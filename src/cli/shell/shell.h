@@ -16,11 +16,10 @@ struct ShellOptions {
     std::string region;
     std::string keyspace;
     CommandWords level;
-    bool json = false;     // The verb reads Output::json.
     CommandWords command;  // Empty: read commands from the input.
 };
 
-void add_shell_verb(CLI::App& program, Actions& actions, ShellOptions& into);
+void add_shell_verb(Verb program, CommandWords command);
 
 // If the words are those of `distkv cli`, removes the command from them and returns it. The parser
 // of options must not see it: a value may be "--json", "[1,2]", or very long.

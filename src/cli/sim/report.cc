@@ -131,14 +131,6 @@ Json::Object counts_object(const Count& counts, const std::string_view (&names)[
     return object;
 }
 
-Json::Object figures_object(const sim::SwarmReport& swarm) {
-    Json::Object object;
-    for (const auto& [name, count] : swarm.figures()) {
-        object.emplace_back(name, count);
-    }
-    return object;
-}
-
 Json::Array never_fired(const SwarmSummary& summary) {
     Json::Array names;
     for (const sim::Fault fault : faults_missing(summary)) {
@@ -238,7 +230,7 @@ Exit print_summary_json(const SwarmSummary& summary, const Output& output) {
         {"seeds_per_hour", seeds_per_hour(summary)},
         {"operations", Json::Object{{"definite", swarm.operations().definite},
                                     {"unknown", swarm.operations().unknown}}},
-        {"figures", figures_object(swarm)},
+        {"figures", Json::Object(swarm.figures().begin(), swarm.figures().end())},
         {"faults", counts_object(swarm.faults(), sim::kFaultLabels)},
         {"marks", counts_object(swarm.marks(), world::kMarkNames)},
         {"never_fired", never_fired(summary)},

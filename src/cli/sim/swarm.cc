@@ -38,10 +38,10 @@ Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     return {};
 }
 
-// Opens a file for writing, or returns an error that names it.
+// Opens a file for writing, or returns an error that names it. Without a path it stays closed.
 Result<std::ofstream> open_to_write(const std::string& path) {
     std::ofstream file(path, std::ios::trunc);
-    if (!file) {
+    if (!file && !path.empty()) {
         return fail(Errc::kInvalid,
                     "cannot write " + path + "; use a file in a folder that exists");
     }
@@ -49,7 +49,7 @@ Result<std::ofstream> open_to_write(const std::string& path) {
 }
 
 sim::SwarmReport run_seeds(const SwarmOptions& options, const Scenario& scenario,
-                           const Output& output, std::ofstream* trace, std::ofstream* hash_list) {
+                           const Output& output, std::ofstream& trace, std::ofstream& hash_list) {
     const Stopwatch watch;
     Progress progress(output, "seeds", options.seeds);
     sim::SwarmReport swarm;
@@ -59,18 +59,18 @@ sim::SwarmReport run_seeds(const SwarmOptions& options, const Scenario& scenario
         .run =
             [&](std::size_t index) {
                 sim::Lines lines;
-                if (trace != nullptr) {
-                    lines = [trace](std::string_view line) { *trace << line << '\n'; };
+                if (trace.is_open()) {
+                    lines = [&trace](std::string_view line) { trace << line << '\n'; };
                 }
                 return scenario.run(options.seed + index, std::move(lines));
             },
         .take =
             [&](const sim::RunReport& run) {
                 swarm.add(run);
-                if (hash_list != nullptr) {
-                    *hash_list << run.seed << ' ' << sim::hash_text(run.trace_hash) << '\n';
+                if (hash_list.is_open()) {
+                    hash_list << run.seed << ' ' << sim::hash_text(run.trace_hash) << '\n';
                 }
-                if (options.json) {
+                if (output.json) {
                     output.out << seed_line(run) << '\n' << std::flush;
                 }
             },
@@ -79,56 +79,31 @@ sim::SwarmReport run_seeds(const SwarmOptions& options, const Scenario& scenario
     return swarm;
 }
 
-Result<void> finish(std::ofstream* file, const std::string& path) {
-    if (file != nullptr && !file->flush()) {
+Result<void> finish(std::ofstream& file, const std::string& path) {
+    if (file.is_open() && !file.flush()) {
         return fail(Errc::kInvalid, "could not write all of " + path + "; is the disk full?");
     }
     return {};
 }
 
-struct Files {
-    std::optional<std::ofstream> trace;
-    std::optional<std::ofstream> hash_list;
-};
-
-Result<Files> open_files(const SwarmOptions& options) {
-    Files files;
-    if (!options.trace.empty()) {
-        files.trace = TRY(open_to_write(options.trace));
-    }
-    if (!options.hash_list.empty()) {
-        files.hash_list = TRY(open_to_write(options.hash_list));
-    }
-    return files;
-}
-
-template <class T>
-T* pointer(std::optional<T>& value) {
-    return value ? &*value : nullptr;
-}
-
 }  // namespace
 
-Exit run_swarm(const SwarmOptions& options, const Scenario& scenario, const Output& output) {
-    if (const Result<void> valid = validate(options, scenario); !valid) {
-        return complain(output, Exit::kBadUsage, valid.error().detail);
-    }
-    Result<Files> files = open_files(options);
-    if (!files) {
-        return complain(output, Exit::kBadUsage, files.error().detail);
-    }
+Result<Exit> run_swarm(const SwarmOptions& options, const Scenario& scenario,
+                       const Output& output) {
+    TRY(validate(options, scenario));
+    std::ofstream trace = TRY(open_to_write(options.trace));
+    std::ofstream hash_list = TRY(open_to_write(options.hash_list));
     const Stopwatch watch;
     SwarmSummary summary{
         .options = options,
         .scenario = scenario,
-        .swarm =
-            run_seeds(options, scenario, output, pointer(files->trace), pointer(files->hash_list)),
+        .swarm = run_seeds(options, scenario, output, trace, hash_list),
     };
     summary.wall = watch.elapsed();
     const Exit verdict =
-        options.json ? print_summary_json(summary, output) : print_summary(summary, output);
-    for (const Result<void>& written : {finish(pointer(files->trace), options.trace),
-                                        finish(pointer(files->hash_list), options.hash_list)}) {
+        output.json ? print_summary_json(summary, output) : print_summary(summary, output);
+    for (const Result<void>& written :
+         {finish(trace, options.trace), finish(hash_list, options.hash_list)}) {
         if (!written) {
             return complain(output, Exit::kRefused, written.error().detail);
         }

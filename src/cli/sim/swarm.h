@@ -21,7 +21,6 @@ struct SwarmOptions {
     std::size_t jobs = 2;
     bool calm = false;
     bool strict = false;
-    bool json = false;
     std::string hash_list;  // A file, or empty.
     std::string trace;      // A file, or empty.
 };
@@ -46,7 +45,8 @@ struct Scenario {
     std::vector<sim::Fault> never;  // Faults that this scenario need not show.
 };
 
-Exit run_swarm(const SwarmOptions& options, const Scenario& scenario, const Output& output);
+base::Result<Exit> run_swarm(const SwarmOptions& options, const Scenario& scenario,
+                             const Output& output);
 
 // The command that runs this seed, and only this, again.
 std::string replay_command(const SwarmOptions& options, const Scenario& scenario,

@@ -124,7 +124,6 @@ TEST(SimReport, AViolationNamesTheCommandThatRepeatsIt) {
 
 TEST(SimReport, JsonCountsViolationsAndExitsWithOne) {
     SimRaft options{};
-    options.json = true;
     const Scenario scenario = raft_scenario(options);
     std::ostringstream out;
     std::ostringstream err;

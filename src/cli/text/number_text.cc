@@ -1,7 +1,6 @@
 #include "cli/text/number_text.h"
 
 #include <array>
-#include <cstdio>
 #include <cstdlib>
 
 #include "base/format.h"
@@ -19,9 +18,7 @@ std::string grouped(std::uint64_t number) {
 }
 
 std::string fixed_decimals(double number, int decimals) {
-    std::array<char, 400> text{};
-    std::snprintf(text.data(), text.size(), "%.*f", decimals, number);
-    return text.data();
+    return fmt::format("{:.{}f}", number, decimals);
 }
 
 std::string kilometres(double metres) {
