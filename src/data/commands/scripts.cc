@@ -4,6 +4,7 @@
 #include "commands/families.h"
 #include "commands/gate.h"
 #include "commands/permit.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 
@@ -124,9 +125,7 @@ Result<void> script_ping(Invocation& call) {
 
 Result<void> script_time(Invocation& call) {
     const std::uint64_t micros = call.keys.now().micros();
-    call.out.array(2);
-    call.out.bulk(std::to_string(micros / 1'000'000));
-    call.out.bulk(std::to_string(micros % 1'000'000));
+    say_array(call.out, std::to_string(micros / 1'000'000), std::to_string(micros % 1'000'000));
     return {};
 }
 

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "commands/evaluate.h"
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/liveness.h"
@@ -110,13 +111,7 @@ Result<void> siblings_get(Invocation& call) {
     }
     const bool warns = all.values.size() >= kManySiblings;
     call.out.map(warns ? 3 : 2);
-    call.out.bulk("values");
-    call.out.array(all.values.size());
-    for (const Bytes& value : all.values) {
-        call.out.bulk(value);
-    }
-    call.out.bulk("context");
-    call.out.bulk(wire::to_base64(all.context));
+    say_values(call.out, "values", all.values, "context", wire::to_base64(all.context));
     if (warns) {
         call.out.bulk("warning");
         call.out.bulk(fmt::format("writes are refused at {} values; write one with this context",

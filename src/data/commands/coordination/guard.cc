@@ -17,6 +17,7 @@
 #include "commands/coordination/locks.h"
 #include "commands/coordination/records.h"
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
@@ -203,16 +204,9 @@ Result<void> idempotency_show(Invocation& call) {
         return {};
     }
     call.out.map(6);
-    call.out.bulk("name");
-    call.out.bulk(key);
-    call.out.bulk("command");
-    call.out.bulk(use->command);
-    call.out.bulk("at");
-    call.out.bulk(time::to_string(use->at.physical()));
-    call.out.bulk("repeats");
-    call.out.integer(use->repeats);
-    call.out.bulk("refused");
-    call.out.integer(use->refused);
+    say_values(call.out, "name", key, "command", use->command);
+    say_values(call.out, "at", time::to_string(use->at.physical()));
+    say_values(call.out, "repeats", use->repeats, "refused", use->refused);
     return say_expiry_of(call, model::hidden_key(Hidden::kIdempotency, key));
 }
 

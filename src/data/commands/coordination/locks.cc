@@ -6,6 +6,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
@@ -100,12 +101,7 @@ Result<void> locks_show(Invocation& call) {
         return {};
     }
     call.out.map(4);
-    call.out.bulk("name");
-    call.out.bulk(name);
-    call.out.bulk("token");
-    call.out.bulk(held->token);
-    call.out.bulk("holder");
-    call.out.bulk(held->holder);
+    say_values(call.out, "name", name, "token", held->token, "holder", held->holder);
     return say_expiry_of(call, key_of_lock(name));
 }
 

@@ -5,6 +5,7 @@
 #include "commands/collections/ordered.h"
 #include "commands/coordination/stock.h"
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -27,11 +28,6 @@ void say_figures(wire::RespWriter& out, Figures figures) {
         out.bulk(name);
         out.integer(static_cast<std::int64_t>(value));
     }
-}
-
-void say_named_text(wire::RespWriter& out, ByteView name, ByteView text) {
-    out.bulk(name);
-    out.bulk(text);
 }
 
 ByteView name_of(Reservation::State state) {
@@ -158,7 +154,7 @@ Result<void> end_reservation(Invocation& call) {
 // Begins a map, to which the caller adds `more` pairs.
 void say_stock(Invocation& call, const Stock::Totals& totals, std::size_t more) {
     call.out.map(6 + more);
-    say_named_text(call.out, "name", call.words[2]);
+    say_values(call.out, "name", call.words[2]);
     say_figures(call.out, {{"total", totals.total},
                            {"free", totals.free},
                            {"held", totals.held},
@@ -184,10 +180,10 @@ Result<void> reservation_show(Invocation& call) {
     }
     const bool is_held = found->state == Reservation::State::kHeld;
     call.out.map(5);
-    say_named_text(call.out, "name", call.words[2]);
-    say_named_text(call.out, "id", id);
+    say_values(call.out, "name", call.words[2]);
+    say_values(call.out, "id", id);
     say_figures(call.out, {{"units", found->units}});
-    say_named_text(call.out, "state", name_of(found->state));
+    say_values(call.out, "state", name_of(found->state));
     say_figures(call.out,
                 {{"expires_in_ms", is_held ? found->ends_ms - stock.totals().as_of_ms : 0}});
     return {};
@@ -212,8 +208,8 @@ Result<void> reservation_failures(Invocation& call) {
     call.out.array(failures.size());
     for (const FailedAttempt& each : failures) {
         call.out.map(5);
-        say_named_text(call.out, "id", each.id);
-        say_named_text(call.out, "error", each.error);
+        say_values(call.out, "id", each.id);
+        say_values(call.out, "error", each.error);
         say_figures(call.out, {{"units", each.units}, {"free", each.free}, {"at_ms", each.at_ms}});
     }
     return {};

@@ -17,6 +17,7 @@
 #include "commands/families.h"
 #include "commands/permit.h"
 #include "commands/replies.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
@@ -408,15 +409,8 @@ void say_saga(ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter
     const bool is_own = !saga.user.empty() && reader.user == saga.user;
     const bool shows_replies = is_own && reader.wants_replies;
     out.map(shows_replies ? 6 : 5);
-    out.bulk("name");
-    out.bulk(id);
-    out.bulk("state");
-    out.bulk(kStates[std::to_underlying(saga.state)]);
-    out.bulk("step");
-    out.integer(static_cast<std::int64_t>(saga.position));
-    out.bulk("steps");
-    out.integer(static_cast<std::int64_t>(saga.steps));
-    out.bulk("error");
+    say_values(out, "name", id, "state", kStates[std::to_underlying(saga.state)]);
+    say_values(out, "step", saga.position, "steps", saga.steps, "error");
     const Bytes& error =
         saga.compensation_error.empty() ? saga.step_error : saga.compensation_error;
     if (error.empty()) {

@@ -1,6 +1,7 @@
 #include "commands/coordination/sequences.h"
 
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
@@ -35,11 +36,7 @@ Result<void> sequences_show(Invocation& call) {
         call.out.null();
         return {};
     }
-    call.out.map(2);
-    call.out.bulk("name");
-    call.out.bulk(call.words[2]);
-    call.out.bulk("leased");
-    call.out.integer(TRY(integer_in(*leased)));
+    say_map(call.out, "name", call.words[2], "leased", TRY(integer_in(*leased)));
     return {};
 }
 

@@ -1,5 +1,6 @@
 // XGROUP makes and removes the groups and consumers of a stream. XINFO tells about them.
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/streams/group.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
@@ -133,20 +134,6 @@ Result<void> xgroup_delconsumer(Invocation& call) {
 
 // ---- XINFO
 
-void say_text(RespWriter& out, ByteView name, const base::Bytes& text) {
-    out.bulk(name);
-    out.bulk(text);
-}
-
-void say_number(RespWriter& out, ByteView name, std::optional<std::uint64_t> number) {
-    out.bulk(name);
-    if (number) {
-        out.integer(static_cast<std::int64_t>(*number));
-    } else {
-        out.null();
-    }
-}
-
 Result<XStream> open_for_xinfo(Invocation& call) {
     const XStream stream = TRY(XStream::open(call.keys, call.words[2]));
     return stream.exists() ? Result<XStream>(stream) : refuse(kNoSuchStream);
@@ -155,9 +142,9 @@ Result<XStream> open_for_xinfo(Invocation& call) {
 // Writes three fields.
 Result<void> say_progress(RespWriter& out, StreamGroup& group, const StreamHistory& history) {
     const GroupFacts facts = TRY(group.facts()).value_or(GroupFacts{});
-    say_text(out, "last-delivered-id", facts.last_id.text());
-    say_number(out, "entries-read", facts.entries_read);
-    say_number(out, "lag", history.lag_of(facts));
+    say_values(out, "last-delivered-id", facts.last_id.text());
+    say_values(out, "entries-read", facts.entries_read);
+    say_values(out, "lag", history.lag_of(facts));
     return {};
 }
 
@@ -168,9 +155,9 @@ Result<void> xinfo_groups(Invocation& call) {
     call.out.array(groups.size());
     for (StreamGroup& group : groups) {
         call.out.map(6);
-        say_text(call.out, "name", group.name());
-        say_number(call.out, "consumers", TRY(group.consumers()).count);
-        say_number(call.out, "pending", TRY(group.pending()).count);
+        say_values(call.out, "name", group.name());
+        say_values(call.out, "consumers", TRY(group.consumers()).count);
+        say_values(call.out, "pending", TRY(group.pending()).count);
         TRY(say_progress(call.out, group, history));
     }
     return {};
@@ -182,9 +169,9 @@ Result<void> xinfo_consumers(Invocation& call) {
     call.out.array(consumers.size());
     for (const Consumer& consumer : consumers) {
         call.out.map(3);
-        say_text(call.out, "name", consumer.name);
-        say_number(call.out, "pending", TRY(group.pending_of(consumer.name)).count);
-        say_number(call.out, "idle", idle_ms(call.keys, consumer.seen_ms));
+        say_values(call.out, "name", consumer.name);
+        say_values(call.out, "pending", TRY(group.pending_of(consumer.name)).count);
+        say_values(call.out, "idle", idle_ms(call.keys, consumer.seen_ms));
     }
     return {};
 }
@@ -193,7 +180,7 @@ Result<void> xinfo_consumers(Invocation& call) {
 Result<void> say_pending(RespWriter& out, StreamGroup& group, Ranks ranks, std::uint64_t most,
                          bool with_consumers) {
     const std::vector<PendingEntry> pending = TRY(group.read(ranks.first(most)));
-    say_number(out, "pel-count", ranks.count);
+    say_values(out, "pel-count", ranks.count);
     out.bulk("pending");
     out.array(pending.size());
     for (const PendingEntry& each : pending) {
@@ -218,7 +205,7 @@ Result<void> say_contents(RespWriter& out, XStream& stream, const StreamHistory&
     out.array(groups.size());
     for (StreamGroup& group : groups) {
         out.map(7);
-        say_text(out, "name", group.name());
+        say_values(out, "name", group.name());
         TRY(say_progress(out, group, history));
         TRY(say_pending(out, group, TRY(group.pending()), most, true));
         const std::vector<Consumer> consumers = TRY(group.read_consumers());
@@ -226,8 +213,8 @@ Result<void> say_contents(RespWriter& out, XStream& stream, const StreamHistory&
         out.array(consumers.size());
         for (const Consumer& consumer : consumers) {
             out.map(4);
-            say_text(out, "name", consumer.name);
-            say_number(out, "seen-time", consumer.seen_ms);
+            say_values(out, "name", consumer.name);
+            say_values(out, "seen-time", consumer.seen_ms);
             TRY(say_pending(out, group, TRY(group.pending_of(consumer.name)), most, false));
         }
     }
@@ -256,18 +243,18 @@ Result<void> xinfo_stream(Invocation& call) {
     const StreamHistory history = TRY(StreamHistory::of(stream));
     RespWriter& out = call.out;
     out.map(rest.empty() ? 10 : 9);
-    say_number(out, "length", history.length);
-    say_number(out, "radix-tree-keys", 0);
-    say_number(out, "radix-tree-nodes", 0);
-    say_text(out, "last-generated-id", history.facts.last_id.text());
-    say_text(out, "max-deleted-entry-id", history.facts.deleted_id_max.text());
-    say_number(out, "entries-added", history.added());
-    say_text(out, "recorded-first-entry-id", history.first_id.text());
+    say_values(out, "length", history.length);
+    say_values(out, "radix-tree-keys", 0);
+    say_values(out, "radix-tree-nodes", 0);
+    say_values(out, "last-generated-id", history.facts.last_id.text());
+    say_values(out, "max-deleted-entry-id", history.facts.deleted_id_max.text());
+    say_values(out, "entries-added", history.added());
+    say_values(out, "recorded-first-entry-id", history.first_id.text());
     if (!rest.empty()) {
         const std::int64_t most = count < 0 ? kListed : count == 0 ? INT64_MAX : count;
         return say_contents(out, stream, history, static_cast<std::uint64_t>(most));
     }
-    say_number(out, "groups", TRY(StreamGroup::all_in(stream)).count);
+    say_values(out, "groups", TRY(StreamGroup::all_in(stream)).count);
     const Ranks entries = TRY(stream.entries());
     TRY(say_end(out, "first-entry", stream, entries.first(1)));
     return say_end(out, "last-entry", stream, entries.last(1));

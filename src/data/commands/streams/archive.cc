@@ -3,6 +3,7 @@
 #include "base/digits.h"
 #include "base/format.h"
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/streams/event_stream.h"
 #include "wire/digest.h"
 
@@ -117,17 +118,9 @@ Result<void> epack(Invocation& call) {
     const std::uint64_t gone = events.lacks_until();
     const std::uint64_t count = std::clamp(bound.version, gone, gone + kPackEventsMax) - gone;
     const EventPack pack = TRY(pack_of(events, TRY(events.page(gone + 1, count))));
-    call.out.map(5);
-    call.out.bulk("archived");
-    call.out.integer(static_cast<std::int64_t>(events.archived().version));
-    call.out.bulk("name");
-    call.out.bulk(events.archived().pack);
-    call.out.bulk("until");
-    call.out.integer(static_cast<std::int64_t>(bound.version));
-    call.out.bulk("reason");
-    call.out.bulk(bound.reason);
-    call.out.bulk("pack");
-    call.out.bulk(pack.events.empty() ? "" : base::to_bytes(pack));
+    say_map(call.out, "archived", events.archived().version, "name", events.archived().pack,
+            "until", bound.version, "reason", bound.reason, "pack",
+            pack.events.empty() ? "" : base::to_bytes(pack));
     return {};
 }
 

@@ -1,5 +1,6 @@
 // The commands by which consumers get entries, acknowledge them, and take them from each other.
 #include "commands/families.h"
+#include "commands/say_values.h"
 #include "commands/streams/group.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
@@ -160,9 +161,7 @@ Result<void> sum_up_pending(Invocation& call) {
     }
     call.out.array(owners.size());
     for (const auto& [name, count] : owners) {
-        call.out.array(2);
-        call.out.bulk(name);
-        call.out.bulk(std::to_string(count));
+        say_array(call.out, name, std::to_string(count));
     }
     return {};
 }
@@ -195,11 +194,8 @@ Result<void> list_pending(Invocation& call) {
     }
     call.out.array(found.size());
     for (const PendingEntry& each : found) {
-        call.out.array(4);
-        call.out.bulk(each.id.text());
-        call.out.bulk(each.consumer);
-        call.out.integer(idle_ms(call.keys, each.delivered_ms));
-        call.out.integer(static_cast<std::int64_t>(each.deliveries));
+        say_array(call.out, each.id.text(), each.consumer, idle_ms(call.keys, each.delivered_ms),
+                  each.deliveries);
     }
     return {};
 }

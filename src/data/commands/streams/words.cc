@@ -1,6 +1,7 @@
 #include "commands/streams/words.h"
 
 #include "base/digits.h"
+#include "commands/say_values.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -140,10 +141,7 @@ Result<void> say_entry(wire::RespWriter& out, const StreamEntry& entry) {
         return {};
     }
     const std::vector<ByteView> words = TRY(fields_and_values_in(*entry.stored));
-    out.array(words.size());
-    for (const ByteView word : words) {
-        out.bulk(word);
-    }
+    say_value(out, words);
     return {};
 }
 

@@ -1,5 +1,6 @@
 // LCS: the longest common subsequence of two strings.
 #include "commands/keys/whole_value.h"
+#include "commands/say_values.h"
 #include "commands/strings/bits.h"
 #include "commands/words.h"
 
@@ -98,9 +99,7 @@ void say_places(Common common, const LcsOptions& options, wire::RespWriter& out)
     for (const Match& match : common.matches) {
         out.array(options.with_lengths ? 3 : 2);
         for (const std::int64_t first : {match.in_one, match.in_other}) {
-            out.array(2);
-            out.integer(first);
-            out.integer(first + match.length - 1);
+            say_array(out, first, first + match.length - 1);
         }
         if (options.with_lengths) {
             out.integer(match.length);
