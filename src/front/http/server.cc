@@ -6,10 +6,7 @@
 #include "http/date.h"
 #include "http/problem.h"
 #include "http/routes/console.h"
-#include "http/routes/copies.h"
-#include "http/routes/feeds.h"
-#include "http/routes/keys.h"
-#include "http/routes/kv.h"
+#include "http/routes/routes.h"
 #include "http/session.h"
 #include "wire/http/http_writer.h"
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "http/routes/kv.h"
 #include "http/routes/node.h"
+#include "http/routes/routes.h"
 #include "memory_cluster/any_cluster_test.h"
 #include "wire/http/http_response.h"
 

@@ -1,10 +1,10 @@
-#include "http/routes/copies.h"
+#include "service/copies.h"
 
 #include "base/fields.h"
 #include "http/caller.h"
 #include "http/problem.h"
 #include "http/query.h"
-#include "service/copies.h"
+#include "http/routes/routes.h"
 #include "service/feed.h"
 
 namespace distkv::http {

@@ -1,5 +1,3 @@
-#include "http/routes/feeds.h"
-
 #include <algorithm>
 #include <memory>
 
@@ -10,6 +8,7 @@
 #include "http/context.h"
 #include "http/problem.h"
 #include "http/routes/past.h"
+#include "http/routes/routes.h"
 #include "service/feed.h"
 #include "wire/base64.h"
 #include "wire/json_string.h"

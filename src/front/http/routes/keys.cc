@@ -1,10 +1,9 @@
-#include "http/routes/keys.h"
-
 #include "commands/plan.h"
 #include "http/caller.h"
 #include "http/context.h"
 #include "http/problem.h"
 #include "http/routes/past.h"
+#include "http/routes/routes.h"
 
 namespace distkv::http {
 

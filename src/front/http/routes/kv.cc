@@ -1,5 +1,3 @@
-#include "http/routes/kv.h"
-
 #include <expected>
 #include <utility>
 
@@ -14,6 +12,7 @@
 #include "http/routes/condition.h"
 #include "http/routes/past.h"
 #include "http/routes/read.h"
+#include "http/routes/routes.h"
 
 namespace distkv::http {
 

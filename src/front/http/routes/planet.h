@@ -1,5 +1,5 @@
 // The simplest API: POST /write, GET /read/{key}, GET /stats. Keys of the default keyspace and
-// values are text in JSON; answers say which region did what. kv.h has the rest.
+// values are text in JSON; answers say which region did what. kv.cc has the rest.
 #pragma once
 
 #include <vector>
