@@ -24,7 +24,4 @@ inline bool is_subcommand(const Command& command) {
 std::vector<base::ByteView> flag_names(const Command& command);
 std::vector<std::string> category_names(const Command& command);  // "@read", ...
 
-// The table of docs/reference/commands.md.
-std::string commands_page();
-
 }  // namespace distkv::resp

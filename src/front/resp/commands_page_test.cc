@@ -1,7 +1,11 @@
 // Checks that docs/reference/commands.md matches the command table. DISTKV_REWRITE=1 rewrites it.
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 #include "base/files_test.h"
+#include "commands/active/merge.h"
+#include "commands/words.h"
 #include "resp/command_table.h"
 
 namespace distkv::resp {
@@ -10,6 +14,35 @@ namespace {
 constexpr const char* kPage = "docs/reference/commands.md";
 constexpr std::string_view kBegin = "<!-- the table: -->\n";
 constexpr std::string_view kEnd = "<!-- the end of the table -->\n";
+
+std::string commands_page() {
+    std::string page =
+        "| command | arity | keys | since | what it does | if active "
+        "|\n|---|---|---|---|---|---|\n";
+    for (const Command& command : all_commands()) {
+        if (std::holds_alternative<Container>(command.how)) {
+            continue;
+        }
+        std::string name = commands::upper_case(command.name);
+        std::ranges::replace(name, '|', ' ');
+        const std::string words = command.arity < 0 ? std::to_string(-command.arity) + " or more"
+                                                    : std::to_string(command.arity);
+        const base::ByteView keys = command.keys.find != nullptr              ? "many"
+                                    : command.keys.step == 0                  ? "none"
+                                    : command.keys.last == command.keys.first ? "one"
+                                    : command.keys.step == 2                  ? "many, with values"
+                                                                              : "many";
+        for (const base::ByteView cell :
+             {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary,
+              commands::merge_rule_of(command.name, command.group, command.flags)}) {
+            page += "| ";
+            page += cell;
+            page += ' ';
+        }
+        page += "|\n";
+    }
+    return page;
+}
 
 TEST(CommandsPage, HoldsTheTable) {
     std::string page = base::file_text(kPage);

@@ -1,6 +1,7 @@
-// Handlers read words as commands do.
+// Handlers read words, and write replies, as commands do.
 #pragma once
 
+#include "commands/say_values.h"
 #include "commands/words.h"
 
 namespace distkv::resp {
@@ -12,6 +13,10 @@ using commands::kSyntaxError;
 using commands::lower_case;
 using commands::matches;
 using commands::refuse;
+using commands::say_array;
+using commands::say_map;
+using commands::say_value;
+using commands::say_values;
 using commands::says;
 
 }  // namespace distkv::resp

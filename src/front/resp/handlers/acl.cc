@@ -18,24 +18,11 @@ using service::AuditEntry;
 
 namespace {
 
-void say_texts(wire::RespWriter& out, const auto& texts) {
-    out.array(std::size(texts));
-    for (const auto& each : texts) {
-        out.bulk(each);
-    }
-}
-
-void say_pair(wire::RespWriter& out, ByteView name, ByteView text) {
-    out.bulk(name);
-    out.bulk(text);
-}
-
 void say_grant(wire::RespWriter& out, const access::Grant& grant) {
-    say_pair(out, "commands", grant.commands_text());
-    say_pair(out, "keys", grant.keys_text());
-    say_pair(out, "channels", grant.channels_text());
-    say_pair(out, "keyspaces",
-             grant.covers_all_keyspaces() ? "allkeyspaces" : grant.keyspaces_text());
+    say_values(out, "commands", grant.commands_text(), "keys", grant.keys_text());
+    say_values(out, "channels", grant.channels_text());
+    say_values(out, "keyspaces",
+               grant.covers_all_keyspaces() ? "allkeyspaces" : grant.keyspaces_text());
 }
 
 std::string with_blanks(const std::vector<std::string>& words) {
@@ -90,25 +77,16 @@ void after_change(Turn& turn, bool is_done) {
 }
 
 void say_refusal(wire::RespWriter& out, const AuditEntry& entry, distkv::time::WallTime now) {
-    const auto say_number = [&out](ByteView name, auto number) {
-        out.bulk(name);
-        out.integer(static_cast<std::int64_t>(number));
-    };
     const auto millis = [](distkv::time::WallTime at) {
         return distkv::time::Hlc::at(at).micros() / 1000;
     };
     out.map(10);
-    say_number("count", entry.count);
-    say_pair(out, "reason", entry.what);
-    say_pair(out, "context", "toplevel");
-    say_pair(out, "object", entry.object);
-    say_pair(out, "username", entry.user);
-    out.bulk("age-seconds");
+    say_values(out, "count", entry.count, "reason", entry.what, "context", "toplevel");
+    say_values(out, "object", entry.object, "username", entry.user, "age-seconds");
     out.real(std::chrono::duration<double>(now - entry.last).count());
-    say_pair(out, "client-info", "addr=" + entry.peer);
-    say_number("entry-id", entry.id);
-    say_number("timestamp-created", millis(entry.first));
-    say_number("timestamp-last-updated", millis(entry.last));
+    say_values(out, "client-info", "addr=" + entry.peer, "entry-id", entry.id);
+    say_values(out, "timestamp-created", millis(entry.first));
+    say_values(out, "timestamp-last-updated", millis(entry.last));
 }
 
 }  // namespace
@@ -148,10 +126,9 @@ void acl_getuser(Turn& turn) {
     if (user.needs_no_password) {
         turn.out.bulk("nopass");
     }
-    turn.out.bulk("passwords");
-    say_texts(turn.out, user.passwords);
+    say_values(turn.out, "passwords", user.passwords);
     say_grant(turn.out, user.rights.front());
-    say_pair(turn.out, "limits", with_blanks(user.limits.rules()));
+    say_values(turn.out, "limits", with_blanks(user.limits.rules()));
     turn.out.bulk("selectors");
     turn.out.array(user.rights.size() - 1);
     for (const access::Grant& grant : std::span(user.rights).subspan(1)) {
@@ -176,7 +153,7 @@ void acl_whoami(Turn& turn) {
 
 void acl_cat(Turn& turn) {
     if (turn.words.size() == 2) {
-        say_texts(turn.out, access::kCategoryNames);
+        say_value(turn.out, access::kCategoryNames);
         return;
     }
     const access::Categories wanted = access::category(lower_case(turn.words[2]));
@@ -192,7 +169,7 @@ void acl_cat(Turn& turn) {
             names.push_back(each.name);
         }
     }
-    say_texts(turn.out, names);
+    say_value(turn.out, names);
 }
 
 void acl_dryrun(Turn& turn) {

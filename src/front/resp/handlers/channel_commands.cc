@@ -46,43 +46,36 @@ const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
 
 }  // namespace
 
-Task<void> subscribe(Turn& turn) {
+Task<Result<void>> subscribe(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     std::size_t bytes = turn.client.subscribed.bytes;
     for (const ByteView name : turn.words.subspan(1)) {
         if (kind == Kind::kPattern && name.size() > kSubscribedPatternBytesMax) {
-            turn.out.error("ERR the pattern is too long; that of a subscription has at most " +
-                           std::to_string(kSubscribedPatternBytesMax) + " bytes");
-            co_return;
+            co_return refuse("ERR the pattern is too long; that of a subscription has at most " +
+                             std::to_string(kSubscribedPatternBytesMax) + " bytes");
         }
         bytes += Subscriptions::kBytesOfEach + name.size();
         if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
-            turn.out.error(
+            co_return refuse(
                 "ERR subscription too large; a channel name has the size limit of a key, and a "
                 "connection's subscriptions may take " +
                 std::to_string(kSubscribedBytesMax) + " bytes in total");
-            co_return;
         }
     }
-    base::Result<void> ready;
-    if (const auto keyspace = keyspace_of(turn); !keyspace) {
-        ready = std::unexpected(keyspace.error());
-    } else if (turn.client.subscribed.empty()) {
-        ready =
-            co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget());
+    static_cast<void>(CO_TRY(keyspace_of(turn)));
+    if (turn.client.subscribed.empty()) {
+        CO_TRY(
+            co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget()));
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
-        ready = base::fail(base::Errc::kInvalid,
-                           "this connection has subscriptions in another keyspace; unsubscribe "
-                           "first, or use another connection");
-    }
-    if (!ready) {
-        turn.out.error(error_text(ready.error(), false));
-        co_return;
+        co_return base::fail(base::Errc::kInvalid,
+                             "this connection has subscriptions in another keyspace; unsubscribe "
+                             "first, or use another connection");
     }
     for (const ByteView name : turn.words.subspan(1)) {
         turn.service.channels().subscribe(turn.client, kind, name);
         confirm(turn, kind, name);
     }
+    co_return Result<void>();
 }
 
 void unsubscribe(Turn& turn) {
@@ -101,26 +94,21 @@ void unsubscribe(Turn& turn) {
     }
 }
 
-void pubsub_channels(Turn& turn) {
+Result<void> pubsub_channels(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     if (turn.words.size() > 3) {
-        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
-                       in_quotes(turn.words[1]) + ". Try PUBSUB HELP.");
-        return;
+        return refuse("ERR unknown subcommand or wrong number of arguments for " +
+                      in_quotes(turn.words[1]) + ". Try PUBSUB HELP.");
     }
-    const auto pattern = base::Glob::parse(turn.words.size() == 2 ? "*" : turn.words[2]);
-    if (!pattern) {
-        turn.out.error(pattern.error().detail);
-        return;
-    }
+    const auto pattern = TRY(base::Glob::parse(turn.words.size() == 2 ? "*" : turn.words[2]));
     std::vector<ByteView> found;
     for (const auto& [name, clients] : subscribers_of(turn, kind)) {
-        if (pattern->matches(name)) {
+        if (pattern.matches(name)) {
             found.emplace_back(name);
         }
     }
-    turn.out.array(found.size());
-    std::ranges::for_each(found, [&turn](ByteView name) { turn.out.bulk(name); });
+    say_value(turn.out, found);
+    return {};
 }
 
 void pubsub_numsub(Turn& turn) {

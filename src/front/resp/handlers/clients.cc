@@ -3,6 +3,7 @@
 #include <numeric>
 #include <set>
 
+#include "base/format.h"
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
 #include "resp/words.h"
@@ -15,9 +16,7 @@ using base::Result;
 
 namespace {
 
-std::string seconds_since(distkv::time::MonoTime then, distkv::time::MonoTime now) {
-    return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(now - then).count());
-}
+using namespace std::chrono_literals;
 
 std::string flags_of(RespService& service, const Connection& client) {
     const std::string flags =
@@ -36,22 +35,17 @@ std::string line_of(RespService& service, RespSession& session, distkv::time::Mo
     const std::string keyspace(client.keyspace_name());
     const auto database = service::database_named(keyspace);
     const Command* const last = session.watch().last();
-    const auto count = [&client](Subscriptions::Kind kind) {
-        return std::to_string(client.subscribed.names.at(kind).size());
-    };
-    return "id=" + std::to_string(client.id) + " addr=" + client.peer + " name=" + client.name +
-           " age=" + seconds_since(client.since, now) +
-           " idle=" + seconds_since(session.watch().last_began(), now) +
-           " flags=" + flags_of(service, client) +
-           " db=" + (database ? std::to_string(*database) : keyspace) +
-           " sub=" + count(Subscriptions::kChannel) + " psub=" + count(Subscriptions::kPattern) +
-           " ssub=" + count(Subscriptions::kShard) + " multi=" +
-           (client.transaction ? std::to_string(client.transaction->queue.size()) : "-1") +
-           " watch=" + std::to_string(client.watched.size()) +
-           " cmd=" + std::string(last == nullptr ? "NULL" : last->name) +
-           " user=" + user_of(client) +
-           " resp=" + std::to_string(static_cast<int>(client.version)) +
-           " lib-name=" + client.library + " lib-ver=" + client.library_version + "\n";
+    const auto& names = client.subscribed.names;
+    return fmt::format(
+        "id={} addr={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
+        "watch={} cmd={} user={} resp={} lib-name={} lib-ver={}\n",
+        client.id, client.peer, client.name, (now - client.since) / 1s,
+        (now - session.watch().last_began()) / 1s, flags_of(service, client),
+        database ? std::to_string(*database) : keyspace, names.at(Subscriptions::kChannel).size(),
+        names.at(Subscriptions::kPattern).size(), names.at(Subscriptions::kShard).size(),
+        client.transaction ? std::ssize(client.transaction->queue) : -1, client.watched.size(),
+        last == nullptr ? "NULL" : last->name, user_of(client), static_cast<int>(client.version),
+        client.library, client.library_version);
 }
 
 // A connection fits if it meets every condition that was given.
@@ -169,14 +163,11 @@ void client_info(Turn& turn) {
     turn.out.verbatim("txt", lines_of({.ids = {turn.client.id}}, turn.service));
 }
 
-Task<void> client_list(Turn& turn) {
-    if (const auto filter = filter_of_list(turn.words.subspan(2))) {
-        const auto each =
-            co_await turn.service.reactors().ask_all(std::bind_front(lines_of, *filter));
-        turn.out.verbatim("txt", std::accumulate(each.begin(), each.end(), std::string()));
-    } else {
-        turn.out.error(filter.error().detail);
-    }
+Task<Result<void>> client_list(Turn& turn) {
+    const Filter filter = CO_TRY(filter_of_list(turn.words.subspan(2)));
+    const auto each = co_await turn.service.reactors().ask_all(std::bind_front(lines_of, filter));
+    turn.out.verbatim("txt", std::accumulate(each.begin(), each.end(), std::string()));
+    co_return Result<void>();
 }
 
 void client_pause(Turn& turn) {
@@ -217,18 +208,13 @@ void client_reply(Turn& turn) {
     }
 }
 
-Task<void> client_kill(Turn& turn) {
-    auto filter = filter_of_kill(turn.words.subspan(2));
-    if (!filter) {
-        turn.out.error(filter.error().detail);
-        co_return;
+Task<Result<void>> client_kill(Turn& turn) {
+    auto filter = CO_TRY(filter_of_kill(turn.words.subspan(2)));
+    if (filter.user && turn.service.users().find(*filter.user) == nullptr) {
+        co_return refuse("ERR No such user " + in_quotes(ByteView(*filter.user)));
     }
-    if (filter->user && turn.service.users().find(*filter->user) == nullptr) {
-        turn.out.error("ERR No such user " + in_quotes(ByteView(*filter->user)));
-        co_return;
-    }
-    filter->caller = turn.client.id;
-    const auto each = co_await turn.service.reactors().ask_all(std::bind_front(kill_all, *filter));
+    filter.caller = turn.client.id;
+    const auto each = co_await turn.service.reactors().ask_all(std::bind_front(kill_all, filter));
     const std::int64_t killed = std::reduce(each.begin(), each.end());
     if (turn.words.size() > 3) {
         turn.out.integer(killed);
@@ -237,6 +223,7 @@ Task<void> client_kill(Turn& turn) {
     } else {
         turn.out.simple("OK");
     }
+    co_return Result<void>();
 }
 
 }  // namespace distkv::resp::answer

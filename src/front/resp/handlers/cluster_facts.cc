@@ -8,10 +8,10 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
 using service::Member;
 using service::ServedSlots;
 using wire::RespWriter;
@@ -23,19 +23,8 @@ std::string node_name(base::NodeId id) {
     return fmt::format("{:040x}", id.value);
 }
 
-// Returns nullopt if it has replied with an error.
-std::optional<std::vector<ServedSlots>> topology(Turn& turn) {
-    const auto keyspace = keyspace_of(turn);
-    if (!keyspace) {
-        turn.out.error(error_text(keyspace.error(), false));
-        return std::nullopt;
-    }
-    auto topology = turn.service.cluster().topology(*keyspace);
-    if (!topology) {
-        turn.out.error(error_text(topology.error(), false));
-        return std::nullopt;
-    }
-    return *std::move(topology);
+Result<std::vector<ServedSlots>> topology(Turn& turn) {
+    return turn.service.cluster().topology(TRY(keyspace_of(turn)));
 }
 
 std::int64_t first(const ServedSlots& served) {
@@ -45,34 +34,22 @@ std::int64_t last(const ServedSlots& served) {
     return static_cast<std::int64_t>(served.slots.until.value) - 1;
 }
 
-void write_pair(ByteView name, ByteView value, RespWriter& out) {
-    out.bulk(name);
-    out.bulk(value);
-}
-
 void write_shard(const ServedSlots& served, RespWriter& out) {
     out.map(2);
     out.bulk("slots");
-    out.array(2);
-    out.integer(first(served));
-    out.integer(last(served));
+    say_array(out, first(served), last(served));
     out.bulk("nodes");
     out.array(served.members.size());
     for (std::size_t i = 0; i < served.members.size(); ++i) {
         const Member& member = served.members[i];
         out.map(member.region.empty() ? 7 : 8);
-        write_pair("id", node_name(member.id), out);
-        out.bulk("port");
-        out.integer(member.port);
-        write_pair("ip", member.host, out);
-        write_pair("endpoint", member.host, out);
+        say_values(out, "id", node_name(member.id), "port", member.port);
+        say_values(out, "ip", member.host, "endpoint", member.host);
         if (!member.region.empty()) {
-            write_pair("availability-zone", member.region, out);
+            say_values(out, "availability-zone", member.region);
         }
-        write_pair("role", served.led && i == 0 ? "master" : "replica", out);
-        out.bulk("replication-offset");
-        out.integer(0);
-        write_pair("health", "online", out);
+        say_values(out, "role", served.led && i == 0 ? "master" : "replica");
+        say_values(out, "replication-offset", 0, "health", "online");
     }
 }
 
@@ -106,48 +83,38 @@ std::map<base::NodeId, NodeLine> node_lines(const std::vector<ServedSlots>& topo
 
 }  // namespace
 
-void cluster_slots(Turn& turn) {
-    const auto found = topology(turn);
-    if (!found) {
-        return;
-    }
-    turn.out.array(std::ranges::count_if(*found, &ServedSlots::led));
-    for (const ServedSlots& served : *found) {
+Result<void> cluster_slots(Turn& turn) {
+    const std::vector<ServedSlots> found = TRY(topology(turn));
+    turn.out.array(std::ranges::count_if(found, &ServedSlots::led));
+    for (const ServedSlots& served : found) {
         if (!served.led) {
             continue;  // As in Redis, slots without a leader are left out.
         }
         turn.out.array(2 + served.members.size());
-        turn.out.integer(first(served));
-        turn.out.integer(last(served));
+        say_values(turn.out, first(served), last(served));
         for (const Member& member : served.members) {
             turn.out.array(4);
-            turn.out.bulk(member.host);
-            turn.out.integer(member.port);
-            turn.out.bulk(node_name(member.id));
+            say_values(turn.out, member.host, member.port, node_name(member.id));
             turn.out.array(0);
         }
     }
+    return {};
 }
 
-void cluster_shards(Turn& turn) {
-    const auto found = topology(turn);
-    if (!found) {
-        return;
-    }
-    turn.out.array(found->size());
-    for (const ServedSlots& served : *found) {
+Result<void> cluster_shards(Turn& turn) {
+    const std::vector<ServedSlots> found = TRY(topology(turn));
+    turn.out.array(found.size());
+    for (const ServedSlots& served : found) {
         write_shard(served, turn.out);
     }
+    return {};
 }
 
-void cluster_nodes(Turn& turn) {
-    const auto found = topology(turn);
-    if (!found) {
-        return;
-    }
+Result<void> cluster_nodes(Turn& turn) {
+    const std::vector<ServedSlots> found = TRY(topology(turn));
     const base::NodeId own = turn.service.cluster().facts().id;
     std::string text;
-    for (const auto& [id, line] : node_lines(*found)) {
+    for (const auto& [id, line] : node_lines(found)) {
         const bool leads = !line.slots.empty() || !line.follows;
         text += node_name(id) + " " + line.member.host + ":" + std::to_string(line.member.port) +
                 "@0 " + (id == own ? "myself," : "") + (leads ? "master - " : "slave ") +
@@ -155,16 +122,14 @@ void cluster_nodes(Turn& turn) {
                 "\n";
     }
     turn.out.verbatim("txt", text);
+    return {};
 }
 
-void cluster_info(Turn& turn) {
-    const auto found = topology(turn);
-    if (!found) {
-        return;
-    }
+Result<void> cluster_info(Turn& turn) {
+    const std::vector<ServedSlots> found = TRY(topology(turn));
     std::uint64_t led = 0;
     std::map<base::NodeId, bool> leads;
-    for (const ServedSlots& served : *found) {
+    for (const ServedSlots& served : found) {
         led += served.led ? served.slots.until.value - served.slots.from.value : 0;
         for (const Member& member : served.members) {
             leads[member.id] |= served.led && &member == &served.members.front();
@@ -178,6 +143,7 @@ void cluster_info(Turn& turn) {
             "ok:{}\r\ncluster_slots_fail:{}\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\n",
             led == model::kSlots ? "ok" : "fail", model::kSlots, led, model::kSlots - led,
             turn.service.cluster().facts().members, leaders));
+    return {};
 }
 
 void cluster_myid(Turn& turn) {

@@ -1,7 +1,6 @@
-// What clients and readers are told about the commands: COMMAND, and the reference page.
+// COMMAND: what clients are told about the commands.
 #include <algorithm>
 
-#include "commands/active/merge.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
@@ -40,35 +39,6 @@ std::vector<std::string> category_names(const Command& command) {
     return names;
 }
 
-std::string commands_page() {
-    std::string page =
-        "| command | arity | keys | since | what it does | if active "
-        "|\n|---|---|---|---|---|---|\n";
-    for (const Command& command : all_commands()) {
-        if (std::holds_alternative<Container>(command.how)) {
-            continue;
-        }
-        std::string name = commands::upper_case(command.name);
-        std::ranges::replace(name, '|', ' ');
-        const std::string words = command.arity < 0 ? std::to_string(-command.arity) + " or more"
-                                                    : std::to_string(command.arity);
-        const ByteView keys = command.keys.find != nullptr              ? "many"
-                              : command.keys.step == 0                  ? "none"
-                              : command.keys.last == command.keys.first ? "one"
-                              : command.keys.step == 2                  ? "many, with values"
-                                                                        : "many";
-        for (const base::ByteView cell :
-             {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary,
-              commands::merge_rule_of(command.name, command.group, command.flags)}) {
-            page += "| ";
-            page += cell;
-            page += ' ';
-        }
-        page += "|\n";
-    }
-    return page;
-}
-
 namespace answer {
 namespace {
 
@@ -79,15 +49,13 @@ bool is_listed(const Command& command) {
 // Writes ten parts, as Redis 7 does.
 void write_facts(const Command& command, RespWriter& out) {
     out.array(10);
-    out.bulk(command.name);
-    out.integer(command.arity);
+    say_values(out, command.name, command.arity);
     const auto flags = flag_names(command);
     out.set(flags.size());
     for (const ByteView each : flags) {
         out.simple(each);
     }
-    out.integer(command.keys.first);
-    out.integer(command.keys.last);
+    say_values(out, command.keys.first, command.keys.last);
     out.integer(command.keys.first == 0 ? 0 : command.keys.step);
     const auto categories = category_names(command);
     out.set(categories.size());
@@ -107,12 +75,7 @@ void write_docs(const Command& command, RespWriter& out) {
     const auto parts = command_table().subcommands_of(command);
     out.bulk(command.name);
     out.map(parts.empty() ? 3 : 4);
-    out.bulk("summary");
-    out.bulk(command.summary);
-    out.bulk("since");
-    out.bulk(command.since);
-    out.bulk("group");
-    out.bulk(command.group);
+    say_values(out, "summary", command.summary, "since", command.since, "group", command.group);
     if (!parts.empty()) {
         out.bulk("subcommands");
         out.map(parts.size());
@@ -123,13 +86,12 @@ void write_docs(const Command& command, RespWriter& out) {
 }
 
 // A reply is judged only once it is whole, and each name may add kilobytes to it.
-bool refuses_many_names(Turn& turn) {
+Result<void> check_few_names(const Turn& turn) {
     constexpr std::size_t kNamesMax = 2048;
-    const bool are_many = turn.words.size() - 2 > kNamesMax;
-    if (are_many) {
-        turn.out.error("ERR too many commands; name at most " + std::to_string(kNamesMax));
+    if (turn.words.size() - 2 > kNamesMax) {
+        return refuse("ERR too many commands; name at most " + std::to_string(kNamesMax));
     }
-    return are_many;
+    return {};
 }
 
 }  // namespace
@@ -159,14 +121,12 @@ void command_count(Turn& turn) {
     turn.out.integer(std::ranges::count_if(all_commands(), is_listed));
 }
 
-void command_info(Turn& turn) {
-    if (refuses_many_names(turn)) {
-        return;
-    }
+Result<void> command_info(Turn& turn) {
+    TRY(check_few_names(turn));
     const auto names = turn.words.subspan(2);
     if (names.empty()) {
         command(turn);
-        return;
+        return {};
     }
     turn.out.array(names.size());
     for (const ByteView name : names) {
@@ -176,12 +136,11 @@ void command_info(Turn& turn) {
             turn.out.null();
         }
     }
+    return {};
 }
 
-void command_docs(Turn& turn) {
-    if (refuses_many_names(turn)) {
-        return;
-    }
+Result<void> command_docs(Turn& turn) {
+    TRY(check_few_names(turn));
     std::vector<const Command*> wanted;
     if (turn.words.size() == 2) {
         for (const Command& each : all_commands()) {
@@ -199,6 +158,7 @@ void command_docs(Turn& turn) {
     for (const Command* each : wanted) {
         write_docs(*each, turn.out);
     }
+    return {};
 }
 
 void command_list(Turn& turn) {
@@ -231,24 +191,20 @@ void command_list(Turn& turn) {
     }
 }
 
-void command_getkeys(Turn& turn) {
+Result<void> command_getkeys(Turn& turn) {
     const auto words = turn.words.subspan(2);
     const Command* const asked = command_table().row_for(words);
     if (asked == nullptr || !asked->takes(words.size())) {
-        turn.out.error(command_table().find(words[0]) == nullptr
-                           ? "ERR Invalid command specified"
-                           : "ERR Invalid number of arguments specified for command");
-        return;
+        return refuse(command_table().find(words[0]) == nullptr
+                          ? "ERR Invalid command specified"
+                          : "ERR Invalid number of arguments specified for command");
     }
     const auto keys = asked->keys.in(words);
     if (keys.empty()) {
-        turn.out.error("ERR The command has no key arguments");
-        return;
+        return refuse("ERR The command has no key arguments");
     }
-    turn.out.array(keys.size());
-    for (const ByteView key : keys) {
-        turn.out.bulk(key);
-    }
+    say_value(turn.out, keys);
+    return {};
 }
 
 }  // namespace answer

@@ -210,8 +210,7 @@ void config_get(Turn& turn) {
     std::erase_if(settings, [&](const Setting& one) { return !wanted.contains(one.name); });
     turn.out.map(settings.size());
     for (const Setting& setting : settings) {
-        turn.out.bulk(setting.name);
-        turn.out.bulk(setting.value);
+        say_values(turn.out, setting.name, setting.value);
     }
 }
 

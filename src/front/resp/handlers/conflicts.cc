@@ -10,37 +10,17 @@ namespace distkv::resp::answer {
 
 namespace {
 
-void say_conflict(const commands::Conflict& row, wire::RespWriter& out) {
-    const std::pair<base::ByteView, base::Bytes> pairs[] = {{"id", row.id()},
-                                                            {"key", row.key},
-                                                            {"element", row.element},
-                                                            {"rule", base::Bytes(row.rule_name())},
-                                                            {"loser", row.loser.value},
-                                                            {"loser_vector", row.loser.vector()},
-                                                            {"winner", row.winner.value},
-                                                            {"winner_vector", row.winner.vector()}};
-    out.map(std::size(pairs));
-    for (const auto& [name, value] : pairs) {
-        out.bulk(name);
-        out.bulk(value);
-    }
-}
-
 void say_report(const std::vector<service::Divergence>& groups, wire::RespWriter& out) {
     out.array(groups.size());
     for (const service::Divergence& group : groups) {
-        const base::Bytes since = to_string(group.first);
-        const base::ByteView words[] = {"key",   group.last.key, "rule",  group.last.rule_name(),
-                                        "since", since,          "losers"};
-        out.map(4);
-        for (const base::ByteView word : words) {
-            out.bulk(word);
-        }
-        out.integer(static_cast<std::int64_t>(group.losers));
+        say_map(out, "key", group.last.key, "rule", group.last.rule_name(), "since",
+                to_string(group.first), "losers", group.losers);
     }
 }
 
-Task<base::Result<void>> say_conflicts(Turn& turn) {
+}  // namespace
+
+Task<base::Result<void>> conflicts_list(Turn& turn) {
     std::optional<base::ByteView> key;
     service::ConflictSearch search{[&](const commands::Conflict& row) {
         return key.value_or(row.key) == row.key &&
@@ -72,17 +52,11 @@ Task<base::Result<void>> say_conflicts(Turn& turn) {
     }
     turn.out.array(search.found.size());
     for (const auto& [id, row] : search.found) {
-        say_conflict(row, turn.out);
+        say_map(turn.out, "id", row.id(), "key", row.key, "element", row.element, "rule",
+                row.rule_name(), "loser", row.loser.value, "loser_vector", row.loser.vector(),
+                "winner", row.winner.value, "winner_vector", row.winner.vector());
     }
     co_return base::Result<void>();
-}
-
-}  // namespace
-
-Task<void> conflicts_list(Turn& turn) {
-    if (const base::Result<void> said = co_await say_conflicts(turn); !said) {
-        say_failure(turn, said.error(), false);
-    }
 }
 
 }  // namespace distkv::resp::answer

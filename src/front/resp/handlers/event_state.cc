@@ -120,16 +120,12 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
 
 }  // namespace
 
-Task<void> estate(Turn& turn) {
-    const Result<Fold> fold = co_await fold_stream(turn);
-    if (!fold) {
-        co_return say_failure(turn, fold.error(), false);
-    }
+Task<Result<void>> estate(Turn& turn) {
+    const Fold fold = CO_TRY(co_await fold_stream(turn));
     turn.out.map(2);
-    turn.out.bulk("version");
-    turn.out.integer(static_cast<std::int64_t>(fold->version));
-    turn.out.bulk("state");
-    fold->state.empty() ? turn.out.null() : turn.out.bulk(fold->state);
+    say_values(turn.out, "version", fold.version, "state");
+    fold.state.empty() ? turn.out.null() : turn.out.bulk(fold.state);
+    co_return Result<void>();
 }
 
 }  // namespace distkv::resp::answer

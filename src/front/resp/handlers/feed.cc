@@ -60,12 +60,6 @@ Result<FeedWords> feed_words(wire::RespArguments words) {
     return feed;
 }
 
-void say_each(wire::RespWriter& out, std::initializer_list<ByteView> texts) {
-    for (const ByteView text : texts) {
-        out.bulk(text);
-    }
-}
-
 void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
     out.array(element.expires_ms == 0 ? 2 : 3);
     out.bulk(element.name);
@@ -80,27 +74,20 @@ void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
 
 void say_change(const model::Change& change, wire::RespWriter& out) {
     out.map(change.is_flush() ? 3 : 9);
-    say_each(out, {"time", to_string(change.at), "event", change.event});
+    say_values(out, "time", to_string(change.at), "event", change.event);
     if (change.is_flush()) {
         out.bulk("slots");
-        out.array(2);
-        out.integer(static_cast<std::int64_t>(change.slot.value));
-        out.integer(static_cast<std::int64_t>(change.flushed_until.value - 1));
+        say_array(out, change.slot.value, change.flushed_until.value - 1);
         return;
     }
-    say_each(out, {"key", change.key, "type", commands::shown_type(change), "whole"});
-    out.integer(change.is_whole ? 1 : 0);
-    out.bulk("value");
-    change.value ? out.bulk(*change.value) : out.null();
-    out.bulk("elements");
+    say_values(out, "key", change.key, "type", commands::shown_type(change));
+    say_values(out, "whole", change.is_whole, "value", change.value, "elements");
     const std::vector<commands::ShownElement> elements = commands::shown_elements(change);
     out.array(elements.size());
     for (const commands::ShownElement& element : elements) {
         say_changed(element, out);
     }
-    out.bulk("expires_ms");
-    change.expires_ms ? out.integer(static_cast<std::int64_t>(*change.expires_ms)) : out.null();
-    say_each(out, {"client", change.client});
+    say_values(out, "expires_ms", change.expires_ms, "client", change.client);
 }
 
 Task<Result<void>> say_feed(Turn& turn) {
@@ -119,7 +106,7 @@ Task<Result<void>> say_feed(Turn& turn) {
         CO_TRY(co_await feed.next(words.count, std::chrono::milliseconds(words.block_ms)));
     turn.out.map(3);
     const auto mark = feed.cursor().mark();
-    say_each(turn.out, {"cursor", feed.cursor().text(), "mark"});
+    say_values(turn.out, "cursor", feed.cursor().text(), "mark");
     mark ? turn.out.bulk(to_string(*mark)) : turn.out.null();
     turn.out.bulk("changes");
     turn.out.array(items.size());

@@ -168,11 +168,7 @@ Task<void> change_and_say_ok(Turn& turn, Decide decide) {
 
 void write_function(const lua::Function& function, wire::RespWriter& out) {
     out.map(3);
-    out.bulk("name");
-    out.bulk(function.name);
-    out.bulk("description");
-    function.description ? out.bulk(*function.description) : out.null();
-    out.bulk("flags");
+    say_values(out, "name", function.name, "description", function.description, "flags");
     out.set(std::popcount(function.flags));
     for (const ByteView name : lua::kFlagNames) {
         if ((function.flags & lua::flag_named(name)) != 0) {
@@ -183,18 +179,13 @@ void write_function(const lua::Function& function, wire::RespWriter& out) {
 
 void write_library(const Library& library, bool with_code, wire::RespWriter& out) {
     out.map(with_code ? 4 : 3);
-    out.bulk("library_name");
-    out.bulk(library.name);
-    out.bulk("engine");
-    out.bulk("LUA");
-    out.bulk("functions");
+    say_values(out, "library_name", library.name, "engine", "LUA", "functions");
     out.array(library.functions.size());
     for (const lua::Function& function : library.functions) {
         write_function(function, out);
     }
     if (with_code) {
-        out.bulk("library_code");
-        out.bulk(library.code);
+        say_values(out, "library_code", library.code);
     }
 }
 
@@ -228,30 +219,24 @@ void function_dump(Turn& turn) {
     turn.out.bulk(dump.view());
 }
 
-void function_list(Turn& turn) {
+Result<void> function_list(Turn& turn) {
     bool with_code = false;
     std::optional<std::string> pattern;
     for (std::size_t i = 2; i < turn.words.size(); ++i) {
         if (!with_code && says(turn.words[i], "WITHCODE")) {
             with_code = true;
         } else if (pattern || !says(turn.words[i], "LIBRARYNAME")) {
-            turn.out.error("ERR Unknown argument " + std::string(turn.words[i].substr(0, 128)));
-            return;
+            return refuse("ERR Unknown argument " + std::string(turn.words[i].substr(0, 128)));
         } else if (++i == turn.words.size()) {
-            turn.out.error("ERR library name argument was not given");
-            return;
+            return refuse("ERR library name argument was not given");
         } else {
             pattern = lower_case(turn.words[i]);
         }
     }
-    const auto glob = base::Glob::parse(pattern ? base::ByteView(*pattern) : "*");
-    if (!glob) {
-        turn.out.error(glob.error().detail);
-        return;
-    }
+    const auto glob = TRY(base::Glob::parse(pattern ? base::ByteView(*pattern) : "*"));
     std::vector<const Library*> listed;
     for (const auto& [name, library] : turn.service.libraries().all()) {
-        if (glob->matches(lower_case(name))) {
+        if (glob.matches(lower_case(name))) {
             listed.push_back(&library);
         }
     }
@@ -259,6 +244,7 @@ void function_list(Turn& turn) {
     for (const Library* library : listed) {
         write_library(*library, with_code, turn.out);
     }
+    return {};
 }
 
 void function_stats(Turn& turn) {
@@ -274,11 +260,7 @@ void function_stats(Turn& turn) {
     out.bulk("engines");
     out.map(1);
     out.bulk("LUA");
-    out.map(2);
-    out.bulk("libraries_count");
-    out.integer(std::ssize(libraries));
-    out.bulk("functions_count");
-    out.integer(functions);
+    say_map(out, "libraries_count", libraries.size(), "functions_count", functions);
 }
 
 }  // namespace distkv::resp::answer

@@ -1,6 +1,8 @@
 // What clients say about the connection itself.
 #include <algorithm>
+#include <utility>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -49,12 +51,11 @@ bool is_name(ByteView name) {
 
 base::Result<void> check_name(ByteView name, ByteView what) {
     if (name.size() > base::limits::kErrorTextBytesMax) {
-        return base::fail(base::Errc::kInvalid, "ERR " + std::string(what) + " is too long");
+        return refuse("ERR " + std::string(what) + " is too long");
     }
     if (!is_name(name)) {
-        return base::fail(
-            base::Errc::kInvalid,
-            "ERR " + std::string(what) + " cannot contain spaces, newlines or special characters.");
+        return refuse(
+            fmt::format("ERR {} cannot contain spaces, newlines or special characters.", what));
     }
     return {};
 }
@@ -85,8 +86,7 @@ base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
             continue;
         }
         if (!says(words[i], "SETNAME") || i + 1 == words.size()) {
-            return base::fail(base::Errc::kInvalid,
-                              "ERR Syntax error in HELLO option " + in_quotes(words[i]));
+            return refuse("ERR Syntax error in HELLO option " + in_quotes(words[i]));
         }
         TRY(check_name(words[i + 1], "Client names"));
         hello.name = words[i + 1];
@@ -122,9 +122,7 @@ void ping(Turn& turn) {
     if (turn.words.size() > 2) {
         turn.out.error("ERR wrong number of arguments for 'ping' command");
     } else if (turn.client.is_resp2_subscriber()) {
-        turn.out.array(2);
-        turn.out.bulk("pong");
-        turn.out.bulk(turn.words.size() == 2 ? turn.words[1] : "");
+        say_array(turn.out, "pong", turn.words.size() == 2 ? turn.words[1] : "");
     } else if (turn.words.size() == 2) {
         turn.out.bulk(turn.words[1]);
     } else {
@@ -136,45 +134,32 @@ void echo(Turn& turn) {
     turn.out.bulk(turn.words[1]);
 }
 
-Task<void> hello(Turn& turn) {
-    const auto hello = hello_in(turn.words, turn.client.version);
-    if (!hello) {
-        turn.out.error(hello.error().detail);
-        co_return;
-    }
-    if (hello->credentials && co_await fails_to_log_in(turn, *hello->credentials)) {
-        co_return;
+Task<Result<void>> hello(Turn& turn) {
+    const Hello hello = CO_TRY(hello_in(turn.words, turn.client.version));
+    if (hello.credentials && co_await fails_to_log_in(turn, *hello.credentials)) {
+        co_return Result<void>();
     }
     if (const auto known = recognise(turn.service, turn.client); !known) {
-        turn.out.error(known.error().detail.starts_with("NOAUTH") ? kHelloNeedsLogin
-                                                                  : known.error().detail);
-        co_return;
+        const ByteView why = known.error().detail;
+        co_return refuse(why.starts_with("NOAUTH") ? kHelloNeedsLogin : why);
     }
-    turn.client.version = hello->version;
-    turn.out.set_version(hello->version);
-    if (hello->name) {
-        turn.client.name = *hello->name;
+    turn.client.version = hello.version;
+    turn.out.set_version(hello.version);
+    if (hello.name) {
+        turn.client.name = *hello.name;
     }
     const std::string zone = turn.service.cluster().region_of(turn.service.world().node());
     turn.out.map(zone.empty() ? 7 : 8);
-    turn.out.bulk("server");
-    turn.out.bulk("distkv");
-    turn.out.bulk("version");
-    turn.out.bulk(commands::kRedisVersion);
-    turn.out.bulk("proto");
-    turn.out.integer(static_cast<std::int64_t>(hello->version));
-    turn.out.bulk("id");
-    turn.out.integer(static_cast<std::int64_t>(turn.client.id));
-    turn.out.bulk("mode");
-    turn.out.bulk(turn.client.chooses_nodes ? "cluster" : "standalone");
-    turn.out.bulk("role");
-    turn.out.bulk("master");
+    say_values(turn.out, "server", "distkv", "version", commands::kRedisVersion);
+    say_values(turn.out, "proto", std::to_underlying(hello.version), "id", turn.client.id);
+    say_values(turn.out, "mode", turn.client.chooses_nodes ? "cluster" : "standalone");
+    say_values(turn.out, "role", "master");
     if (!zone.empty()) {
-        turn.out.bulk("availability_zone");  // As Valkey names it.
-        turn.out.bulk(zone);
+        say_values(turn.out, "availability_zone", zone);  // As Valkey names it.
     }
     turn.out.bulk("modules");
     turn.out.array(0);
+    co_return Result<void>();
 }
 
 Task<void> auth(Turn& turn) {
@@ -246,35 +231,26 @@ void client_id(Turn& turn) {
 }
 
 void client_getname(Turn& turn) {
-    if (turn.client.name.empty()) {
-        turn.out.null();
-    } else {
-        turn.out.bulk(turn.client.name);
-    }
+    turn.client.name.empty() ? turn.out.null() : turn.out.bulk(turn.client.name);
 }
 
-void client_setname(Turn& turn) {
-    if (const auto fine = check_name(turn.words[2], "Client names"); !fine) {
-        turn.out.error(fine.error().detail);
-        return;
-    }
+Result<void> client_setname(Turn& turn) {
+    TRY(check_name(turn.words[2], "Client names"));
     turn.client.name = turn.words[2];
     turn.out.simple("OK");
+    return {};
 }
 
-void client_setinfo(Turn& turn) {
+Result<void> client_setinfo(Turn& turn) {
     const bool is_name_of_it = says(turn.words[2], "LIB-NAME");
     if (!is_name_of_it && !says(turn.words[2], "LIB-VER")) {
-        turn.out.error("ERR Unrecognized option " + in_quotes(turn.words[2]));
-        return;
+        return refuse("ERR Unrecognized option " + in_quotes(turn.words[2]));
     }
     const ByteView what = is_name_of_it ? "lib-name" : "lib-ver";
-    if (const auto fine = check_name(turn.words[3], what); !fine) {
-        turn.out.error(fine.error().detail);
-        return;
-    }
+    TRY(check_name(turn.words[3], what));
     (is_name_of_it ? turn.client.library : turn.client.library_version) = turn.words[3];
     turn.out.simple("OK");
+    return {};
 }
 
 void client_maint_notifications(Turn& turn) {

@@ -96,13 +96,5 @@ Result<void> guard(const Turn& turn, Plan& plan) {
     return {};
 }
 
-Task<void> idempotency_list(Turn& turn) {
-    return list_hidden(turn, model::Hidden::kIdempotency);
-}
-
-Task<void> locks_list(Turn& turn) {
-    return list_hidden(turn, model::Hidden::kLock);
-}
-
 }  // namespace answer
 }  // namespace distkv::resp

@@ -1,4 +1,4 @@
-// ID and SEQUENCE, which this node answers, and the lists of sequences and of stocks.
+// ID and SEQUENCE, which this node answers.
 #include "base/format.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -51,14 +51,6 @@ Task<void> sequence(Turn& turn) {
     }
     turn.client.seen = std::max(turn.client.seen, number->leased_at);
     turn.out.integer(number->value);
-}
-
-Task<void> sequences_list(Turn& turn) {
-    return list_hidden(turn, model::Hidden::kSequence);
-}
-
-Task<void> reservation_list(Turn& turn) {
-    return list_hidden(turn, model::Hidden::kStock);
 }
 
 }  // namespace distkv::resp::answer

@@ -55,15 +55,6 @@ void note_seen(Turn& turn, time::Hlc at) {
     turn.client.seen = std::max(turn.client.seen, at);
 }
 
-// Replies with the error, if any, and returns true then. It counts as one where nothing happened.
-template <class T>
-bool said_error(Turn& turn, const Result<T>& keyspace) {
-    if (!keyspace) {
-        say_failure(turn, keyspace.error(), false);
-    }
-    return !keyspace;
-}
-
 Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
     note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(context)));
     turn.service.tell_all(turn.client, [id = context.keyspace](RespService& there) {
@@ -93,25 +84,24 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
     co_return Result<void>();
 }
 
-Task<void> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) {
+Task<Result<void>> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) {
     const auto options = turn.words.subspan(1);
     if (options.size() > 1 ||
         (options.size() == 1 && !says(options[0], "SYNC") && !says(options[0], "ASYNC"))) {
-        turn.out.error(kSyntaxError);
-        co_return;
+        co_return refuse(kSyntaxError);
     }
-    auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    if (const Result<void> done = co_await what(turn, *std::move(context))) {
+    auto context = CO_TRY(context_of(turn));
+    if (const Result<void> done = co_await what(turn, std::move(context))) {
         turn.out.simple("OK");
     } else {
         say_failure(turn, done.error(), true);
     }
+    co_return Result<void>();
 }
 
-Task<Result<void>> say_hidden(Turn& turn, model::Hidden kind) {
+}  // namespace
+
+Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
     const base::ByteView from_start[] = {"list", "0"};
     ScanWords scan = CO_TRY(scan_words(turn.words.size() > 2 ? turn.words.subspan(1) : from_start));
     scan.from.hidden = kind;
@@ -149,58 +139,37 @@ Task<Result<void>> say_hidden(Turn& turn, model::Hidden kind) {
     co_return Result<void>();
 }
 
-}  // namespace
-
-Task<void> list_hidden(Turn& turn, model::Hidden kind) {
-    said_error(turn, co_await say_hidden(turn, kind));
-}
-
-Task<void> scan(Turn& turn) {
-    const auto scan = scan_words(turn.words);
-    if (!scan) {
-        turn.out.error(scan.error().detail);
-        co_return;
-    }
-    const auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    auto page = co_await turn.service.cluster().scan(*context, scan->from);
-    if (said_error(turn, page)) {
-        co_return;
-    }
-    hide_keys(turn, *page);
-    note_seen(turn, page->at);
-    std::erase_if(page->keys, [&](const auto& each) { return !fits(scan->options, each); });
-    const bool with_homes = scan->from.may_leave_out;
+Task<Result<void>> scan(Turn& turn) {
+    const auto scan = CO_TRY(scan_words(turn.words));
+    const auto context = CO_TRY(context_of(turn));
+    auto page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
+    hide_keys(turn, page);
+    note_seen(turn, page.at);
+    std::erase_if(page.keys, [&](const auto& each) { return !fits(scan.options, each); });
+    const bool with_homes = scan.from.may_leave_out;
     turn.out.array(with_homes ? 3 : 2);
-    turn.out.bulk(std::to_string(page->next));
-    turn.out.array(page->keys.size() * (with_homes ? 2 : 1));
-    for (const service::ScannedKey& each : page->keys) {
+    turn.out.bulk(std::to_string(page.next));
+    turn.out.array(page.keys.size() * (with_homes ? 2 : 1));
+    for (const service::ScannedKey& each : page.keys) {
         turn.out.bulk(each.key);
         if (with_homes) {
-            turn.out.bulk(turn.service.cluster().home_of(context->keyspace, each.key));
+            turn.out.bulk(turn.service.cluster().home_of(context.keyspace, each.key));
         }
     }
     if (with_homes) {
-        turn.out.array(page->left_out.size());
-        for (const Bytes& prefix : page->left_out) {
-            turn.out.bulk(prefix);
-        }
+        say_value(turn.out, page.left_out);
     }
+    co_return Result<void>();
 }
 
 // A walk may show a key twice when partitions move meanwhile; KEYS does not.
-Task<void> keys(Turn& turn) {
-    const auto context = context_of(turn);
-    const auto pattern = base::Glob::parse(turn.words[1]);
-    if (said_error(turn, context) || said_error(turn, pattern)) {
-        co_return;
-    }
+Task<Result<void>> keys(Turn& turn) {
+    const auto context = CO_TRY(context_of(turn));
+    const auto pattern = CO_TRY(base::Glob::parse(turn.words[1]));
     std::vector<Bytes> found;
     std::size_t bytes = 0;
     const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
-        if (bytes <= base::limits::kRequestBytesMax && pattern->matches(key) &&
+        if (bytes <= base::limits::kRequestBytesMax && pattern.matches(key) &&
             turn.client.may_see(turn.command, turn.client.keyspace_name(), key)) {
             bytes += key.size() + sizeof(Bytes);
             found.push_back(std::move(key));
@@ -209,80 +178,51 @@ Task<void> keys(Turn& turn) {
                    ? Result<void>()
                    : refuse("ERR too many keys for one reply; use SCAN");
     };
-    const Result<distkv::time::Hlc> at = co_await turn.service.cluster().walk_keys(*context, take);
-    if (said_error(turn, at)) {
-        co_return;
-    }
-    note_seen(turn, *at);
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().walk_keys(context, take)));
     std::ranges::sort(found);
     const auto twice = std::ranges::unique(found);
     found.erase(twice.begin(), twice.end());
-    turn.out.array(found.size());
-    for (const Bytes& key : found) {
-        turn.out.bulk(key);
-    }
+    say_value(turn.out, found);
+    co_return Result<void>();
 }
 
-Task<void> dbsize(Turn& turn) {
-    const auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    const auto count = co_await turn.service.cluster().count_keys(*context);
-    if (count) {
-        note_seen(turn, count->at);
-        turn.out.integer(static_cast<std::int64_t>(count->keys));
-    } else {
-        say_failure(turn, count.error(), false);
-    }
+Task<Result<void>> dbsize(Turn& turn) {
+    const auto context = CO_TRY(context_of(turn));
+    const auto count = CO_TRY(co_await turn.service.cluster().count_keys(context));
+    note_seen(turn, count.at);
+    turn.out.integer(static_cast<std::int64_t>(count.keys));
+    co_return Result<void>();
 }
 
 // Like INFO, it leaves out what is not measured.
-Task<void> memory_stats(Turn& turn) {
-    const auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    const auto count = co_await turn.service.cluster().count_keys(*context);
-    if (!count) {
-        say_failure(turn, count.error(), false);
-        co_return;
-    }
-    const std::pair<base::ByteView, std::uint64_t> figures[] = {
-        {"keys.count", count->keys},
-        {"keys.bytes-per-key", count->keys == 0 ? 0 : count->usage.bytes / count->keys},
-        {"dataset.bytes", count->usage.bytes}};
-    turn.out.map(std::size(figures));
-    for (const auto& [name, figure] : figures) {
-        turn.out.bulk(name);
-        turn.out.integer(static_cast<std::int64_t>(figure));
-    }
+Task<Result<void>> memory_stats(Turn& turn) {
+    const auto context = CO_TRY(context_of(turn));
+    const auto count = CO_TRY(co_await turn.service.cluster().count_keys(context));
+    const std::uint64_t per_key = count.keys == 0 ? 0 : count.usage.bytes / count.keys;
+    say_map(turn.out, "keys.count", count.keys, "keys.bytes-per-key", per_key, "dataset.bytes",
+            count.usage.bytes);
+    co_return Result<void>();
 }
 
-Task<void> randomkey(Turn& turn) {
-    const auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
+Task<Result<void>> randomkey(Turn& turn) {
+    const auto context = CO_TRY(context_of(turn));
     const service::ScanFrom from{.keys_max = 16, .is_anywhere = true};
-    auto page = co_await turn.service.cluster().scan(*context, from);
-    if (said_error(turn, page)) {
-        co_return;
-    }
-    hide_keys(turn, *page);
-    note_seen(turn, page->at);
-    if (page->keys.empty()) {
+    auto page = CO_TRY(co_await turn.service.cluster().scan(context, from));
+    hide_keys(turn, page);
+    note_seen(turn, page.at);
+    if (page.keys.empty()) {
         turn.out.null();
     } else {
-        turn.out.bulk(page->keys[turn.service.world().rng().below(page->keys.size())].key);
+        turn.out.bulk(page.keys[turn.service.world().rng().below(page.keys.size())].key);
     }
+    co_return Result<void>();
 }
 
-Task<void> flushdb(Turn& turn) {
+Task<Result<void>> flushdb(Turn& turn) {
     return flush(turn, flush_selected);
 }
 
-Task<void> flushall(Turn& turn) {
+Task<Result<void>> flushall(Turn& turn) {
     return flush(turn, flush_databases);
 }
 

@@ -29,13 +29,10 @@ void say_histogram(const metrics::Histogram& histogram, wire::RespWriter& out) {
         }
     }
     out.map(2);
-    out.bulk("calls");
-    out.integer(calls);
-    out.bulk("histogram_usec");
+    say_values(out, "calls", calls, "histogram_usec");
     out.map(calls_up_to_us.size());
     for (const auto& [us, count] : calls_up_to_us) {
-        out.integer(us);
-        out.integer(count);
+        say_values(out, us, count);
     }
 }
 
@@ -45,11 +42,8 @@ void latency_latest(Turn& turn) {
     const Spikes& spikes = turn.service.statistics().spikes;
     turn.out.array(spikes.samples.empty() ? 0 : 1);
     if (!spikes.samples.empty()) {
-        turn.out.array(4);
-        turn.out.bulk(kLatencyEvent);
-        turn.out.integer(spikes.samples.back().second);
-        turn.out.integer(spikes.samples.back().ms);
-        turn.out.integer(spikes.worst_ms);
+        const auto& [second, ms] = spikes.samples.back();
+        say_array(turn.out, kLatencyEvent, second, ms, spikes.worst_ms);
     }
 }
 
@@ -61,9 +55,7 @@ void latency_history(Turn& turn) {
     const Spikes& spikes = turn.service.statistics().spikes;
     turn.out.array(spikes.samples.size());
     for (const auto& [second, ms] : spikes.samples) {
-        turn.out.array(2);
-        turn.out.integer(second);
-        turn.out.integer(ms);
+        say_array(turn.out, second, ms);
     }
 }
 

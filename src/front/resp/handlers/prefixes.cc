@@ -46,157 +46,108 @@ void say(const model::Certificate& certificate, Turn& turn) {
         return;
     }
     service::Cluster& cluster = turn.service.cluster();
-    const auto pair = [&turn](base::ByteView name, base::ByteView value) {
-        turn.out.bulk(name);
-        turn.out.bulk(value);
+    wire::RespWriter& out = turn.out;
+    const auto millis = [](std::optional<std::uint64_t> micros) {
+        return micros.transform([](std::uint64_t some) { return (some + 999) / 1000; });
     };
-    const auto millis = [&turn](base::ByteView name, std::optional<std::uint64_t> micros) {
-        turn.out.bulk(name);
-        if (micros) {
-            turn.out.integer(static_cast<std::int64_t>(*micros + 999) / 1000);
-        } else {
-            turn.out.null();
-        }
-    };
-    turn.out.map((certificate.write_level ? 12 : 10) + (certificate.vector.empty() ? 0 : 1));
-    pair("level", name_of(certificate.level));
-    millis("age_ms", certificate.age_us);
-    pair("region", cluster.region_of(certificate.node));
-    pair("node", to_string(certificate.node));
-    pair("time", to_string(certificate.at));
-    millis("epsilon_ms", certificate.epsilon_us);
-    pair("session", access::to_token(cluster.signer(), turn.client.token()));
+    out.map((certificate.write_level ? 12 : 10) + (certificate.vector.empty() ? 0 : 1));
+    say_values(out, "level", name_of(certificate.level), "age_ms", millis(certificate.age_us));
+    say_values(out, "region", cluster.region_of(certificate.node), "node",
+               to_string(certificate.node));
+    say_values(out, "time", to_string(certificate.at), "epsilon_ms",
+               millis(certificate.epsilon_us));
+    say_values(out, "session", access::to_token(cluster.signer(), turn.client.token()));
     const auto [n, r, w] = certificate.quorums;
-    for (const auto& [name, count] : {std::pair("n", n), {"r", r}, {"w", w}}) {
-        turn.out.bulk(name);
-        turn.out.integer(static_cast<std::int64_t>(count));
-    }
+    say_values(out, "n", n, "r", r, "w", w);
     if (certificate.write_level) {
-        turn.out.bulk("regions");
-        turn.out.array(certificate.regions.size());
-        for (const std::string& region : certificate.regions) {
-            turn.out.bulk(region);
-        }
-        pair("write_level", service::word_for(*certificate.write_level));
+        say_values(out, "regions", certificate.regions);
+        say_values(out, "write_level", service::word_for(*certificate.write_level));
     }
     if (!certificate.vector.empty()) {
-        pair("vector", certificate.vector.text());
+        say_values(out, "vector", certificate.vector.text());
     }
 }
 
 }  // namespace
 
 // WITH [level] [ONLAG word] [ONPARTITION cp | ap] [WRITE level] [CERTIFICATE] command ...
-Task<void> with(Turn& turn) {
+Task<Result<void>> with(Turn& turn) {
     auto words = turn.words.subspan(1);
-    Result<service::Consistency> wanted = service::Consistency{};
+    service::Consistency wanted;
     if (!says(words[0], "CERTIFICATE")) {
-        wanted = service::take_consistency(words);
+        wanted = CO_TRY(service::take_consistency(words));
     }
-    auto context = wanted ? context_of(turn) : std::unexpected(wanted.error());
-    if (!context) {
-        turn.out.error(error_text(context.error(), false));
-        co_return;
-    }
-    wanted->apply(*context);
+    auto context = CO_TRY(context_of(turn));
+    wanted.apply(context);
     const bool certified = !words.empty() && says(words[0], "CERTIFICATE");
     words = words.subspan(certified ? 1 : 0);
     if (words.empty()) {
-        turn.out.error("ERR WITH needs a command, for example: WITH strong GET greeting");
-        co_return;
+        co_return refuse("ERR WITH needs a command, for example: WITH strong GET greeting");
     }
-    auto inner = plan_inner(turn, words, false);
-    if (!inner) {
-        turn.out.error(inner.error().detail);
-        co_return;
-    }
-    const bool writes = inner->plan.writes();
-    if (const auto fits = writes ? service::check_for_write(*wanted) : Result<void>(); !fits) {
-        turn.out.error(error_text(fits.error(), false));
-        co_return;
-    }
+    auto inner = CO_TRY(plan_inner(turn, words, false));
+    const bool writes = inner.plan.writes();
+    CO_TRY(writes ? service::check_for_write(wanted) : Result<void>());
     if (turn.client.tracked && (writes || turn.client.tracked->caches())) {
-        if (!writes && consistency::is_scratch(context->level)) {
-            turn.out.error(consistency::needs_replicas("tracking").error().detail);
-            co_return;
+        if (!writes && consistency::is_scratch(context.level)) {
+            co_return consistency::needs_replicas("tracking");
         }
-        turn.service.tracking().note_reads(turn.client, inner->plan.ops);
-        turn.service.tracking().adjust(turn.client, inner->plan.ops, *context);
+        turn.service.tracking().note_reads(turn.client, inner.plan.ops);
+        turn.service.tracking().adjust(turn.client, inner.plan.ops, context);
     }
     model::Certificate certificate;
     if (certified) {
-        context->certificate = &certificate;
+        context.certificate = &certificate;
         turn.out.array(2);
     }
-    co_await answer_plan(inner->turn, inner->plan, *std::move(context));
+    co_await answer_plan(inner.turn, inner.plan, std::move(context));
     if (certified) {
         say(certificate, turn);
     }
+    co_return Result<void>();
 }
 
-Task<void> asof(Turn& turn) {
+Task<Result<void>> asof(Turn& turn) {
     const auto moment = time::parse_past(turn.words[1], turn.service.world().wall_now());
     if (!moment) {
-        turn.out.error("ERR " + moment.error().detail);
-        co_return;
+        co_return refuse("ERR " + moment.error().detail);
     }
-    auto inner = plan_inner(turn, turn.words.subspan(2), true);
-    if (!inner) {
-        turn.out.error(inner.error().detail);
-        co_return;
-    }
-    auto context = context_of(turn);
-    if (!context) {
-        turn.out.error(error_text(context.error(), false));
-        co_return;
-    }
-    context->as_of = *moment;
-    co_await answer_plan(inner->turn, inner->plan, *std::move(context));
+    auto inner = CO_TRY(plan_inner(turn, turn.words.subspan(2), true));
+    auto context = CO_TRY(context_of(turn));
+    context.as_of = *moment;
+    co_await answer_plan(inner.turn, inner.plan, std::move(context));
+    co_return Result<void>();
 }
 
 // EXPLAIN [WITH level ...] command ...
-Task<void> explain(Turn& turn) {
+Task<Result<void>> explain(Turn& turn) {
     service::Recording recording{.began = turn.service.world().pass_began(),
                                  .is_asked_for = true,
                                  .cache = turn.client.tracked ? service::ClientCache::kTracked
                                                               : service::ClientCache::kNone};
     auto words = turn.words.subspan(1);
-    Result<service::Consistency> wanted = service::Consistency{};
+    service::Consistency wanted;
     if (words.size() > 1 && says(words[0], "WITH")) {
         words = words.subspan(1);
-        wanted = service::take_consistency(words);
+        wanted = CO_TRY(service::take_consistency(words));
     }
-    auto context = wanted ? context_of(turn) : std::unexpected(wanted.error());
-    if (!context) {
-        turn.out.error(error_text(context.error(), false));
-        co_return;
-    }
-    auto inner = words.empty() ? refuse("ERR EXPLAIN needs a command, for example: EXPLAIN GET a")
-                               : plan_inner(turn, words, false);
-    if (!inner) {
-        turn.out.error(inner.error().detail);
-        co_return;
-    }
-    if (const auto fits = inner->plan.writes() ? service::check_for_write(*wanted) : Result<void>();
-        !fits) {
-        turn.out.error(error_text(fits.error(), false));
-        co_return;
-    }
-    wanted->apply(*context);
-    context->explanation = &recording.how;
+    auto context = CO_TRY(context_of(turn));
+    auto inner =
+        CO_TRY(words.empty() ? refuse("ERR EXPLAIN needs a command, for example: EXPLAIN GET a")
+                             : plan_inner(turn, words, false));
+    CO_TRY(inner.plan.writes() ? service::check_for_write(wanted) : Result<void>());
+    wanted.apply(context);
+    context.explanation = &recording.how;
     base::Bytes answer;
     wire::RespWriter unsaid(answer, turn.client.version);
-    Turn quiet{turn.service, turn.client, inner->turn.command, words, unsaid};
-    co_await answer_plan(quiet, inner->plan, *std::move(context));
+    Turn quiet{turn.service, turn.client, inner.turn.command, words, unsaid};
+    co_await answer_plan(quiet, inner.plan, std::move(context));
     recording.how.subject.command = commands::upper_case(quiet.command.name);
     if (unsaid.errors() > 0) {
         recording.error = answer.substr(1, answer.find('\r') - 1);
     }
     const service::Told told = turn.service.explain(std::move(recording));
-    turn.out.array(told.lines.size());
-    for (const std::string& line : told.lines) {
-        turn.out.bulk(line);
-    }
+    say_value(turn.out, told.lines);
+    co_return Result<void>();
 }
 
 }  // namespace distkv::resp::answer

@@ -1,4 +1,4 @@
-// SAGA RUN, SHOW, STATUS, LIST and ABANDON. This node checks the steps and finds their scripts, so
+// SAGA RUN, SHOW, STATUS and ABANDON. This node checks the steps and finds their scripts, so
 // that any node can run them later.
 #include <utility>
 
@@ -142,10 +142,6 @@ Result<void> saga_show(const Turn& turn, Plan& plan) {
     std::get<model::Call>(plan.ops.back().action).rights = turn.client.permit.for_scripts();
     plan.say = commands::say::encoded;
     return {};
-}
-
-Task<void> saga_list(Turn& turn) {
-    return list_hidden(turn, model::Hidden::kSaga);
 }
 
 }  // namespace distkv::resp::answer

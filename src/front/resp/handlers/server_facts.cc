@@ -69,9 +69,7 @@ base::Result<std::int64_t> replicas_for_waitaof(const Turn& turn) {
 void time(Turn& turn) {
     const auto now = turn.service.world().wall_now().time_since_epoch();
     const std::int64_t micros = distkv::time::to_micros(now);
-    turn.out.array(2);
-    turn.out.bulk(std::to_string(micros / 1'000'000));
-    turn.out.bulk(std::to_string(micros % 1'000'000));
+    say_array(turn.out, std::to_string(micros / 1'000'000), std::to_string(micros % 1'000'000));
 }
 
 void role(Turn& turn) {
@@ -128,15 +126,9 @@ void wait(Turn& turn) {
     others ? turn.out.integer(*others) : turn.out.error(others.error().detail);
 }
 
-void waitaof(Turn& turn) {
-    const base::Result<std::int64_t> others = replicas_for_waitaof(turn);
-    if (!others) {
-        turn.out.error(error_text(others.error(), false));
-        return;
-    }
-    turn.out.array(2);
-    turn.out.integer(1);
-    turn.out.integer(*others);
+Result<void> waitaof(Turn& turn) {
+    say_array(turn.out, 1, TRY(replicas_for_waitaof(turn)));
+    return {};
 }
 
 Task<void> slowlog_get(Turn& turn) {
@@ -155,16 +147,8 @@ Task<void> slowlog_get(Turn& turn) {
         turn.service.statistics(), wanted == -1 ? SlowLog::kEntriesMax : wanted);
     turn.out.array(entries.size());
     for (const SlowLog::Entry& entry : entries) {
-        turn.out.array(6);
-        turn.out.integer(entry.id);
-        turn.out.integer(entry.at.time_since_epoch() / 1s);
-        turn.out.integer(entry.took / 1us);
-        turn.out.array(entry.words.size());
-        for (const std::string& word : entry.words) {
-            turn.out.bulk(word);
-        }
-        turn.out.bulk(entry.peer);
-        turn.out.bulk(entry.name);
+        say_array(turn.out, entry.id, entry.at.time_since_epoch() / 1s, entry.took / 1us,
+                  entry.words, entry.peer, entry.name);
     }
 }
 

@@ -32,7 +32,9 @@ void say_json(const Json& value, wire::RespWriter& out) {
     }
 }
 
-Task<Result<void>> say_trace(Turn& turn) {
+}  // namespace
+
+Task<Result<void>> trace(Turn& turn) {
     service::TraceQuery query{CO_TRY(keyspace_of(turn)), base::Bytes(turn.words[1])};
     for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
         const std::int64_t number = rest.size() > 1 ? integer_in(rest[1]).value_or(0) : 0;
@@ -46,14 +48,6 @@ Task<Result<void>> say_trace(Turn& turn) {
     }
     say_json(CO_TRY(co_await turn.service.trace(std::move(query))), turn.out);
     co_return Result<void>();
-}
-
-}  // namespace
-
-Task<void> trace(Turn& turn) {
-    if (const Result<void> said = co_await say_trace(turn); !said) {
-        say_failure(turn, said.error(), false);
-    }
 }
 
 }  // namespace distkv::resp::answer

@@ -105,7 +105,9 @@ Result<void> check_change(const std::optional<Tracked>& now, Tracked& wanted) {
     return {};
 }
 
-Task<Result<void>> switch_tracking(Turn& turn) {
+}  // namespace
+
+Task<Result<void>> client_tracking(Turn& turn) {
     Tracked wanted = CO_TRY(options_in(turn));
     if (const std::uint64_t id = wanted.redirect; id != 0) {
         const auto exists = [id](RespService& there) {
@@ -119,6 +121,7 @@ Task<Result<void>> switch_tracking(Turn& turn) {
     Tracking& tracking = turn.service.tracking();
     if (says(turn.words[2], "OFF")) {
         tracking.stop(turn.client);
+        say_ok(turn);
         co_return Result<void>();
     }
     if (!says(turn.words[2], "ON")) {
@@ -132,14 +135,8 @@ Task<Result<void>> switch_tracking(Turn& turn) {
     CO_TRY(co_await tracking.prepare(keyspace, turn.service.budget()));
     turn.client.tracked = std::move(wanted);
     tracking.start(turn.client);
+    say_ok(turn);
     co_return Result<void>();
-}
-
-}  // namespace
-
-Task<void> client_tracking(Turn& turn) {
-    const Result<void> done = co_await switch_tracking(turn);
-    done ? turn.out.simple("OK") : turn.out.error(error_text(done.error(), false));
 }
 
 void client_caching(Turn& turn) {
@@ -197,16 +194,13 @@ void client_trackinginfo(Turn& turn) {
             flags.push_back(name);
         }
     }
-    const auto say = [&turn](ByteView word) { turn.out.bulk(word); };
     turn.out.map(3);
-    say("flags");
+    turn.out.bulk("flags");
     turn.out.set(flags.size());
-    std::ranges::for_each(flags, say);
-    say("redirect");
+    std::ranges::for_each(flags, [&turn](ByteView flag) { turn.out.bulk(flag); });
+    turn.out.bulk("redirect");
     client_getredir(turn);
-    say("prefixes");
-    turn.out.array(how.prefixes.size());
-    std::ranges::for_each(how.prefixes, say);
+    say_values(turn.out, "prefixes", how.prefixes);
 }
 
 }  // namespace distkv::resp::answer

@@ -299,10 +299,9 @@ Task<void> exec(Turn& turn) {
 }
 
 // Only notes the current version of each key; the partitions keep no state for a watch.
-Task<void> watch(Turn& turn) {
+Task<Result<void>> watch(Turn& turn) {
     if (turn.client.transaction) {
-        turn.out.error("ERR WATCH inside MULTI is not allowed");
-        co_return;
+        co_return refuse("ERR WATCH inside MULTI is not allowed");
     }
     const auto keys = turn.words.subspan(1);
     // EXEC takes them all along in one request.
@@ -310,27 +309,19 @@ Task<void> watch(Turn& turn) {
         (turn.client.watched.empty() ? 0 : turn.client.watched_bytes) + bytes_of(keys);
     if (turn.client.watched.size() + keys.size() > kCommandElementsMax ||
         bytes > kRequestBytesMax) {
-        turn.out.error("ERR too many watched keys");
-        co_return;
+        co_return refuse("ERR too many watched keys");
     }
-    auto context = context_of(turn);
-    if (!context) {
-        turn.out.error(error_text(context.error(), false));
-        co_return;
-    }
-    consistency::make_strong(*context);
+    auto context = CO_TRY(context_of(turn));
+    consistency::make_strong(context);
     std::vector<model::Op> looks;
     for (const base::ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});
     }
     // A missing key needs the stamp of its own partition. Another's may be ahead of its next write.
-    const auto seen = co_await turn.service.cluster().run_each(*context, looks);
+    const auto seen = co_await turn.service.cluster().run_each(context, looks);
     CHECK(seen.size() == keys.size());
     for (const base::Result<model::Done>& each : seen) {
-        if (!each) {
-            say_failure(turn, each.error(), false);
-            co_return;
-        }
+        static_cast<void>(CO_TRY(each));
     }
     turn.client.watched_bytes = bytes;
     for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -345,6 +336,7 @@ Task<void> watch(Turn& turn) {
             Bytes(keys[i]), version == model::Version() ? model::absent_since(as_of) : version);
     }
     turn.out.simple("OK");
+    co_return Result<void>();
 }
 
 }  // namespace answer

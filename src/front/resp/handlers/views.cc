@@ -83,13 +83,13 @@ Result<EntryRange> range_asked(const Turn& turn, const View& view) {
 
 void say_position(Turn& turn, time::Hlc mark) {
     const std::uint64_t now = turn.service.cluster().now().micros();
-    turn.out.bulk("mark");
-    turn.out.bulk(to_string(mark));
-    turn.out.bulk("lag_ms");
-    turn.out.integer(static_cast<std::int64_t>((now - std::min(now, mark.micros())) / 1000));
+    const std::uint64_t lag_ms = (now - std::min(now, mark.micros())) / 1000;
+    say_values(turn.out, "mark", to_string(mark), "lag_ms", lag_ms);
 }
 
-Task<Result<void>> say_index(Turn& turn) {
+}  // namespace
+
+Task<Result<void>> index(Turn& turn) {
     const model::Context context = CO_TRY(context_of(turn));
     std::uint64_t count = 0;
     const auto range_in = [&](const View& view) -> Result<EntryRange> {
@@ -113,11 +113,7 @@ Task<Result<void>> say_index(Turn& turn) {
     turn.out.array(page.size());
     for (const ByteView entry : page) {
         const commands::IndexedKey found = commands::indexed_key_in(entry);
-        turn.out.map(2);
-        for (const ByteView word :
-             std::initializer_list<ByteView>{"key", found.key, "term", found.term}) {
-            turn.out.bulk(word);
-        }
+        say_map(turn.out, "key", found.key, "term", found.term);
     }
     turn.out.bulk("cursor");
     entries.size() > count ? turn.out.bulk(base::hex(entries[count])) : turn.out.null();
@@ -126,7 +122,7 @@ Task<Result<void>> say_index(Turn& turn) {
 }
 
 // The session takes in what it has read of the view, so later reads find a replica that has it.
-Task<Result<void>> say_view_wait(Turn& turn) {
+Task<Result<void>> view_wait(Turn& turn) {
     const model::Context context = CO_TRY(context_of(turn));
     const auto range_in = [&turn](const View& view) -> Result<EntryRange> {
         TRY(check_selected(turn, turn.words[2], view));
@@ -139,20 +135,6 @@ Task<Result<void>> say_view_wait(Turn& turn) {
     turn.out.map(2);
     say_position(turn, state.mark().value());
     co_return Result<void>();
-}
-
-}  // namespace
-
-Task<void> index(Turn& turn) {
-    if (const Result<void> said = co_await say_index(turn); !said) {
-        say_failure(turn, said.error(), false);
-    }
-}
-
-Task<void> view_wait(Turn& turn) {
-    if (const Result<void> said = co_await say_view_wait(turn); !said) {
-        say_failure(turn, said.error(), false);
-    }
 }
 
 }  // namespace distkv::resp::answer
