@@ -86,20 +86,16 @@ std::vector<base::ByteView> context_headers(std::vector<base::ByteView> more) {
     return more;
 }
 
-std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
-                                                   base::ByteView keyspace,
-                                                   std::initializer_list<base::ByteView> command) {
+OrProblem<HttpContext> http_context(Service& service, const HttpTurn& turn, base::ByteView keyspace,
+                                    std::initializer_list<base::ByteView> command) {
     if (auto refusal = turn.caller->check_command(keyspace, command)) {
         return std::unexpected(*std::move(refusal));
     }
-    Result<HttpContext> context = unchecked_context(service, turn, keyspace);
-    if (!context) {
-        return std::unexpected(http_problem(context.error(), false));
-    }
-    if (auto lost = http_loss(service, *context)) {
+    HttpContext context = TRY(unchecked_context(service, turn, keyspace));
+    if (auto lost = http_loss(service, context)) {
         return std::unexpected(*std::move(lost));
     }
-    return *std::move(context);
+    return context;
 }
 
 std::optional<HttpReply> http_loss(Service& service, HttpContext& context) {

@@ -6,10 +6,10 @@
 //     X-DistKV-Certificate   1: the answer says what it is worth, as ?certificate=true
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <optional>
 
+#include "http/problem.h"
 #include "http/query.h"
 #include "http/route.h"
 #include "service/service.h"
@@ -28,9 +28,9 @@ struct HttpContext : model::Context {
 
 // The context gets the keyspace's level. An error is the answer to the request. The caller must be
 // allowed `command`, which is what the request would be over RESP (HttpCaller::check_command).
-std::expected<HttpContext, HttpReply> http_context(service::Service& service, const HttpTurn& turn,
-                                                   base::ByteView keyspace,
-                                                   std::initializer_list<base::ByteView> command);
+OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& turn,
+                                    base::ByteView keyspace,
+                                    std::initializer_list<base::ByteView> command);
 
 // Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
 // A query for versions carries no session, so its caller asks again afterwards.

@@ -66,35 +66,25 @@ Result<std::vector<ByteView>> guard_words(wire::HttpFields fields) {
     return words;
 }
 
-std::expected<commands::Guard, HttpReply> http_guard(const HttpTurn& turn, ByteView keyspace,
-                                                     ByteView command) {
-    const Result<std::vector<ByteView>> words = guard_words(turn.request.fields);
-    if (!words) {
-        return std::unexpected(http_problem(words.error(), false));
-    }
+OrProblem<commands::Guard> http_guard(const HttpTurn& turn, ByteView keyspace, ByteView command) {
+    const std::vector<ByteView> words = TRY(guard_words(turn.request.fields));
     commands::Guard guard{.command = base::Bytes(command)};
-    for (wire::RespArguments rest = *words; !rest.empty();) {
+    for (wire::RespArguments rest = words; !rest.empty();) {
         if (auto refusal = turn.caller->check_command(keyspace, rest)) {
             return std::unexpected(*std::move(refusal));
         }
-        const Result<wire::RespArguments> taken = guard.take(rest);
-        if (!taken) {
-            return std::unexpected(http_problem(taken.error(), false));
-        }
-        rest = *taken;
+        rest = TRY(guard.take(rest));
     }
     return guard;
 }
 
-world::Task<std::expected<model::Reply, HttpReply>> http_write(
-    service::Service& service, HttpContext& context, const commands::Guard& guard,
-    std::vector<model::Op> ops, std::vector<model::Watched> watched) {
+world::Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
+                                                const commands::Guard& guard,
+                                                std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) {
     if (!guard.is_empty()) {
-        Result<model::Op> one = commands::guarded(guard, std::exchange(ops, {}));
-        if (!one) {
-            co_return std::unexpected(http_problem(one.error(), false));
-        }
-        ops.push_back(*std::move(one));
+        model::Op one = CO_TRY(commands::guarded(guard, std::exchange(ops, {})));
+        ops.push_back(std::move(one));
     }
     auto done = co_await service.cluster().run(context, std::move(ops), std::move(watched));
     if (!done) {

@@ -24,12 +24,13 @@ std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head, cons
 base::Result<std::vector<base::ByteView>> guard_words(wire::HttpFields fields);
 
 // The caller must be allowed IDEMPOTENT and FENCE with those names. An error is the answer.
-std::expected<commands::Guard, HttpReply> http_guard(const HttpTurn& turn, base::ByteView keyspace,
-                                                     base::ByteView command);
+OrProblem<commands::Guard> http_guard(const HttpTurn& turn, base::ByteView keyspace,
+                                      base::ByteView command);
 
 // Runs the operations under the guard, which may be empty, and adds the write to the session.
-world::Task<std::expected<model::Reply, HttpReply>> http_write(
-    service::Service& service, HttpContext& context, const commands::Guard& guard,
-    std::vector<model::Op> ops, std::vector<model::Watched> watched = {});
+world::Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
+                                                const commands::Guard& guard,
+                                                std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched = {});
 
 }  // namespace distkv::http

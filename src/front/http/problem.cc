@@ -163,4 +163,9 @@ HttpReply http_problem(const wire::HttpError& error) {
     return problem_as(*kind, error.what);
 }
 
+world::Task<HttpReply> or_problem(world::Task<OrProblem<HttpReply>> answering) {
+    OrProblem<HttpReply> reply = co_await std::move(answering);
+    co_return reply ? *std::move(reply) : HttpReply(std::move(reply).error());
+}
+
 }  // namespace distkv::http

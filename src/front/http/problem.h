@@ -76,4 +76,18 @@ HttpReply http_problem(const base::Error& error, bool writes);
 // For a request that the decoder refuses.
 HttpReply http_problem(const wire::HttpError& error);
 
+// The answer to a request that ends early. TRY makes one of an error, and takes an unknown outcome
+// for that of a read. So a route tells of a failed write itself.
+struct HttpRefusal : HttpReply {
+    // NOLINTBEGIN(google-explicit-constructor)
+    HttpRefusal(HttpReply reply) : HttpReply(std::move(reply)) {}
+    HttpRefusal(const base::Error& error) : HttpReply(http_problem(error, false)) {}
+    // NOLINTEND(google-explicit-constructor)
+};
+template <class T>
+using OrProblem = std::expected<T, HttpRefusal>;
+
+// Returns the reply, or else the refusal.
+world::Task<HttpReply> or_problem(world::Task<OrProblem<HttpReply>> answering);
+
 }  // namespace distkv::http

@@ -299,21 +299,15 @@ HttpReply within_limits(HttpReply reply, service::Login& login, bool only_reads)
     return held || !only_reads ? std::move(reply) : http::http_problem(held.error(), false);
 }
 
-Task<HttpReply> run_commands(resp::RespService& service, const HttpTurn& turn, bool is_atomic) {
-    auto context = http::http_context(service, turn, turn.target.segments[2], {});
-    if (!context) {
-        co_return context.error();
+Task<http::OrProblem<HttpReply>> run_commands(resp::RespService& service, const HttpTurn& turn,
+                                              bool is_atomic) {
+    auto context = CO_TRY(http::http_context(service, turn, turn.target.segments[2], {}));
+    BatchRun run{.batch = CO_TRY(commands_in(turn))};
+    if (is_atomic && run.batch.is_single) {
+        co_return base::fail(Errc::kInvalid, "a transaction needs commands instead of command");
     }
-    Result<CommandBatch> batch = commands_in(turn);
-    if (batch && is_atomic && batch->is_single) {
-        batch = base::fail(Errc::kInvalid, "a transaction needs commands instead of command");
-    }
-    if (!batch) {
-        co_return http::http_problem(batch.error(), false);
-    }
-    batch->is_atomic = batch->is_atomic || is_atomic;
-    BatchRun run{.batch = *std::move(batch)};
-    co_return co_await run_batch(service, turn, *context, std::move(run));
+    run.batch.is_atomic = run.batch.is_atomic || is_atomic;
+    co_return co_await run_batch(service, turn, context, std::move(run));
 }
 
 }  // namespace
@@ -367,28 +361,32 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
 }
 
 http::HttpRoute commands_route(resp::RespService& service) {
-    return {
-        .method = "POST",
-        .path = "/v1/commands/{keyspace}",
-        .what = "Runs a Redis command, or several.",
-        .answer = [&service](const HttpTurn& turn) { return run_commands(service, turn, false); },
-        .permission = http::Permission::kUser,
-        .body_bytes_max = CommandBatch::kBodyBytesMax,
-        .name = "runCommands",
-        .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition", "write_level",
-                  "certificate", "explain"},
-        .headers = http::guard_headers({"X-DistKV-Certificate"}),
-        .body = "CommandRequest",
-        .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
-        .schemas = command_schemas,
-        .json = R"({"command":["HSET","user:1","name","Ada"]})"};
+    return {.method = "POST",
+            .path = "/v1/commands/{keyspace}",
+            .what = "Runs a Redis command, or several.",
+            .answer =
+                [&service](const HttpTurn& turn) {
+                    return or_problem(run_commands(service, turn, false));
+                },
+            .permission = http::Permission::kUser,
+            .body_bytes_max = CommandBatch::kBodyBytesMax,
+            .name = "runCommands",
+            .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
+                      "write_level", "certificate", "explain"},
+            .headers = http::guard_headers({"X-DistKV-Certificate"}),
+            .body = "CommandRequest",
+            .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
+            .schemas = command_schemas,
+            .json = R"({"command":["HSET","user:1","name","Ada"]})"};
 }
 
 http::HttpRoute whole_transaction_route(resp::RespService& service) {
     http::HttpRoute route = commands_route(service);
     route.path = "/v1/txn/{keyspace}";
     route.what = "Runs commands as one transaction.";
-    route.answer = [&service](const HttpTurn& turn) { return run_commands(service, turn, true); };
+    route.answer = [&service](const HttpTurn& turn) {
+        return or_problem(run_commands(service, turn, true));
+    };
     route.name = "runTransaction";
     route.json = R"({"commands":[["DECRBY","alice",5],["INCRBY","bob",5]]})";
     return route;

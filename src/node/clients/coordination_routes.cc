@@ -177,21 +177,15 @@ HttpReply answer_of(const CoordinationCall& call, const RespValue& reply) {
     return http::http_json(json.line() + '\n');
 }
 
-Task<HttpReply> run_call(resp::RespService& service, const CoordinationCall& call,
-                         const HttpTurn& turn) {
-    auto context = http::http_context(service, turn, turn.target.segments[2], {});
-    if (!context) {
-        co_return context.error();
-    }
-    Result<std::vector<Bytes>> words = command_of(call, turn);
-    if (!words) {
-        co_return http::http_problem(words.error(), false);
-    }
-    BatchRun run{.batch = {.commands = {*std::move(words)}, .is_single = true},
+Task<http::OrProblem<HttpReply>> run_call(resp::RespService& service, const CoordinationCall& call,
+                                          const HttpTurn& turn) {
+    auto context = CO_TRY(http::http_context(service, turn, turn.target.segments[2], {}));
+    std::vector<Bytes> words = CO_TRY(command_of(call, turn));
+    BatchRun run{.batch = {.commands = {std::move(words)}, .is_single = true},
                  .answer = [&call](const CommandBatch&, const std::vector<RespValue>& replies) {
                      return answer_of(call, replies.front());
                  }};
-    co_return co_await run_batch(service, turn, *context, std::move(run));
+    co_return co_await run_batch(service, turn, context, std::move(run));
 }
 
 // Returns the schemas of its parameters, and those of its "Request" and "Answer".
@@ -251,7 +245,8 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
         .method = Bytes(call.method),
         .path = Bytes(call.path),
         .what = Bytes(call.what),
-        .answer = [&service, &call](const HttpTurn& turn) { return run_call(service, call, turn); },
+        .answer = [&service, &call](
+                      const HttpTurn& turn) { return or_problem(run_call(service, call, turn)); },
         .permission = http::Permission::kUser,
         .body_bytes_max = call.example.empty() ? 0 : CommandBatch::kBodyBytesMax,
         .name = Bytes(call.name),

@@ -120,32 +120,27 @@ Result<void> HttpTransactions::check_room(const service::Login& login) const {
                                   kOpenMax, kOpenOfUserMax));
 }
 
-Task<HttpReply> HttpTransactions::begin(const HttpTurn& turn) {
-    auto context = http::http_context(service_, turn, turn.target.segments[2], {});
-    if (!context) {
-        co_return context.error();
-    }
+Task<http::OrProblem<HttpReply>> HttpTransactions::begin(const HttpTurn& turn) {
+    auto context = CO_TRY(http::http_context(service_, turn, turn.target.segments[2], {}));
     const service::Login& login = turn.caller->login();
-    Result<CommandBatch> batch = begin_command(turn.target);
-    if (const Result<void> room = check_room(login); !batch || !room) {
-        co_return http::http_problem(batch ? room.error() : batch.error(), false);
-    }
+    const Result<void> room = check_room(login);
+    CommandBatch batch = CO_TRY(begin_command(turn.target));
+    CO_TRY(room);
     const std::string id = new_id();
     const auto [at, is_new] =
-        open_.try_emplace(id, Open{login.again(), login.rights_version(), context->keyspace_name});
+        open_.try_emplace(id, Open{login.again(), login.rights_version(), context.keyspace_name});
     CHECK(is_new);
     Use use(open_, at);
     const wire::Json::Object json{
         {"id", id}, {"idle_timeout_ms", std::int64_t{kIdleMax / std::chrono::milliseconds(1)}}};
     HttpReply begun = http::http_json(wire::Json(json).line() + '\n');
     begun.status = 201;
-    BatchRun first{*std::move(batch), unless_failed(std::move(begun))};
-    co_return co_await run(turn, *context, use, std::move(first));
+    BatchRun first{std::move(batch), unless_failed(std::move(begun))};
+    co_return co_await run(turn, context, use, std::move(first));
 }
 
 // Another user's transaction looks like one that has ended.
-std::expected<HttpTransactions::Table::iterator, HttpReply> HttpTransactions::find(
-    const HttpTurn& turn) {
+http::OrProblem<HttpTransactions::Table::iterator> HttpTransactions::find(const HttpTurn& turn) {
     const ByteView id = turn.target.segments[3];
     base::NodeId node;
     const bool names_node =
@@ -171,27 +166,17 @@ std::expected<HttpTransactions::Table::iterator, HttpReply> HttpTransactions::fi
     return found;
 }
 
-Task<HttpReply> HttpTransactions::resume(const HttpTurn& turn, ByteView command) {
+Task<http::OrProblem<HttpReply>> HttpTransactions::resume(const HttpTurn& turn, ByteView command) {
     if (auto refusal = turn.caller->check_command(turn.target.segments[2], {})) {
         co_return *std::move(refusal);
     }
-    const auto found = find(turn);
-    if (!found) {
-        co_return found.error();
-    }
-    Use use(open_, *found);
+    Use use(open_, CO_TRY(find(turn)));
     if (const auto same = use.open().login.check_same(use.open().rights_version); !same) {
         co_return command_problem(same.error().detail);
     }
-    auto context = http::http_context(service_, turn, use.open().keyspace, {});
-    if (!context) {
-        co_return context.error();
-    }
-    Result<BatchRun> next = next_in_transaction(turn, command);
-    if (!next) {
-        co_return http::http_problem(next.error(), false);
-    }
-    co_return co_await run(turn, *context, use, *std::move(next));
+    auto context = CO_TRY(http::http_context(service_, turn, use.open().keyspace, {}));
+    BatchRun next = CO_TRY(next_in_transaction(turn, command));
+    co_return co_await run(turn, context, use, std::move(next));
 }
 
 Task<HttpReply> HttpTransactions::run(const HttpTurn& turn, http::HttpContext& context, Use& use,
@@ -241,7 +226,9 @@ std::vector<http::HttpRoute> HttpTransactions::routes() {
     const auto resumes = [&](ByteView command, http::HttpRoute route) {
         route.method = "POST";
         route.path = "/v1/txn/{keyspace}/{txn}" + route.path;
-        route.answer = [this, command](const HttpTurn& turn) { return resume(turn, command); };
+        route.answer = [this, command](const HttpTurn& turn) {
+            return or_problem(resume(turn, command));
+        };
         route.permission = http::Permission::kUser;
         route.headers = http::context_headers();
         route.answers = {{204, {}, {"X-DistKV-Session"}}};
@@ -263,7 +250,7 @@ std::vector<http::HttpRoute> HttpTransactions::routes() {
             {.method = "POST",
              .path = "/v1/txn/{keyspace}/begin",
              .what = "Begins an interactive transaction; ?isolation=snapshot, ?read_only=true.",
-             .answer = [this](const HttpTurn& turn) { return begin(turn); },
+             .answer = [this](const HttpTurn& turn) { return or_problem(begin(turn)); },
              .permission = http::Permission::kUser,
              .name = "beginTransaction",
              .query = {"isolation", "read_only"},

@@ -45,16 +45,17 @@ private:
     using Table = std::map<std::string, Open, std::less<>>;
     class Use;
 
-    world::Task<http::HttpReply> begin(const http::HttpTurn& turn);
+    world::Task<http::OrProblem<http::HttpReply>> begin(const http::HttpTurn& turn);
     // Without a command, it runs those of the body.
-    world::Task<http::HttpReply> resume(const http::HttpTurn& turn, base::ByteView command);
+    world::Task<http::OrProblem<http::HttpReply>> resume(const http::HttpTurn& turn,
+                                                         base::ByteView command);
     world::Task<http::HttpReply> run(const http::HttpTurn& turn, http::HttpContext& context,
                                      Use& use, BatchRun batch);
 
     [[nodiscard]] base::Result<void> check_room(const service::Login& login) const;
     [[nodiscard]] std::string place() const;
     std::string new_id();
-    std::expected<Table::iterator, http::HttpReply> find(const http::HttpTurn& turn);
+    http::OrProblem<Table::iterator> find(const http::HttpTurn& turn);
     world::Task<void> end_idle_ones();
 
     resp::RespService& service_;

@@ -153,32 +153,31 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
     co_return reply;
 }
 
-Task<HttpReply> tell_feed(service::Service& service, const HttpTurn& turn) {
-    const auto context = http_context(service, turn, turn.target.segments.at(2), {"feed"});
-    if (!context) {
-        co_return context.error();
-    }
-    Result<HttpReply> reply = co_await begin_feed(service, turn, *context);
+Task<OrProblem<HttpReply>> tell_feed(service::Service& service, const HttpTurn& turn) {
+    const HttpContext context =
+        CO_TRY(http_context(service, turn, turn.target.segments.at(2), {"feed"}));
+    Result<HttpReply> reply = co_await begin_feed(service, turn, context);
     if (!reply && model::is_lost_in_failover(reply.error())) {
         co_return http_problem(Problem::kLostInFailover, reply.error().detail);
     }
-    co_return reply ? *std::move(reply) : http_problem(reply.error(), false);
+    co_return CO_TRY(std::move(reply));
 }
 
 }  // namespace
 
 HttpRoute feeds_route(service::Service& service) {
-    return {.method = "GET",
-            .path = "/v1/feeds/{keyspace}",
-            .what =
-                "Lists the changes of a keyspace after ?from=. With Accept: text/event-stream "
-                "it follows them.",
-            .answer = [&service](const HttpTurn& turn) { return tell_feed(service, turn); },
-            .permission = Permission::kUser,
-            .name = "readFeed",
-            .query = {"from", "match", "limit", "wait_ms"},
-            .headers = {"X-Region", "X-DistKV-Session", "Last-Event-ID"},
-            .answers = {{200, {"FeedPage", "Events"}}}};
+    return {
+        .method = "GET",
+        .path = "/v1/feeds/{keyspace}",
+        .what =
+            "Lists the changes of a keyspace after ?from=. With Accept: text/event-stream "
+            "it follows them.",
+        .answer = [&service](const HttpTurn& turn) { return or_problem(tell_feed(service, turn)); },
+        .permission = Permission::kUser,
+        .name = "readFeed",
+        .query = {"from", "match", "limit", "wait_ms"},
+        .headers = {"X-Region", "X-DistKV-Session", "Last-Event-ID"},
+        .answers = {{200, {"FeedPage", "Events"}}}};
 }
 
 }  // namespace distkv::http

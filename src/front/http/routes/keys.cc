@@ -25,35 +25,28 @@ Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consi
         .cursor = after.value_or(0), .keys_max = limit.value_or(kKeysUsual), .may_leave_out = true};
 }
 
-Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
+Task<OrProblem<HttpReply>> tell(service::Service& service, const HttpTurn& turn) {
     service::Consistency said;
-    auto from = page_in(turn.target, said);
-    if (!from) {
-        co_return http_problem(from.error(), false);
-    }
-    auto context = http_context(service, turn, turn.target.segments.at(kNameSegment), {"scan"});
-    if (!context) {
-        co_return context.error();
-    }
-    if (const auto level = http_read_level(turn, said, *context); !level) {
-        co_return http_problem(level.error(), false);
-    }
-    const model::Context asked = *context;  // A page need not be as recent as the one before.
-    const std::size_t wanted = from->keys_max;
+    service::ScanFrom from = CO_TRY(page_in(turn.target, said));
+    HttpContext context =
+        CO_TRY(http_context(service, turn, turn.target.segments.at(kNameSegment), {"scan"}));
+    CO_TRY(http_read_level(turn, said, context));
+    const model::Context asked = context;  // A page need not be as recent as the one before.
+    const std::size_t wanted = from.keys_max;
     Json::Array keys;
     Json::Array left_out;
     // A page from the cluster may be empty without being the last, or have only hidden keys.
     const time::MonoTime due =
         turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
     do {
-        from->keys_max = wanted - keys.size();
-        const auto page = co_await service.cluster().scan(asked, *from);
+        from.keys_max = wanted - keys.size();
+        const auto page = co_await service.cluster().scan(asked, from);
         if (!page) {
-            co_return http_failure(service, *context, page.error(), false);
+            co_return http_failure(service, context, page.error(), false);
         }
-        note_seen(*context, page->at);
+        note_seen(context, page->at);
         for (const service::ScannedKey& each : page->keys) {
-            if (!turn.caller->may_see("scan", context->keyspace_name, each.key)) {
+            if (!turn.caller->may_see("scan", context.keyspace_name, each.key)) {
                 continue;
             }
             Json::Object key;
@@ -66,15 +59,15 @@ Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
             keys.emplace_back(std::move(key));
         }
         left_out.insert(left_out.end(), page->left_out.begin(), page->left_out.end());
-        from->cursor = page->next;
-    } while (from->cursor != 0 && keys.size() < wanted && service.world().mono_now() < due);
+        from.cursor = page->next;
+    } while (from.cursor != 0 && keys.size() < wanted && service.world().mono_now() < due);
     Json::Object answer{{"keys", std::move(keys)},
-                        {"next", from->cursor == 0 ? Json() : Json(std::to_string(from->cursor))}};
+                        {"next", from.cursor == 0 ? Json() : Json(std::to_string(from.cursor))}};
     if (!left_out.empty()) {
         answer.emplace_back("left_out", std::move(left_out));
     }
     HttpReply reply = http_json(Json(std::move(answer)).line() + '\n');
-    add_session(reply, service, *context);
+    add_session(reply, service, context);
     co_return reply;
 }
 
@@ -86,7 +79,7 @@ HttpRoute keys_route(service::Service& service) {
             .what =
                 "Lists the keys of a keyspace in pages of about 100, or ?limit=; ?after= takes the "
                 "previous page's `next`.",
-            .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
+            .answer = [&service](const HttpTurn& turn) { return or_problem(tell(service, turn)); },
             .permission = Permission::kUser,
             .name = "listKeys",
             .query = {"after", "limit", "level", "max_staleness", "max_versions", "on_lag",

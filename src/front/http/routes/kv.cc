@@ -1,4 +1,3 @@
-#include <expected>
 #include <utility>
 
 #include "base/check.h"
@@ -27,16 +26,13 @@ namespace {
 
 constexpr base::ByteView kPath = "/v1/kv/{keyspace}/{key}";
 
-template <class T>
-using OrProblem = std::expected<T, HttpReply>;
-
 // What a request says about its key.
 struct Asked {
     HttpContext context;
     const Bytes& key;
-    HttpCondition condition;
     wire::HttpFields fields;
-    commands::Guard guard;  // Empty for GET.
+    HttpCondition condition = {};
+    commands::Guard guard = {};  // Empty for GET.
     bool removes = false;
     HttpView view = {};  // A write has only `certificate`.
     // For PUT:
@@ -73,32 +69,18 @@ OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
             "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes"));
     }
     const base::ByteView keyspace = turn.target.segments[2];
-    auto context =
-        turn.request.method == "PUT"      ? http_context(service, turn, keyspace, {"set", key, ""})
-        : turn.request.method == "DELETE" ? http_context(service, turn, keyspace, {"del", key})
-                                          : http_context(service, turn, keyspace, {"get", key});
-    if (!context) {
-        return std::unexpected(context.error());
-    }
-    auto condition = http_condition(turn.request.fields);
-    if (!condition) {
-        return std::unexpected(http_problem(condition.error(), false));
-    }
     const base::ByteView method = turn.request.method;
-    auto guard = method == "PUT"      ? http_guard(turn, keyspace, "set")
-                 : method == "DELETE" ? http_guard(turn, keyspace, "del")
-                                      : commands::Guard();
-    if (!guard) {
-        return std::unexpected(guard.error());
+    Asked asked{
+        .context = TRY(method == "PUT" ? http_context(service, turn, keyspace, {"set", key, ""})
+                       : method == "DELETE" ? http_context(service, turn, keyspace, {"del", key})
+                                            : http_context(service, turn, keyspace, {"get", key})),
+        .key = key,
+        .fields = turn.request.fields};
+    asked.condition = TRY(http_condition(turn.request.fields));
+    if (method == "PUT" || method == "DELETE") {
+        asked.guard = TRY(http_guard(turn, keyspace, method == "PUT" ? "set" : "del"));
     }
-    Asked asked{.context = *std::move(context),
-                .key = key,
-                .condition = *std::move(condition),
-                .fields = turn.request.fields,
-                .guard = *std::move(guard)};
-    if (const auto read = take_rest(service, turn, asked); !read) {
-        return std::unexpected(http_problem(read.error(), false));
-    }
+    TRY(take_rest(service, turn, asked));
     return asked;
 }
 
@@ -157,19 +139,16 @@ HttpReply say_value(const Asked& asked, Reply found) {
     return reply;
 }
 
-Task<HttpReply> get(Service& service, Asked& asked) {
+Task<OrProblem<HttpReply>> get(Service& service, Asked& asked) {
     HttpContext& context = asked.context;
     if (asked.view.versions_max > 0) {
-        const auto page = co_await service.cluster().versions(
-            context, asked.key, context.as_of.value_or(time::Hlc{}), asked.view.versions_max);
-        if (!page) {
-            co_return http_problem(page.error(), false);
-        }
+        const auto page = CO_TRY(co_await service.cluster().versions(
+            context, asked.key, context.as_of.value_or(time::Hlc{}), asked.view.versions_max));
         if (auto lost = http_loss(service, context)) {
             co_return *std::move(lost);
         }
-        note_seen(context, page->newest());
-        co_return say_past(asked.key, *page);
+        note_seen(context, page.newest());
+        co_return say_past(asked.key, page);
     }
     auto found = co_await http_read(service, context,
                                     {{asked.key, model::Look{}}, {asked.key, model::Get{}}});
@@ -269,38 +248,32 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
 }
 
 // Answers 204 rather than 200 when there was a value before: the fields say all there is to say.
-Task<HttpReply> put(Service& service, Asked& asked) {
-    const auto done = co_await write(service, asked);
-    if (!done) {
-        co_return done.error();
-    }
-    CHECK(done->answers.size() >= 2);
-    if (const auto* error = std::get_if<base::Error>(&done->answers[1].answer)) {
+Task<OrProblem<HttpReply>> put(Service& service, Asked& asked) {
+    const Reply done = CO_TRY(co_await write(service, asked));
+    CHECK(done.answers.size() >= 2);
+    if (const auto* error = std::get_if<base::Error>(&done.answers[1].answer)) {
         co_return http_problem(*error, true);
     }
-    const bool creates = std::get<KeyInfo>(done->answers[0].answer).type == 0;
+    const bool creates = std::get<KeyInfo>(done.answers[0].answer).type == 0;
     HttpReply reply{.status = creates ? 201 : 204};
-    const auto& now = done->answers.back();
+    const auto& now = done.answers.back();
     add_version(reply, now.version,
-                done->answers.size() == 3 ? std::get<KeyInfo>(now.answer) : KeyInfo());
-    add_moment(reply, done->at);
+                done.answers.size() == 3 ? std::get<KeyInfo>(now.answer) : KeyInfo());
+    add_moment(reply, done.at);
     co_return reply;
 }
 
-Task<HttpReply> remove(Service& service, Asked& asked) {
-    const auto done = co_await write(service, asked);
-    if (!done) {
-        co_return done.error();
-    }
-    if (std::get<std::int64_t>(done->answers.at(0).answer) == 0) {
+Task<OrProblem<HttpReply>> remove(Service& service, Asked& asked) {
+    const Reply done = CO_TRY(co_await write(service, asked));
+    if (std::get<std::int64_t>(done.answers.at(0).answer) == 0) {
         co_return no_such_key();
     }
     HttpReply reply{.status = 204};
-    add_moment(reply, done->at);
+    add_moment(reply, done.at);
     co_return reply;
 }
 
-using Answer = Task<HttpReply> (*)(Service& service, Asked& asked);
+using Answer = Task<OrProblem<HttpReply>> (*)(Service& service, Asked& asked);
 
 Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
     auto asked = asked_of(service, turn);
@@ -309,7 +282,7 @@ Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
     }
     model::Certificate certificate;
     asked->context.certificate = asked->view.certificate ? &certificate : nullptr;
-    HttpReply reply = co_await how(service, *asked);
+    HttpReply reply = co_await or_problem(how(service, *asked));
     if (certificate.node != base::NodeId{} && reply.status < 500) {
         reply.fields.push_back(
             {"X-DistKV-Certificate", json_of(certificate, service, asked->context).line()});
@@ -326,7 +299,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
     };
     const auto refuse = [&service](const HttpTurn& turn) -> std::optional<HttpReply> {
         const auto asked = asked_of(service, turn);
-        return asked ? std::nullopt : std::optional(asked.error());
+        return asked ? std::nullopt : std::optional<HttpReply>(asked.error());
     };
     const std::vector<base::ByteView> certified = {
         "ETag",          "X-DistKV-Version", "X-DistKV-Expires",

@@ -12,8 +12,8 @@
 #include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
+#include "http/routes/past.h"
 #include "http/routes/read.h"
-#include "wire/base64.h"
 #include "wire/json.h"
 #include "wire/json_string.h"
 
@@ -115,10 +115,9 @@ HttpReply say_value_with(const Reply& found, Json::Object facts) {
     if (value == nullptr) {
         return no_single_string(info, found.answers[1]);
     }
-    const Bytes bytes = value->value_or(Bytes());
-    const bool text = wire::is_text(bytes);
-    Json::Object members{{text ? "value" : "value_base64", text ? bytes : wire::to_base64(bytes)},
-                         {"version", to_string(found.answers[1].version)}};
+    Json::Object members;
+    add_bytes(members, "value", value->value_or(Bytes()));
+    members.emplace_back("version", to_string(found.answers[1].version));
     members.insert(members.end(), facts.begin(), facts.end());
     return said(std::move(members));
 }
@@ -130,93 +129,76 @@ public:
     Planet(service::Service& service, service::Regions& regions)
         : service_(service), regions_(regions) {}
 
-    [[nodiscard]] Task<HttpReply> write(const HttpTurn& turn) const {
+    [[nodiscard]] Task<OrProblem<HttpReply>> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
-        const auto asked = parse_write(turn.request.body);
-        auto context =
-            asked ? http_context(service_, turn, keyspace_asked_in(turn), {"set", asked->key, ""})
-                  : std::unexpected(http_problem(asked.error(), true));
-        if (!context) {
-            co_return context.error();
-        }
-        const Result<bool> is_certified = http_write_options(turn, *context);
-        if (!is_certified) {
-            co_return http_problem(is_certified.error(), true);
-        }
+        const Write asked = CO_TRY(parse_write(turn.request.body));
+        const base::ByteView keyspace = keyspace_asked_in(turn);
+        HttpContext context =
+            CO_TRY(http_context(service_, turn, keyspace, {"set", asked.key, ""}));
+        const bool is_certified = CO_TRY(http_write_options(turn, context));
         model::Certificate certificate;
-        context->certificate = *is_certified ? &certificate : nullptr;
-        const auto guard = http_guard(turn, keyspace_asked_in(turn), "set");
-        if (!guard) {
-            co_return guard.error();
-        }
-        const auto done =
-            co_await http_write(service_, *context, *guard,
-                                {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}});
-        if (!done) {
-            co_return done.error();
-        }
-        if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
+        context.certificate = is_certified ? &certificate : nullptr;
+        const commands::Guard guard = CO_TRY(http_guard(turn, keyspace, "set"));
+        const Reply done = CO_TRY(
+            co_await http_write(service_, context, guard,
+                                {{asked.key, model::Set{.value = asked.value, .lifetime = {}}}}));
+        if (const auto* error = std::get_if<base::Error>(&done.answers.at(0).answer)) {
             co_return http_problem(*error, true);
         }
         const service::Spread spread =
-            consistency::is_scratch(context->level)
+            consistency::is_scratch(context.level)
                 ? service::Spread()
-                : regions_.spread_of(context->keyspace, asked->key, done->replicated_to,
-                                     done->answers[0].version.origin.region);
+                : regions_.spread_of(context.keyspace, asked.key, done.replicated_to,
+                                     done.answers[0].version.origin.region);
         Json::Object facts{{"primary_region", shown(spread.primary)},
                            {"replicated_to", shown(spread.acknowledged)},
                            {"replicating_to", shown(spread.on_the_way)},
-                           {"version", to_string(done->answers[0].version)},
+                           {"version", to_string(done.answers[0].version)},
                            {"region", shown(regions_.here())},
                            {"latency_ms", millis(service_.world().mono_now() - began)}};
-        if (*is_certified) {
-            facts.emplace_back("certificate", json_of(certificate, service_, *context));
+        if (is_certified) {
+            facts.emplace_back("certificate", json_of(certificate, service_, context));
         }
         HttpReply reply = said(std::move(facts));
-        add_session(reply, service_, *context);
+        add_session(reply, service_, context);
         co_return reply;
     }
 
-    [[nodiscard]] Task<HttpReply> read(const HttpTurn& turn) const {
+    [[nodiscard]] Task<OrProblem<HttpReply>> read(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
-        auto context = http_context(service_, turn, keyspace_asked_in(turn), {"get", key});
-        if (!context) {
-            co_return context.error();
-        }
-        const auto view = http_read_options(turn, service_.world().wall_now(), *context);
-        if (!view) {
-            co_return http_problem(view.error(), false);
-        }
+        HttpContext context =
+            CO_TRY(http_context(service_, turn, keyspace_asked_in(turn), {"get", key}));
+        const HttpView view = CO_TRY(http_read_options(turn, service_.world().wall_now(), context));
         service::Recording own{.began = began};  // The steps say where the value was found.
         model::Certificate certificate;
-        context->explanation = turn.explanation != nullptr ? turn.explanation : &own.how;
-        context->certificate = &certificate;
+        context.explanation = turn.explanation != nullptr ? turn.explanation : &own.how;
+        context.certificate = &certificate;
         const auto found =
-            co_await http_read(service_, *context, {{key, model::Look{}}, {key, model::Get{}}});
+            co_await http_read(service_, context, {{key, model::Look{}}, {key, model::Get{}}});
         const std::string region(service_.cluster().region_of(certificate.node));
-        Json source = source_of(*context->explanation, region != regions_.here());
+        Json source = source_of(*context.explanation, region != regions_.here());
         if (turn.explanation == nullptr) {
             own.error = found ? std::nullopt : std::optional(found.error().detail);
             service_.explain(std::move(own));
         }
         if (!found) {
-            co_return http_failure(service_, *context, found.error(), false);
+            co_return http_failure(service_, context, found.error(), false);
         }
-        note_seen(*context, found->at);
+        note_seen(context, found->at);
         Json::Object facts{{"region", shown(region)},
                            {"source", std::move(source)},
                            {"age_ms", age_of(certificate)},
                            {"latency_ms", millis(service_.world().mono_now() - began)}};
-        if (view->certificate) {
-            facts.emplace_back("certificate", json_of(certificate, service_, *context));
+        if (view.certificate) {
+            facts.emplace_back("certificate", json_of(certificate, service_, context));
         }
         HttpReply reply = say_value_with(*found, std::move(facts));
-        add_session(reply, service_, *context);
+        add_session(reply, service_, context);
         co_return reply;
     }
 
-    [[nodiscard]] Task<HttpReply> stats(const HttpTurn& turn) const {
+    [[nodiscard]] Task<OrProblem<HttpReply>> stats(const HttpTurn& turn) const {
         const service::PlanetFacts facts = co_await regions_.facts(turn.budget);
         Json::Array regions;
         std::uint64_t healthy = 0;
@@ -240,10 +222,9 @@ private:
 }  // namespace
 
 std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions& regions) {
-    const auto by =
-        [planet = Planet(service, regions)](Task<HttpReply> (Planet::*how)(const HttpTurn&) const) {
-            return [planet, how](const HttpTurn& turn) { return (planet.*how)(turn); };
-        };
+    const auto by = [planet = Planet(service, regions)](auto how) {
+        return [planet, how](const HttpTurn& turn) { return or_problem((planet.*how)(turn)); };
+    };
     return {{.method = "POST",
              .path = "/write",
              .what = "Writes a key, and reports which regions have it.",
