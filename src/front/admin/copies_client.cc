@@ -65,17 +65,17 @@ Task<Result<service::CopyPage>> CopiesClient::read(const service::NamedKeys& nam
     co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
 }
 
-Task<Result<void>> CopiesClient::put_note(std::string name, base::Bytes text) const {
-    HttpQuestion question{.method = "PUT", .target = "/notes/" + name, .body = std::move(text)};
+Task<Result<void>> CopiesClient::change(HttpQuestion question) const {
     static_cast<void>(CO_TRY(co_await call(std::move(question))));
     co_return Result<void>();
 }
 
+Task<Result<void>> CopiesClient::put_note(std::string name, base::Bytes text) const {
+    return change({.method = "PUT", .target = "/notes/" + name, .body = std::move(text)});
+}
+
 Task<Result<void>> CopiesClient::fill(const commands::Fill& batch) const {
-    HttpQuestion question{
-        .method = "POST", .target = "", .body = base::to_bytes(batch, base::ByType{})};
-    static_cast<void>(CO_TRY(co_await call(std::move(question))));
-    co_return Result<void>();
+    return change({.method = "POST", .target = "", .body = base::to_bytes(batch, base::ByType{})});
 }
 
 Task<Result<commands::FillCursor>> CopiesClient::fill_cursor() const {
@@ -110,9 +110,7 @@ Task<Result<bool>> CopiesClient::has_only(bool (*fits)(const model::Change&)) co
 }
 
 Task<Result<void>> CopiesClient::empty() const {
-    HttpQuestion question{.method = "DELETE", .target = ""};
-    static_cast<void>(CO_TRY(co_await call(std::move(question))));
-    co_return Result<void>();
+    return change({.method = "DELETE", .target = ""});
 }
 
 }  // namespace distkv::admin

@@ -38,6 +38,7 @@ public:
 private:
     world::Task<base::Result<bool>> has_only(bool (*fits)(const model::Change&)) const;
     world::Task<base::Result<base::Bytes>> call(HttpQuestion question) const;
+    world::Task<base::Result<void>> change(HttpQuestion question) const;
 
     world::World& world_;
     Send send_;

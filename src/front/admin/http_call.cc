@@ -119,11 +119,6 @@ bool HttpCallResult::is_problem(http::Problem kind) const {
 }
 
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                       time::Budget budget) {
-    return http_call(world, std::move(question), budget, {});
-}
-
-Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                        time::Budget budget, HangsUp hangs_up) {
     base::Bytes request = encode(question);
     const time::MonoTime now = world.mono_now();

@@ -41,12 +41,10 @@ struct HttpCallResult {
 };
 
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
-world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                                    time::Budget budget);
-// The same on behalf of a client. If `hangs_up` returns true, the call closes its own sending side
-// too, and still waits for the answer.
+// A call on behalf of a client has `hangs_up`. If that returns true, the call closes its own
+// sending side too, and still waits for the answer.
 using HangsUp = std::function<world::Task<bool>()>;
 world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                                    time::Budget budget, HangsUp hangs_up);
+                                                    time::Budget budget, HangsUp hangs_up = {});
 
 }  // namespace distkv::admin
