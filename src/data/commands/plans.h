@@ -1,6 +1,7 @@
 // The commands that are plans: plan_set.cc, plan_strings.cc, plan_keys.cc.
 #pragma once
 
+#include "commands/keys/lifetime.h"
 #include "commands/plan.h"
 
 namespace distkv::commands::plan {
@@ -25,6 +26,22 @@ inline base::Result<void> each(Words words, const model::Action& action, SayAnsw
     return {};
 }
 
+// The whole of a command whose only arguments are its key, or its keys.
+template <class Action, SayAnswers kHow>
+base::Result<void> on_key(Words words, Plan& plan) {
+    return one(words, Action{}, kHow, plan);
+}
+template <class Action, SayAnswers kHow>
+base::Result<void> on_keys(Words words, Plan& plan) {
+    return each(words, Action{}, kHow, plan);
+}
+
+base::Result<void> expire_as(Words words, model::Lifetime::Kind kind, Unit unit, Plan& plan);
+template <model::Lifetime::Kind kKind, Unit kUnit>
+base::Result<void> expire(Words words, Plan& plan) {
+    return expire_as(words, kKind, kUnit, plan);
+}
+
 base::Result<void> set(Words words, Plan& plan);
 base::Result<void> setnx(Words words, Plan& plan);
 base::Result<void> setex(Words words, Plan& plan);
@@ -32,11 +49,8 @@ base::Result<void> psetex(Words words, Plan& plan);
 base::Result<void> getset(Words words, Plan& plan);
 base::Result<void> getex(Words words, Plan& plan);
 base::Result<void> get(Words words, Plan& plan);
-base::Result<void> getdel(Words words, Plan& plan);
-base::Result<void> mget(Words words, Plan& plan);
 base::Result<void> mset(Words words, Plan& plan);
 base::Result<void> append(Words words, Plan& plan);
-base::Result<void> strlen(Words words, Plan& plan);
 base::Result<void> getrange(Words words, Plan& plan);
 base::Result<void> setrange(Words words, Plan& plan);
 base::Result<void> incr(Words words, Plan& plan);
@@ -44,18 +58,6 @@ base::Result<void> decr(Words words, Plan& plan);
 base::Result<void> incrby(Words words, Plan& plan);
 base::Result<void> decrby(Words words, Plan& plan);
 base::Result<void> incrbyfloat(Words words, Plan& plan);
-base::Result<void> del(Words words, Plan& plan);
-base::Result<void> exists(Words words, Plan& plan);
-base::Result<void> type(Words words, Plan& plan);
-base::Result<void> expire(Words words, Plan& plan);
-base::Result<void> pexpire(Words words, Plan& plan);
-base::Result<void> expireat(Words words, Plan& plan);
-base::Result<void> pexpireat(Words words, Plan& plan);
-base::Result<void> persist(Words words, Plan& plan);
-base::Result<void> ttl(Words words, Plan& plan);
 base::Result<void> getwithttl(Words words, Plan& plan);
-base::Result<void> pttl(Words words, Plan& plan);
-base::Result<void> expiretime(Words words, Plan& plan);
-base::Result<void> pexpiretime(Words words, Plan& plan);
 
 }  // namespace distkv::commands::plan

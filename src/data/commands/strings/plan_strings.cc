@@ -14,14 +14,6 @@ Result<void> get(Words words, Plan& plan) {
     return one(words, model::Get{}, say::value, plan);
 }
 
-Result<void> getdel(Words words, Plan& plan) {
-    return one(words, model::GetAndRemove{}, say::value, plan);
-}
-
-Result<void> mget(Words words, Plan& plan) {
-    return each(words, model::Get{}, say::values, plan);
-}
-
 Result<void> mset(Words words, Plan& plan) {
     if (words.size() % 2 == 0) {
         return refuse("ERR wrong number of arguments for 'mset' command");
@@ -40,10 +32,6 @@ Result<void> mset(Words words, Plan& plan) {
 
 Result<void> append(Words words, Plan& plan) {
     return one(words, model::Append{Bytes(words[2])}, say::number, plan);
-}
-
-Result<void> strlen(Words words, Plan& plan) {
-    return one(words, model::GetLength{}, say::number, plan);
 }
 
 Result<void> getrange(Words words, Plan& plan) {
