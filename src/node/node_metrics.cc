@@ -4,8 +4,6 @@
 #include <map>
 
 #include "admin/status/held_keys.h"
-#include "directory/views.h"
-#include "node/clients/saga_resumer.h"
 #include "orphans/list.h"
 #include "service/last_backup.h"
 #include "storage/version_key.h"

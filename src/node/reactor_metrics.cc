@@ -7,7 +7,6 @@
 #include "node/clients/saga_resumer.h"
 #include "node/node_metrics.h"
 #include "orphans/list.h"
-#include "service/last_backup.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {

@@ -5,7 +5,6 @@
 
 #include "audit/notary.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "cli/read_file.h"
 #include "cli/server/founder.h"
 #include "cli/server/private_file.h"

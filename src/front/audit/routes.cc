@@ -5,7 +5,6 @@
 #include "admin/routes/handlers.h"
 #include "audit/anchor.h"
 #include "audit/trace.h"
-#include "base/format.h"
 #include "consistency/need.h"
 #include "http/caller.h"
 #include "model/hidden.h"

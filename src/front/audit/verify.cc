@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "audit/notary.h"
 #include "base/digits.h"

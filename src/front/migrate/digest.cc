@@ -1,7 +1,6 @@
 #include "migrate/digest.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "base/format.h"
 #include "base/overloaded.h"

@@ -1,6 +1,5 @@
 // `distkv import finish` only asks. The process that follows knows what is left to compare, and
 // opens the keyspace.
-#include <utility>
 
 #include "base/format.h"
 #include "migrate/import.h"

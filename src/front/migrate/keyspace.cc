@@ -5,7 +5,6 @@
 
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
-#include "model/slot.h"
 
 namespace distkv::migrate {
 

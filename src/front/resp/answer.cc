@@ -9,7 +9,6 @@
 #include "commands/coordination/guard.h"
 #include "consistency/need.h"
 #include "model/slot.h"
-#include "resp/error_text.h"
 #include "resp/losses.h"
 
 namespace distkv::resp {

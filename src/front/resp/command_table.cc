@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "commands/coordination/guard.h"
 #include "resp/handlers/handlers.h"
 
 namespace distkv::resp {

@@ -1,7 +1,6 @@
 #include "node/clients/children.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "base/format.h"

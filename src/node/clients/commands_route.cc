@@ -1,7 +1,6 @@
 #include "node/clients/commands_route.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "base/format.h"

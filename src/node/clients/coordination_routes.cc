@@ -1,6 +1,5 @@
 #include "node/clients/coordination_routes.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 

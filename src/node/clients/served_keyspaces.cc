@@ -1,5 +1,4 @@
 // Says what a keyspace has beside its keys: a journal, a view, children, homes and regions.
-#include <algorithm>
 
 #include "base/format.h"
 #include "directory/branch.h"

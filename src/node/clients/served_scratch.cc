@@ -1,5 +1,4 @@
 // The keys of the level `none`. The first reactor holds them for all.
-#include "consistency/need.h"
 #include "node/clients/served_cluster.h"
 
 namespace distkv::node {

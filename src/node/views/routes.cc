@@ -1,7 +1,6 @@
 #include "node/views/routes.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "admin/api/views.h"
@@ -10,7 +9,6 @@
 #include "base/format.h"
 #include "base/glob.h"
 #include "commands/words.h"
-#include "directory/views.h"
 #include "http/caller.h"
 #include "node/views/build.h"
 #include "service/database.h"

@@ -1,7 +1,6 @@
 #include "commands/streams/stream.h"
 
 #include "base/format.h"
-#include "base/limits.h"
 #include "commands/streams/events.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"

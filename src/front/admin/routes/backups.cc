@@ -2,7 +2,6 @@
 #include "admin/api/backups.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "access/users.h"

@@ -1,5 +1,4 @@
 // Answers the operations of api/failover.h.
-#include <algorithm>
 #include <utility>
 
 #include "admin/routes/handlers.h"

@@ -1,7 +1,6 @@
 #include "admin/routes/routes.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "admin/routes/handlers.h"
 #include "base/suggestion.h"

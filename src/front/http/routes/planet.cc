@@ -1,6 +1,5 @@
 #include "http/routes/planet.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -15,7 +14,6 @@
 #include "http/routes/past.h"
 #include "http/routes/read.h"
 #include "wire/json.h"
-#include "wire/json_string.h"
 
 namespace distkv::http {
 

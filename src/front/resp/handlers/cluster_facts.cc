@@ -6,7 +6,6 @@
 #include "base/format.h"
 #include "model/slot.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
 

@@ -6,7 +6,6 @@
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
 #include "resp/words.h"
 #include "time/moment_text.h"
 

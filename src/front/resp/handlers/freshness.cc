@@ -1,12 +1,9 @@
 // The commands CONSISTENCY, SESSION and REGION: how recent the answers of a connection must be.
 #include <string>
-#include <utility>
 
 #include "base/format.h"
 #include "consistency/need.h"
-#include "model/session_token.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
 

@@ -9,7 +9,6 @@
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
 #include "resp/words.h"

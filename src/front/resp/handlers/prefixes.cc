@@ -5,9 +5,7 @@
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
 #include "base/format.h"
 #include "consistency/need.h"
-#include "model/session_token.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
 #include "resp/words.h"

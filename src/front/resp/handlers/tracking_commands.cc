@@ -2,7 +2,6 @@
 #include "base/format.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
 

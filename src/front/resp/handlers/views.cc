@@ -7,7 +7,6 @@
 #include "base/format.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
 #include "resp/words.h"
 
 namespace distkv::resp::answer {
