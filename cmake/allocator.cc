@@ -3,9 +3,11 @@
 // of 4 KiB and returns them after 25 ms, which took a third of a node's time. Environment variables
 // such as MIMALLOC_LARGE_OS_PAGES=0 override these settings.
 #include <mimalloc.h>
+#include <sys/mman.h>
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <new>
 
 namespace {
@@ -37,10 +39,30 @@ std::size_t steps_of(std::size_t bytes) {
     return (bytes + kSizeStep - 1) / kSizeStep;
 }
 
+// mimalloc 2.0 never returns memory for which it has asked for huge pages, and a block that another
+// thread has freed waits until its own thread allocates again. Each thread would keep room for all
+// the large values that it ever held at once. So the huge pages inside a block go back when it is
+// freed. Smaller pieces stay: they would split a huge page, and cost a fault for each 4 KiB.
+constexpr std::size_t kHugePageBytes = std::size_t{2} << 20;
+[[gnu::noinline]] void free_large(void* block) {  // Inlined, it would give each delete a frame.
+    const std::size_t bytes = mi_usable_size(block);
+    const std::size_t before = -reinterpret_cast<std::uintptr_t>(block) % kHugePageBytes;
+    if (bytes >= before + kHugePageBytes) {
+        const std::size_t inside = (bytes - before) / kHugePageBytes * kHugePageBytes;
+        ::madvise(static_cast<char*>(block) + before, inside, MADV_DONTNEED);
+    }
+    mi_free(block);
+}
+
+// Asking for the size costs as much as freeing, but a large block always begins a page of 4 KiB.
+void free_block(void* block) {
+    reinterpret_cast<std::uintptr_t>(block) % 4096 == 0 ? free_large(block) : mi_free(block);
+}
+
 }  // namespace
 
-// Blocks are rounded up so that any of a size class can stand in for any other. The forms for
-// arrays and for larger alignments stay those of mimalloc, and so does the delete without a size.
+// Blocks are rounded up so that any of a size class can stand in for any other. The forms of new
+// for arrays and for larger alignments stay those of mimalloc.
 void* operator new(std::size_t bytes) {
     if (bytes > kSmallBytesMax) {
         return mi_new(bytes);
@@ -61,5 +83,21 @@ void operator delete(void* block, std::size_t bytes) noexcept {
             return;
         }
     }
-    mi_free(block);
+    free_block(block);
+}
+
+void operator delete(void* block) noexcept {
+    free_block(block);
+}
+
+void operator delete[](void* block) noexcept {
+    free_block(block);
+}
+
+void operator delete[](void* block, std::size_t) noexcept {
+    free_block(block);
+}
+
+void operator delete(void* block, std::size_t, std::align_val_t) noexcept {
+    free_block(block);
 }
