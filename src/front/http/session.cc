@@ -284,11 +284,14 @@ Task<std::optional<HttpReply>> HttpSession::judge(const HttpRequest& head) {
     if (service::Login& login = caller_.login()) {
         rights_version_ = login.rights_version();
         limit_silence(std::chrono::seconds(login.user().limits.idle_seconds));
-        const auto held = login.hold(head.framing.has_body()
-                                         ? head.target.size() +
-                                               head.framing.length.value_or(route_->body_bytes_max)
-                                         : 0);
-        if (!held) {
+        const std::size_t bytes =
+            head.framing.has_body()
+                ? head.target.size() + head.framing.length.value_or(route_->body_bytes_max)
+                : 0;
+        if (login.must_wait(bytes)) {
+            co_await login.await_room(bytes);
+        }
+        if (const auto held = login.hold(bytes); !held) {
             co_return http_problem(held.error(), false);
         }
     }

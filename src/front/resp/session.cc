@@ -79,7 +79,8 @@ Task<void> RespSession::run() {
         if (client_.wants_notices() && !pushing_) {
             pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
         }
-        static_cast<void>(client_.login.hold(client_.queued_bytes() + decoder_.pending()));
+        static_cast<void>(decoder_.space(0));  // Frees the room of a large request.
+        static_cast<void>(client_.login.hold(bytes_held()));
         become_idle();
         if (client_.subscribed.empty() && !service_.sessions().monitors.contains(client_.id)) {
             begin_waiting();
@@ -89,6 +90,10 @@ Task<void> RespSession::run() {
         idle_ = false;
         if (!received || received->empty()) {
             co_return;
+        }
+        if (const std::size_t bytes = bytes_held() + received->size();
+            bytes > access::kSmallBytes && client_.login.must_wait(bytes)) {
+            co_await client_.login.await_room(bytes);
         }
         has_room = take_in(*received);
     }
@@ -115,8 +120,7 @@ bool RespSession::take_in(base::ByteView received) {
     if (!is_greeted_) {
         greet();
     }
-    const std::size_t bytes = client_.queued_bytes() + decoder_.pending() + received.size();
-    if (const auto held = client_.login.hold(bytes); !held) {
+    if (const auto held = client_.login.hold(bytes_held() + received.size()); !held) {
         RespWriter(replies_, client_.version).error(error_text(held.error(), false));
         return false;
     }

@@ -59,6 +59,9 @@ private:
     void become_idle();
     world::Task<void> send_pushes();
 
+    [[nodiscard]] std::size_t bytes_held() const {
+        return client_.queued_bytes() + decoder_.pending();
+    }
     [[nodiscard]] bool is_paused(const Command& command) const {
         return service_.pause().holds(command) && client_.outer == nullptr;
     }

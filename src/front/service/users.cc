@@ -5,6 +5,7 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
+#include "world/deadline.h"
 
 namespace distkv::service {
 
@@ -50,8 +51,7 @@ Login::Login(Users& users, Account& account, std::string proof)
 Login::~Login() {
     if (account_ != nullptr) {
         account_->connections.subtract(1);
-        account_->bytes_in_flight.subtract(held_);
-        users_->bytes_in_flight.subtract(held_);
+        set_held(0);
     }
 }
 
@@ -90,7 +90,34 @@ std::uint64_t Login::limit_passed_by(std::size_t bytes) const {
     if (own_max != 0 && account_->bytes_in_flight.value() - held_ + bytes > own_max) {
         return own_max;
     }
-    return users_->bytes_in_flight.value() - held_ + bytes > all_max ? all_max : 0;
+    // The parts of those that wait must not keep a request from ending its turn.
+    const std::uint64_t others = users_->bytes_in_flight.value() - held_;
+    const std::uint64_t all = users_->turn_ == this ? std::max(others, bytes) : others + bytes;
+    return all > all_max ? all_max : 0;
+}
+
+bool Login::must_wait(std::size_t bytes) const {
+    return account_ != nullptr && bytes > std::max(held_, access::kSmallBytes) &&
+           users_->turn_ != this &&
+           users_->bytes_in_flight.value() - held_ + bytes >
+               users_->limits.bytes_in_flight / ClientLimits::kCopies;
+}
+
+// It waits even if the turn is free, so that those who have just been woken come first.
+Task<void> Login::await_room(std::size_t bytes) {
+    world::World& world = users_->world_;
+    const auto freed = [this]() -> Task<Result<void>> {
+        co_await users_->bytes_freed_.wait();
+        co_return Result<void>();
+    };
+    while (must_wait(bytes)) {
+        static_cast<void>(
+            co_await world::with_deadline(world.scheduler(), users_->turn_ends(), freed()));
+        if (must_wait(bytes) && world.mono_now() >= users_->turn_ends()) {
+            users_->turn_ = this;
+            users_->turn_began_ = world.mono_now();
+        }
+    }
 }
 
 Result<void> Login::hold_many(std::size_t bytes) {
@@ -105,14 +132,29 @@ Result<void> Login::hold_many(std::size_t bytes) {
             fmt::format("overloaded: more than {} bytes would be in flight ({})", limit,
                         is_own ? "the user's maxinflight" : "limits.in_flight"));
     }
-    bytes = bytes > access::kSmallBytes ? bytes : 0;
-    account_->bytes_in_flight.add(bytes - held_);  // A decrease wraps around.
-    users_->bytes_in_flight.add(bytes - held_);
-    held_ = bytes;
+    set_held(bytes > access::kSmallBytes ? bytes : 0);
     return {};
 }
 
+void Login::set_held(std::size_t bytes) {
+    account_->bytes_in_flight.add(bytes - held_);  // A decrease wraps around.
+    users_->bytes_in_flight.add(bytes - held_);
+    const bool gives_back = bytes < std::exchange(held_, bytes);
+    if (gives_back || (bytes == 0 && users_->turn_ == this)) {
+        users_->turn_ = users_->turn_ == this ? nullptr : users_->turn_;
+        users_->bytes_freed_.wake_all();
+    }
+}
+
 // ---- Users
+
+// A turn ends when its connection gives bytes back. But that may be slow, or blocked, or idle in a
+// MULTI, so the next one soon goes on beside it, unless memory is already short.
+time::MonoTime Users::turn_ends() const {
+    const bool is_short = bytes_in_flight.value() > limits.bytes_in_flight / 2;
+    const time::Duration length = is_short ? time::kDefaultTimeout : std::chrono::seconds(1);
+    return turn_ == nullptr ? turn_began_ : turn_began_ + length;
+}
 
 Users::Users(world::World& world, Cluster& cluster)
     : bytes_in_flight(world.shared_tally("bytes in flight")),

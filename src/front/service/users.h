@@ -14,6 +14,7 @@
 #include "service/cluster.h"
 #include "world/counterparts.h"
 #include "world/off_reactor.h"
+#include "world/signal.h"
 #include "world/world.h"
 
 namespace distkv::service {
@@ -24,6 +25,10 @@ struct ClientLimits {
     // Requests that are being received or answered, and replies that are not sent yet. Only those
     // above access::kSmallBytes count, and only those are refused.
     std::uint64_t bytes_in_flight = std::uint64_t{1} << 30;
+
+    // A request is copied about this often on its way from the socket into the store, so requests
+    // begin to wait at this part of `bytes_in_flight`.
+    static constexpr std::uint64_t kCopies = 8;
 };
 
 // The shared settings of access, as of one version of all settings.
@@ -82,12 +87,20 @@ public:
         return bytes <= access::kSmallBytes && held_ == 0 ? base::Result<void>() : hold_many(bytes);
     }
     // The same for bytes that the connection can do without. Failing here refuses no request.
-    bool hold_if_free(std::size_t bytes) { return limit_passed_by(bytes) == 0 && hold(bytes); }
+    bool hold_if_free(std::size_t bytes) {
+        return !must_wait(bytes) && limit_passed_by(bytes) == 0 && hold(bytes);
+    }
+    // Whether a request must call await_room() before it holds that many bytes.
+    [[nodiscard]] bool must_wait(std::size_t bytes) const;
+    // Returns when there is room, or when it is this connection's *turn*. Requests that have half
+    // arrived could fill the room and wait for each other, so one of each reactor goes on anyway.
+    world::Task<void> await_room(std::size_t bytes);
     [[nodiscard]] std::size_t held() const { return held_; }
 
 private:
     [[nodiscard]] std::uint64_t limit_passed_by(std::size_t bytes) const;  // 0: none.
     base::Result<void> hold_many(std::size_t bytes);
+    void set_held(std::size_t bytes);
     void swap(Login& other) noexcept;
 
     Users* users_ = nullptr;
@@ -134,6 +147,9 @@ public:
     world::Tally overloads;  // Refusals by a limit of a user, or by `limits`.
 
 private:
+    friend class Login;
+
+    [[nodiscard]] time::MonoTime turn_ends() const;
     world::Task<base::Result<model::SettingChange>> confirm(const Login& by,
                                                             std::uint64_t rights_version,
                                                             time::Budget budget);
@@ -143,6 +159,9 @@ private:
 
     world::World& world_;
     Cluster& cluster_;
+    const Login* turn_ = nullptr;  // See Login::await_room(). It is only compared.
+    time::MonoTime turn_began_;
+    world::Signal bytes_freed_{world_.scheduler()};
     bool is_known_ = true;
     KnownUsers known_;
     // Invariant: an account stays while it has connections.

@@ -7,7 +7,7 @@
 namespace distkv::wire {
 namespace {
 
-// A buffer that has grown beyond this is freed once it is empty.
+// A buffer that has grown beyond this shrinks once it is nearly empty.
 constexpr std::size_t kKeptBytesMax = std::size_t{256} << 10;
 
 }  // namespace
@@ -15,10 +15,10 @@ constexpr std::size_t kKeptBytesMax = std::size_t{256} << 10;
 std::span<char> ReceiveBuffer::space(std::size_t bytes_min) {
     if (begin_ == end_) {
         begin_ = end_ = 0;
-        if (capacity_ > std::max(kKeptBytesMax, bytes_min)) {
-            bytes_.reset();
-            capacity_ = 0;
-        }
+    }
+    const bool is_nearly_empty = size() == 0 || size() + bytes_min < capacity_ / 16;
+    if (capacity_ > std::max(kKeptBytesMax, bytes_min) && is_nearly_empty) {
+        shrink();
     }
     if (capacity_ - end_ < bytes_min) {
         make_room(bytes_min);
