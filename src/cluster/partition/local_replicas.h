@@ -36,6 +36,9 @@ struct PartitionOptions {
 
     std::uint64_t work_at_once = commands::kWorkAtOnce;
 
+    // While the leaders of a reactor hold more than this in large entries, they add no large one.
+    std::size_t large_entries_bytes_max = std::size_t{16} << 20;
+
     // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
 

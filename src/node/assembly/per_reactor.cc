@@ -96,6 +96,8 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
     const Knowledge& knowledge = reactor.knowledge;
     return {
         .work_at_once = options.work_at_once,
+        .large_entries_bytes_max = options.client_limits.bytes_in_flight /
+                                   service::ClientLimits::kCopies / reactor.world.reactor_count(),
         .latest_from = [&](base::NodeId node) { return knowledge.latest_from(node); },
         .has_other_leader =
             [&](GroupId group) {

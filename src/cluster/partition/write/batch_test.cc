@@ -52,6 +52,20 @@ Request setting_if_absent(const char* key) {
     return request_of({{key, Set{.value = "new", .when = Set::When::kAbsent}}});
 }
 
+TEST(Batches, LargeEntriesWaitForEachOtherAndSmallOnesDoNot) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const auto making = [](const std::string& key) {
+            return request_of({op_of("SETRANGE " + key + " 8999999 x")});
+        };
+        Together batch(leader, {making("a"), making("b"), making("c"), incrementing("n")});
+        co_await leader.world.sleep_for(5s);
+        EXPECT_EQ(batch.heard(), "done done retry 1");
+        Together again(leader, {request_of(making("c").ops, 200)});
+        co_await leader.world.sleep_for(5s);
+        EXPECT_EQ(again.heard(), "done");
+    });
+}
+
 TEST(Batches, ShareAnEntryInWhichEachRequestHasItsOwnHeader) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const std::uint64_t before = leader.core().commit();

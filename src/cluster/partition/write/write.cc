@@ -30,6 +30,26 @@ constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 // A session may move a group's stamps this far ahead of the clock. A write that needs more waits.
 constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
 
+// A short command such as SETRANGE can make a large entry, which limits.in_flight never sees. So
+// the leaders of a reactor together hold only a few of those. The coordinator tries again.
+constexpr std::size_t kLargeEntryBytes = std::size_t{1} << 20;
+Result<void> check_large_entries(const Store& store, const multiraft::Host& host,
+                                 std::size_t bytes_max) {
+    std::size_t bytes = 0;
+    for (const auto& [id, machine] : store.machines()) {
+        const multiraft::GroupView* const group = host.find(id);
+        if (group != nullptr && group->is_leader() &&
+            group->core.log().bytes_in_memory() > kLargeEntryBytes) {
+            bytes += group->core.log().bytes_in_memory();
+        }
+    }
+    if (bytes > bytes_max) {
+        return base::fail(Errc::kRetry,
+                          "overloaded: other large writes fill the memory for them (memory.limit)");
+    }
+    return {};
+}
+
 bool needs_room(const Request& request) {
     return std::ranges::any_of(request.ops, model::needs_room, &model::Op::action);
 }
@@ -283,6 +303,9 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
     if (body.size() > kRequestEntryBytesMax) {
         TRY(leave_out_long_replies(id, leading, entry, views));
         return append(id, leading, entry, request, views);
+    }
+    if (body.size() > kLargeEntryBytes) {
+        TRY(check_large_entries(store_, host_, options_.large_entries_bytes_max));
     }
     WritesInFlight::Bundle& bundle = leading.writes.bundle_;
     if (bundle.bytes + body.size() <= kBundleBytesMax &&
