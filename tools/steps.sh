@@ -385,6 +385,7 @@ step_golden() { timeout 120 tests/system/golden.py; }
 step_torture_cores() { DISTKV_NODE_REACTORS=3 step_torture; }
 step_pairs() { timeout 1800 tests/system/pairs.py; }
 step_large() { timeout 600 tests/system/large.py; }
+step_memory() { timeout 900 tests/system/memory.py; }
 step_instructions() { timeout 1200 tools/bench/instructions.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }
 step_histories() { timeout 600 tests/system/histories.py 3; }
@@ -420,6 +421,7 @@ step_global() { timeout 180 tests/system/try_page.sh docs/guide/global.md; }
 step_places() { timeout 180 tests/system/try_page.sh docs/guide/places.md; }
 step_patterns() { timeout 300 tests/system/try_page.sh docs/guide/patterns.md; }
 step_compaction() { timeout 120 tests/system/try_page.sh docs/operate/compaction.md; }
+step_memory_page() { timeout 120 tests/system/try_page.sh docs/operate/memory.md; }
 step_cores() { timeout 120 tests/system/try_page.sh docs/operate/cores.md; }
 step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }

@@ -5,4 +5,4 @@ distkv_module(node LIBS tomlplusplus::tomlplusplus TEST_DEPS sim memory_cluster 
     orphan_parts.h clients/command_json.h clients/commands_route.h
     clients/coordination_calls.h clients/region_proxy.h explain/recorder.h
     joining/admission.h joining/identity.h joining/joining.h joining/token.h recovery/file.h
-    recovery/recovery.h settings/client_networks.h settings/settings.h)
+    recovery/recovery.h settings/client_networks.h settings/memory.h settings/settings.h)

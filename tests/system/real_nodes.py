@@ -67,12 +67,12 @@ def says(port, words):
                           check=False).stdout
 
 
-def http(port, path, body=None, headers=None):
+def http(port, path, body=None, headers=None, patience=40):
     """Returns the status and the body of a GET, or of a PUT if there is a body; 0: no answer."""
     request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, headers or {},
                                      method="PUT" if body else "GET")
     try:
-        with urllib.request.urlopen(request, timeout=40) as answer:
+        with urllib.request.urlopen(request, timeout=patience) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()

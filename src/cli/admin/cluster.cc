@@ -124,6 +124,11 @@ void print_status(const ClusterInfo& status, const Output& output) {
     for (const base::NodeId node : status.cluster.held_back_by) {
         output.out << fmt::format("Node {} knows no higher level, and others do.\n", node);
     }
+    if (status.memory) {
+        output.out << fmt::format("This node takes {} of memory; its limit is {}.\n",
+                                  size_text(status.memory->resident_bytes),
+                                  size_text(status.memory->limit_bytes));
+    }
     if (status.certificate_expires_in_s >= 0) {
         output.out << fmt::format("The TLS certificates of this node last {} more days.\n",
                                   *status.certificate_expires_in_s / 3600 / 24);

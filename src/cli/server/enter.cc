@@ -4,11 +4,13 @@
 
 #include "base/version.h"
 #include "cli/server/founder.h"
+#include "cli/server/process_facts.h"
 #include "cli/server/secrets.h"
 #include "node/assembly/folders.h"
 #include "node/joining/joining.h"
 #include "node/joining/token.h"
 #include "node/recovery/file.h"
+#include "node/settings/memory.h"
 #include "world/endpoint.h"
 
 namespace distkv::cli {
@@ -53,8 +55,10 @@ Entered run_in_small_world(const ServerOptions& options, os::NodeOptions small,
 
 // The threads for the disk need the other half of the cores. More than 16 have not been tried.
 std::size_t reactors_wanted(const Settings& settings) {
-    return settings.reactors != 0 ? settings.reactors
-                                  : std::clamp<std::size_t>(os::usable_cores() / 2, 1, 16);
+    const std::uint64_t memory =
+        settings.memory_bytes != 0 ? settings.memory_bytes : memory_offered();
+    const std::size_t fit = std::min(os::usable_cores() / 2, memory / node::kReactorBytes);
+    return settings.reactors != 0 ? settings.reactors : std::clamp<std::size_t>(fit, 1, 16);
 }
 
 Task<Result<Identity>> become_member(World& world, const Settings& settings, Identity identity,

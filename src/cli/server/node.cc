@@ -16,6 +16,7 @@
 #include "cli/server/self_report.h"
 #include "node/assembly.h"
 #include "node/joining/identity.h"
+#include "node/settings/memory.h"
 #include "os/endpoint.h"
 #include "os/tls/certificates.h"
 #include "rocks_engine/rocks_engine.h"
@@ -59,32 +60,41 @@ Task<Result<std::unique_ptr<storage::Engine>>> open_store(rocks_engine::RocksOpt
     co_return write_buffer::add_write_buffer(world, std::move(rocks), buffer);
 }
 
-// The reactors divide the caches. Buffers shrink to a quarter at most, since small ones are slow.
-void share_memory(const ServerOptions& options, const World& world,
-                  node::AssemblyOptions& assembly) {
+// Gives a reactor its part of each share. Of the share for writes, the memtables get four sixths,
+// and the write buffer and the log's cache half a sixth and a sixth.
+void share_memory(const ServerOptions& options, const node::MemoryShares& shares,
+                  const World& world, node::AssemblyOptions& assembly) {
     using enum rocks_engine::Compaction;
+    // With smaller ones, compactions fall so far behind that large writes time out.
+    constexpr std::size_t kMemtableBytesMin = std::size_t{12} << 20;
     const Settings& settings = options.settings;
     const std::size_t reactors = world.reactor_count();
-    const std::size_t parts = std::min<std::size_t>(reactors, 4);
+    const std::size_t parts = std::min(reactors, node::kPartsMax);
+    const std::size_t sixth = shares.writes / 6 / reactors;
     const rocks_engine::RocksOptions rocks{
         .directory =
             std::filesystem::absolute(settings.data) / world::folder_of(world.reactor()) / "store",
-        .cache_bytes = std::max(settings.cache_bytes / reactors, rocks_engine::kCacheBytesMin),
-        .memtable_bytes = options.memtable_bytes / parts,
+        .cache_bytes = shares.cache / reactors,
+        .memtable_bytes = std::min(std::max(sixth, kMemtableBytesMin), options.memtable_bytes),
         .stores = static_cast<int>(reactors),
         .compaction = settings.compaction == "tiered" ? kTiered : kLeveled};
-    write_buffer::BufferOptions buffer;
-    buffer.write_bytes /= parts;
-    buffer.bytes_max /= parts;
+    write_buffer::BufferOptions buffer{.bytes_max = sixth / 2};
+    buffer.write_bytes = std::min(buffer.write_bytes / parts, buffer.bytes_max);
     assembly.open_engine = std::bind_front(open_store, rocks, buffer);
-    assembly.pool_bytes = std::max(settings.keys_bytes / reactors,
-                                   std::min<std::size_t>(settings.keys_bytes, 1 << 20));
+    assembly.pool_bytes =
+        std::max(shares.keys / reactors, std::min<std::size_t>(shares.keys, 1 << 20));
     multiraft::HostOptions& host = assembly.host;
-    for (std::size_t* const bytes :
-         {&host.flush_bytes, &host.retained_bytes_max, &host.log.segment_bytes,
-          &host.log.cache_bytes, &host.log.cache_bytes_at_start, &host.snapshot_bytes_per_second}) {
+    host.log.cache_bytes = sixth;
+    host.log.cache_bytes_at_start = 4 * sixth;  // The memtables are still empty then.
+    for (std::size_t* const bytes : {&host.flush_bytes, &host.retained_bytes_max,
+                                     &host.log.segment_bytes, &host.snapshot_bytes_per_second}) {
         *bytes /= parts;
     }
+}
+
+// A read stops collecting a reply that could not be in flight.
+service::ClientLimits client_limits(const Settings& settings, const node::MemoryShares& shares) {
+    return {std::min(settings.reply_bytes, shares.in_flight), shares.in_flight};
 }
 
 // Runs before joining: a node that cannot listen must not become a member. Names all taken ports.
@@ -195,6 +205,7 @@ public:
         }
         os::NodeOptions large{.node = identity_.member->node, .cluster = identity_.member->cluster};
         reactors_ = TRY(count_reactors(options_, identity_));
+        memory_ = TRY(node::divide_memory(settings, offered_bytes_, reactors_.running));
         outcomes_.resize(reactors_.running);
         large.reactors = reactors_.running;
         large.streams.handshakes_max =
@@ -281,7 +292,7 @@ private:
                             .secret = admission_.secrets.secret,
                             .endpoints = join_endpoints(settings)};
         assembly.enrolment.info.reactors = reactors_.wanted;
-        share_memory(options_, its_world, assembly);
+        share_memory(options_, memory_, its_world, assembly);
         assembly.resp = {.endpoint = tls_.endpoint(settings.listen_resp),
                          .connections_max = settings.connections};
         assembly.http = {.endpoint = tls_.endpoint(settings.listen_http),
@@ -308,13 +319,13 @@ private:
         assembly.refuses_faster_than_light = settings.refuse_faster_than_light;
         assembly.client_networks = settings.client_networks;
         assembly.trace = node::trace_options(settings);
-        assembly.client_limits = {settings.reply_bytes, settings.in_flight_bytes};
+        assembly.client_limits = client_limits(settings, memory_);
         assembly.own_hosts = node::own_hosts(settings);
         assembly.read_clock_bound = options_.shares_its_clock
                                         ? bound_of_shared_clock(options_.wall_ahead)
                                         : bound_of_machine(settings);
         assembly.keeps_users = true;
-        assembly.process = ask_process;
+        assembly.process = std::bind_front(ask_process, memory_.limit);
         return assembly;
     }
 
@@ -323,6 +334,11 @@ private:
         listening_.set_value();
         world::Scope people(running.world.scheduler());
         tell_of_secrets(running.world);
+        running.world.log().info("memory_divided", {{"limit", memory_.limit},
+                                                    {"cache", memory_.cache},
+                                                    {"keys", memory_.keys},
+                                                    {"writes", memory_.writes},
+                                                    {"in_flight", memory_.in_flight}});
         const bool is_exposed = options_.settings.is_exposed();
         people.spawn("identity", keep_identity(running, identity_, is_exposed));
         people.spawn("warnings", keep_warning(running, tls_, is_exposed));
@@ -363,18 +379,33 @@ private:
                 continue;
             }
             const node::Changes changes = node::changes(options_.settings, *next);
+            const auto limits = limits_beside_caches(changes.settings);
+            if (!limits) {
+                running.world.log().error("settings_not_reloaded",
+                                          {{"why", limits.error().detail}});
+                continue;
+            }
             options_.settings = changes.settings;
             options_.log_dial.set(changes.settings.log_level);
-            running.reactors.tell_all([now = changes.settings](node::Running& there) {
-                there.room.set_reserve(now.reserve_bytes);
-                there.set_connections_max(now.connections);
-                there.service.users().limits = {now.reply_bytes, now.in_flight_bytes};
-                there.served.set_networks(now.client_networks);
-                there.served.recorder().set_options(node::trace_options(now));
-                there.probes.light().set_refuses(now.refuse_faster_than_light);
-            });
+            running.reactors.tell_all(
+                [now = changes.settings, limits = *limits](node::Running& there) {
+                    there.room.set_reserve(now.reserve_bytes);
+                    there.set_connections_max(now.connections);
+                    there.service.users().limits = limits;
+                    there.served.set_networks(now.client_networks);
+                    there.served.recorder().set_options(node::trace_options(now));
+                    there.probes.light().set_refuses(now.refuse_faster_than_light);
+                });
             tell(running.world, changes);
         }
+    }
+
+    // The caches keep their sizes until a restart, so limits.in_flight must fit beside them.
+    [[nodiscard]] Result<service::ClientLimits> limits_beside_caches(Settings next) const {
+        next.cache_bytes = memory_.cache;
+        next.keys_bytes = memory_.keys;
+        return client_limits(next,
+                             TRY(node::divide_memory(next, offered_bytes_, reactors_.running)));
     }
 
     Task<void> reload_certificates(World& world) {
@@ -414,6 +445,8 @@ private:
     admin::TlsFacts tls_;
     std::optional<std::vector<model::SettingChange>> first_settings_;  // Only if it founds.
     ReactorCounts reactors_;
+    std::uint64_t offered_bytes_ = memory_offered();
+    node::MemoryShares memory_;
     std::vector<Result<void>> outcomes_;  // By reactor.
     std::promise<void> listening_;
     std::future<void> listens_ = listening_.get_future();
@@ -434,6 +467,8 @@ ServerNode::~ServerNode() {
 Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     TRY(check_ports(options.settings));
     TRY(check_tls_settings(options.settings));
+    // A node whose limit is too small must not become a member either.
+    TRY(node::divide_memory(options.settings, 0, info_of(options.settings).reactors));
     auto identity = TRY(learn_identity(options));
     if (!identity) {
         return std::unique_ptr<ServerNode>();

@@ -28,7 +28,7 @@ struct ServerOptions {
     // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
     // Needs `start_again`.
     bool checks_for_other_clusters = false;
-    std::size_t memtable_bytes = std::size_t{64} << 20;
+    std::size_t memtable_bytes = std::size_t{64} << 20;       // At most.
     time::Duration shutdown_grace = std::chrono::seconds(5);  // See node::AssemblyOptions.
     double distance_share = 1;                                // Likewise.
     // See os::NetworkOptions and os::NodeOptions.

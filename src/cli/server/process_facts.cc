@@ -3,11 +3,14 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
+
+#include "node/settings/memory.h"
 
 namespace distkv::cli {
 
-std::optional<service::ProcessFacts> ask_process() {
+std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes) {
     rusage usage{};
     std::uint64_t pages = 0;
     std::uint64_t resident_pages = 0;
@@ -21,8 +24,33 @@ std::optional<service::ProcessFacts> ask_process() {
     return service::ProcessFacts{
         .id = ::getpid(),
         .resident_bytes = resident_pages * static_cast<std::uint64_t>(::getpagesize()),
+        .limit_bytes = limit_bytes,
         .user_time = span(usage.ru_utime),
         .system_time = span(usage.ru_stime)};
+}
+
+std::uint64_t memory_offered(const std::filesystem::path& root) {
+    std::string line;
+    std::uint64_t machine_kib = 0;
+    std::ifstream(root / "proc/meminfo") >> line >> machine_kib;  // It begins with "MemTotal:".
+    std::uint64_t offered = std::clamp(node::kReactorBytes, machine_kib * 512, machine_kib * 768);
+    // A line is "0::/path" in version 2 of control groups, and "4:memory:/path" in version 1.
+    for (std::ifstream groups(root / "proc/self/cgroup"); std::getline(groups, line);) {
+        const bool is_old = line.contains(":memory:/");
+        if (!is_old && !line.starts_with("0::/")) {
+            continue;
+        }
+        // Each group above ours limits it too. A container may see its own group as the topmost.
+        std::filesystem::path group = root / "sys/fs/cgroup" / (is_old ? "memory" : "");
+        for (const auto& name : "." / std::filesystem::path(line.substr(line.find('/') + 1))) {
+            group /= name;
+            std::ifstream file(group / (is_old ? "memory.limit_in_bytes" : "memory.max"));
+            if (std::uint64_t bytes = 0; file >> bytes) {  // Without a limit it may say "max".
+                offered = std::min(offered, bytes / 4 * 3);
+            }
+        }
+    }
+    return offered;
 }
 
 }  // namespace distkv::cli

@@ -68,8 +68,10 @@ struct Settings {
         return peers_speak_tls() && tls_certificate.empty();
     }
 
-    std::uint64_t cache_bytes = std::uint64_t{256} << 20;
-    std::uint64_t keys_bytes = std::uint64_t{256} << 20;
+    // For these three and in_flight_bytes, 0 is "auto": see memory.h.
+    std::uint64_t memory_bytes = 0;
+    std::uint64_t cache_bytes = 0;
+    std::uint64_t keys_bytes = 0;
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
     std::string compaction = "leveled";  // Or "tiered".
     std::uint64_t clock_error_ms = 0;    // The operator's bound on the clock error; 0: none.
@@ -78,7 +80,7 @@ struct Settings {
     std::uint64_t connections = 10'000;  // Per listener for clients.
     std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
     std::uint64_t reply_bytes = std::uint64_t{128} << 20;  // These two: service::ClientLimits.
-    std::uint64_t in_flight_bytes = std::uint64_t{1} << 30;
+    std::uint64_t in_flight_bytes = 0;
     ClientNetworks client_networks;
     std::uint64_t trace_per_second = 200;  // These three: node/explain/recorder.h.
     std::uint64_t trace_slow_ms = 500;

@@ -12,6 +12,7 @@
 #include "directory/region_names.h"
 #include "directory/words.h"
 #include "geo/geography.h"
+#include "node/settings/memory.h"
 #include "time/clock_sources.h"
 #include "world/endpoint.h"
 
@@ -139,6 +140,8 @@ constexpr auto kSettings = std::to_array<Setting>({
      Text{&S::client_tls_verify, is_verification, R"("off", "optional" or "required")"}},
     {"client_tls.ca", When::kAfterRestart, Text{&S::client_tls_ca, is_nothing_or<is_path>, kPem}},
 
+    {"memory.limit", When::kAfterRestart,
+     Size{&S::memory_bytes, kMemoryBytesMin, "the program and its smallest caches"}},
     {"memory.cache", When::kAfterRestart,
      Size{&S::cache_bytes, limits::kBlockCacheBytesMin, "3 values of 16MiB"}},
     {"memory.keys", When::kAfterRestart, Size{&S::keys_bytes, kTierBytesMin, "8 keys of 64KiB"}},
@@ -268,6 +271,10 @@ std::string Whole::take(const Value& value, Settings& into) const {
 std::string Size::take(const Value& value, Settings& into) const {
     const auto* text = std::get_if<std::string>(&value);
     const auto* number = std::get_if<std::int64_t>(&value);
+    if (text != nullptr && *text == "auto" && Settings().*at == 0) {
+        into.*at = 0;
+        return "";
+    }
     const auto bytes = parse_size(text != nullptr     ? *text
                                   : number != nullptr ? std::to_string(*number)
                                                       : "");

@@ -52,7 +52,8 @@ struct Whole {
     std::uint64_t max;
     std::string take(const Value& value, Settings& into) const;
 };
-struct Size {  // In bytes: a text with a unit, or a number.
+// In bytes: a text with a unit, or a number. If the default is 0, "auto" stands for that.
+struct Size {
     std::uint64_t Settings::* at;
     std::uint64_t min;
     std::string_view because;  // The reason for `min`.

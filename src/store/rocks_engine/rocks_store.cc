@@ -89,6 +89,12 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     // Twice the default. Adding or removing a partition flushes everything, and each such file
     // would bring the next compaction nearer, which rewrites the level below.
     chosen.level0_file_num_compaction_trigger = 8;
+    // A lookup or a compaction holds a block of each file in level 0, and a block may have 16 MiB.
+    // So a store with little memory stalls at fewer files than the defaults of 20 and 36.
+    const int files_max =
+        static_cast<int>(std::clamp<std::size_t>(options.cache_bytes >> 22, 12, 36));
+    chosen.level0_slowdown_writes_trigger = std::min(20, files_max - 2);
+    chosen.level0_stop_writes_trigger = files_max;
     chosen.max_bytes_for_level_base = 8 * options.memtable_bytes;
     // For level 0 and the levels in use below it; the last holds for all deeper ones. The upper
     // levels are rewritten all the time, even if they are the bottom of a small store.

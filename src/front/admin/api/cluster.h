@@ -143,6 +143,12 @@ struct ClusterSummary {
     }
 };
 
+struct MemoryInfo {
+    std::uint64_t resident_bytes = 0;
+    std::uint64_t limit_bytes = 0;
+    Fields fields() { return {{"resident_bytes", resident_bytes}, {"limit_bytes", limit_bytes}}; }
+};
+
 struct ClusterInfo {
     bool healthy = false;
     std::string verdict;
@@ -153,6 +159,7 @@ struct ClusterInfo {
     std::vector<ReplicaChange> changes;
     std::uint64_t changes_in_all = 0;
     std::optional<std::int64_t> certificate_expires_in_s = {};
+    std::optional<MemoryInfo> memory = {};
     Fields fields() {
         return {{"healthy", healthy},
                 {"verdict", verdict, "What is wrong, and what to do."},
@@ -163,7 +170,8 @@ struct ClusterInfo {
                 {"changes", changes, "The first few."},
                 {"changes_in_all", changes_in_all},
                 maybe({"certificate_expires_in_s", certificate_expires_in_s,
-                       "The first of the answering node's TLS certificates."})};
+                       "The first of the answering node's TLS certificates."}),
+                maybe({"memory", memory, "Of the answering node."})};
     }
 };
 inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{

@@ -37,6 +37,9 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     }
     info.cluster.users = parts.service.users().all().size();
     info.cluster.is_open = parts.service.users().is_open();
+    if (const auto process = parts.service.process()) {
+        info.memory = {process->resident_bytes, process->limit_bytes};
+    }
     info.certificate_expires_in_s = parts.tls.seconds_left(parts.world.wall_now());
     if (const std::string warning = parts.tls.warning(parts.world.wall_now()); !warning.empty()) {
         info.verdict += " A " + warning + ".";

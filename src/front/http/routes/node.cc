@@ -55,6 +55,12 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
         metrics::MetricsText text;
         service::write_metrics(service.counters(), service.http_counters(), text);
         service.write_access_metrics(text);
+        if (const auto process = service.process()) {
+            text.one("distkv_memory_resident_bytes", metrics::Kind::kGauge,
+                     "The memory that this node takes.", process->resident_bytes);
+            text.one("distkv_memory_limit_bytes", metrics::Kind::kGauge, "Its memory.limit.",
+                     process->limit_bytes);
+        }
         if (add) {
             co_await add(text);
         }

@@ -94,7 +94,8 @@ std::string clients(const Facts& facts) {
 std::string memory(const Facts& facts) {
     std::string text = facts.selected ? size_lines("used_memory", facts.selected->usage.bytes) : "";
     if (facts.process) {
-        text += size_lines("used_memory_rss", facts.process->resident_bytes);
+        text += size_lines("used_memory_rss", facts.process->resident_bytes) +
+                size_lines("memory_limit", facts.process->limit_bytes);
     }
     if (const auto keyspace = keyspace_of(facts.turn)) {
         const model::MemoryLimit limit = facts.turn.service.cluster().limit_of(*keyspace);
